@@ -43,13 +43,14 @@ pub(super) struct Field<'f> {
 }
 
 /// The entries of a mapping. `value` is the entry whose key was read last.
-pub(super) struct Fields<'f, I: Iterator> {
-    pub fields: I,
-    pub value: Option<I::Item>,
+pub(super) struct Fields<'f> {
+    /// Not generic, because serde's code for each struct would be compiled again for each type of iterator.
+    pub fields: std::vec::IntoIter<Field<'f>>,
+    pub value: Option<Field<'f>>,
     pub of: &'f De<'f>,
 }
 
-impl<'de, 'f, I: Iterator<Item = Field<'f>>> MapAccess<'de> for Fields<'_, I> {
+impl<'de> MapAccess<'de> for Fields<'_> {
     type Error = Failure;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {

@@ -83,23 +83,19 @@ impl<'n> De<'n> {
             name: None,
             value,
         });
-        self.fields(fields, visitor)
+        self.fields(fields.collect(), visitor)
     }
 
-    fn fields<'de, 'm, V: Visitor<'de>>(
-        &self,
-        fields: impl Iterator<Item = Field<'m>>,
-        visitor: V,
-    ) -> Result<V::Value> {
+    fn fields<'de, V: Visitor<'de>>(&self, fields: Vec<Field<'_>>, visitor: V) -> Result<V::Value> {
         visitor.visit_map(Fields {
-            fields,
+            fields: fields.into_iter(),
             value: None,
             of: self,
         })
     }
 
     fn empty_map<'de, V: Visitor<'de>>(&self, visitor: V) -> Result<V::Value> {
-        self.fields(std::iter::empty(), visitor)
+        self.fields(Vec::new(), visitor)
     }
 
     /// Reports that this is not a map, and reads an empty one. Errors that follow from it are not reported again.
@@ -292,7 +288,7 @@ impl<'de> Deserializer<'de> for De<'_> {
         match &self.node.content {
             Content::Mapping(entries) => {
                 entries.iter().for_each(|(key, _)| self.check_key(key));
-                self.fields(self.known(entries, names).into_iter(), visitor)
+                self.fields(self.known(entries, names), visitor)
             }
             Content::Scalar(_) if self.node.is_null() => self.empty_map(visitor),
             _ => self.no_map(visitor),
