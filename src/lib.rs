@@ -2,6 +2,7 @@
 //! a function from a project folder to Kubernetes objects, in six steps. The modules are listed in the order of these steps,
 //! and each uses only those above it. This library exists only for the program and has no stable API.
 
+pub mod memo;
 pub mod fs;
 pub mod diag;
 pub mod yaml;

@@ -22,7 +22,7 @@ use std::path::PathBuf;
 use values::Values;
 
 /// Everything that the user wrote.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct Inputs {
     /// One or more files, merged.
     pub crypto_config: CryptoConfig,

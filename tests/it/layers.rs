@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 /// The modules in the order of the line; `main.rs` and `lib.rs` stand outside it.
 const LAYERS: &[&str] = &[
+    "memo",
     "fs",
     "diag",
     "yaml",

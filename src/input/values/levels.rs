@@ -6,6 +6,7 @@ use super::{
 };
 use crate::diag::{Place, Problems};
 use crate::input::{STRICT, STRICT_BUT_PARTIAL};
+use crate::memo::Memo;
 use crate::yaml::{self, Content, Node};
 use serde::de::DeserializeOwned;
 
@@ -15,17 +16,34 @@ pub fn check(values: &Node, problems: &mut Problems) {
 }
 
 /// All values, and their tree.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct Values {
     pub settings: Settings,
     tree: Node,
+    nodes: Memo<Level, NodeSettings>,
+    couchdbs: Memo<Level, CouchDbSettings>,
+    exposures: Memo<Level, ExposureSettings>,
+}
+
+/// The most specific level that has settings for a node. Nodes with the same level have the same settings, which are merged once.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Level {
+    component: String,
+    domain: Option<String>,
+    hostname: Option<String>,
 }
 
 impl Values {
     /// Reads the settings from a tree that contains the defaults and the user's values, which [`check`] has checked.
     pub fn read(tree: Node) -> Option<Self> {
         let settings = yaml::read_again(&tree.clone().without_nulls(), STRICT)?;
-        Some(Self { settings, tree })
+        Some(Self {
+            settings,
+            tree,
+            nodes: Memo::new(),
+            couchdbs: Memo::new(),
+            exposures: Memo::new(),
+        })
     }
 
     /// Renames the orgs in maps that have orgs as keys, unless the new name is already a key.
@@ -54,12 +72,14 @@ impl Values {
 
     /// The settings of a node, without those of its CouchDB. `component` is `peer` or `orderer`.
     pub fn node(&self, component: &str, domain: &str, hostname: &str) -> NodeSettings {
-        merged([
+        let levels = [
             self.tree.get("defaults"),
             self.tree.get(component),
             self.of_org(domain, component),
             self.of_node(domain, hostname),
-        ])
+        ];
+        let level = self.level(component, domain, hostname);
+        self.nodes.get(&level, || merged(levels))
     }
 
     /// The settings of a peer's CouchDB.
@@ -67,11 +87,13 @@ impl Values {
         let node = self
             .of_node(domain, hostname)
             .and_then(|node| node.get("couchdb"));
-        merged([
+        let levels = [
             self.tree.get("couchdb"),
             self.of_org(domain, "couchdb"),
             node,
-        ])
+        ];
+        let level = self.level("couchdb", domain, hostname);
+        self.couchdbs.get(&level, || merged(levels))
     }
 
     /// The settings of an org's Fabric CA.
@@ -110,7 +132,9 @@ impl Values {
             self.of_org(domain, component),
             self.of_node(domain, hostname),
         ];
-        merged(levels.map(|level| level.and_then(|level| level.get("expose"))))
+        let levels = levels.map(|level| level?.get("expose"));
+        let level = self.level(component, domain, hostname);
+        self.exposures.get(&level, || merged(levels))
     }
 
     /// The settings of an org's gateway.
@@ -126,6 +150,16 @@ impl Values {
     /// The place of the first setting under a key of an org.
     pub fn written(&self, domain: &str, key: &str) -> Option<&Place> {
         written(self.of_org(domain, key)?)
+    }
+
+    fn level(&self, component: &str, domain: &str, hostname: &str) -> Level {
+        let of_node = self.of_node(domain, hostname);
+        let of_org = of_node.or(self.of_org(domain, component));
+        Level {
+            component: component.to_owned(),
+            domain: of_org.map(|_| domain.to_owned()),
+            hostname: of_node.map(|_| hostname.to_owned()),
+        }
     }
 
     fn of_org(&self, domain: &str, key: &str) -> Option<&Node> {

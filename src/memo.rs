@@ -1,0 +1,37 @@
+//! Results that are computed once and reused, because most nodes of a network need the same ones.
+
+use std::borrow::Borrow;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+/// The results of a pure function, by its input. Threads can share it. Values should be cheap to clone.
+#[derive(Debug)]
+pub struct Memo<K, V>(Mutex<BTreeMap<K, V>>);
+
+impl<K: Ord, V: Clone> Memo<K, V> {
+    /// An empty memo.
+    pub const fn new() -> Self {
+        Self(Mutex::new(BTreeMap::new()))
+    }
+
+    /// The known result for `key`, or that of `compute`. Other threads do not wait meanwhile, so they may compute it too.
+    pub fn get<Q>(&self, key: &Q, compute: impl FnOnce() -> V) -> V
+    where
+        K: Borrow<Q>,
+        Q: Ord + ToOwned<Owned = K> + ?Sized,
+    {
+        let known = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(value) = known().get(key) {
+            return value.clone();
+        }
+
+        let value = compute();
+        known().entry(key.to_owned()).or_insert(value).clone()
+    }
+}
+
+impl<K: Ord, V: Clone> Default for Memo<K, V> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
