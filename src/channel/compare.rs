@@ -135,9 +135,11 @@ pub(super) fn stored_msp(
     org: &MemberOrg,
 ) -> Option<FabricMspConfig> {
     let section = group.at(section)?;
-    section
-        .groups
-        .values()
+    // Usually, the group has the org's name. Trying it first avoids decoding all others.
+    let named = section.groups.get(&org.name);
+    named
+        .into_iter()
+        .chain(section.groups.values())
         .filter_map(msp_of)
         .find(|msp| msp.name == org.msp_id)
 }

@@ -20,6 +20,13 @@ pub struct Growth {
 /// Objects that are no longer rendered: values of a label, by namespace and label.
 pub type Removed = BTreeMap<(String, &'static str), BTreeSet<String>>;
 
+/// The namespace and the name of a node, which identify its volumes.
+type NodePlace<'a> = (&'a str, &'a str);
+
+fn place_of(node: &Node) -> NodePlace<'_> {
+    (&node.namespace, &node.name)
+}
+
 /// A node that was rendered before.
 struct PreviousNode<'l> {
     namespace: &'l str,
@@ -31,8 +38,8 @@ struct PreviousNode<'l> {
 }
 
 impl PreviousNode<'_> {
-    fn is_at_place_of(&self, node: &Node) -> bool {
-        (self.namespace, &self.name) == (&node.namespace, &node.name)
+    fn place(&self) -> NodePlace<'_> {
+        (self.namespace, &self.name)
     }
 
     fn is_named_by(&self, channel: &Channel) -> bool {
@@ -101,12 +108,13 @@ impl Network {
             names.insert(name.to_owned());
         };
 
+        let places: BTreeSet<_> = self.nodes().map(place_of).collect();
         for node in self.previous_nodes(lock) {
             let is_its =
                 |org: &Org| (&*org.namespace, &*org.name) == (node.namespace, node.org_name);
             if !self.orgs.iter().any(is_its) {
                 remove(node.namespace, "org", node.org_name);
-            } else if !self.nodes().any(|other| node.is_at_place_of(other)) {
+            } else if !places.contains(&node.place()) {
                 remove(node.namespace, "app", &node.name);
             }
         }
@@ -189,10 +197,11 @@ impl Network {
     /// Warns about nodes that are no longer rendered but still in a channel, and about nodes that would get other volumes.
     pub fn check_removed(&self, lock: &Lock, problems: &mut Problems) {
         let previous = self.previous_nodes(lock);
+        let places: BTreeSet<_> = self.nodes().map(place_of).collect();
         for channel in &self.channels {
             let removed: Vec<&str> = previous
                 .iter()
-                .filter(|node| !self.nodes().any(|other| node.is_at_place_of(other)))
+                .filter(|node| !places.contains(&node.place()))
                 .filter(|node| node.is_named_by(channel))
                 .map(|node| node.name.as_str())
                 .collect();
@@ -210,8 +219,10 @@ impl Network {
                 );
             }
         }
+
+        let by_place = previous.iter().map(|node| (node.place(), node)).collect();
         for org in &self.orgs {
-            self.check_volumes_found(org, &previous, problems);
+            self.check_volumes_found(org, &by_place, problems);
         }
     }
 
@@ -219,7 +230,7 @@ impl Network {
     fn check_volumes_found(
         &self,
         org: &Org,
-        previous: &[PreviousNode<'_>],
+        previous: &BTreeMap<NodePlace<'_>, &PreviousNode<'_>>,
         problems: &mut Problems,
     ) {
         let dir = lock::key(&org.dir());
@@ -228,10 +239,16 @@ impl Network {
             let is_same = |other: &&PreviousNode<'_>| {
                 (&other.org.org, other.common_name) == (&dir, &node.common_name)
             };
-            match previous.iter().find(|other| other.is_at_place_of(node)) {
-                Some(other) if is_same(&other) => {}
+            match previous.get(&place_of(node)) {
+                Some(other) if is_same(other) => {}
                 Some(_) => replaced.push(node.name.as_str()),
-                None => renamed.extend(previous.iter().find(is_same).map(|other| (node, other))),
+                None => renamed.extend(
+                    previous
+                        .values()
+                        .copied()
+                        .find(is_same)
+                        .map(|other| (node, other)),
+                ),
             }
         }
 

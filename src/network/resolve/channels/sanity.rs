@@ -105,7 +105,10 @@ fn warn_of_unknown_msps(
     let known: BTreeSet<&str> = own.chain(ordering.iter().map(String::as_str)).collect();
     let files = cx.inputs.configtx.iter();
     let orgs = files.flat_map(|file| &file.content.organizations);
-    let defined: BTreeSet<&str> = orgs.map(|org| org.id.as_str()).collect();
+    let defined: BTreeSet<&str> = orgs
+        .map(|org| org.id.as_str())
+        .chain(known.iter().copied())
+        .collect();
     // Channels often share policies, which name the members of all of them.
     let is_for_others = |name: &str, policy: &Policy| {
         let Policy::Signature(rule) = policy else {
@@ -115,7 +118,7 @@ fn warn_of_unknown_msps(
         let is_used = name.ends_with("Endorsement")
             || USED.contains(&name)
             || acls.any(|acl| acl.policy_ref.ends_with(name));
-        policy.msp_ids().is_subset(&(&known | &defined))
+        policy.msp_ids().is_subset(&defined)
             && (!is_used || rule.holds(&|signer| known.contains(signer.msp_id.as_str())))
     };
     let warn = |whose: &str, policies: &[(String, Policy)], place: &Place| {

@@ -96,9 +96,10 @@ impl WantedChannels<'_> {
     /// do not count: they have the capabilities of the system channel.
     pub fn msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
         let begins = |channel: &&Wanted| channel.begins_with != Beginning::Transaction;
+        let msp_dir = org_dir.join("msp");
         let has_org = |channel: &&Wanted| {
             let mut orgs = channel.profile.organizations().into_iter();
-            orgs.any(|org| Path::new(&org.msp_dir.value).ends_with(org_dir.join("msp")))
+            orgs.any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
         };
         let channels = self.list.iter().filter(begins).filter(has_org);
         let versions = channels.map(|channel| {

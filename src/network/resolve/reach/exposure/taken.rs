@@ -5,6 +5,7 @@ use crate::diag::{Code, Place, Problem};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{ExposedBy, Exposure, HostPort, RouteParent, addresses};
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 /// Reports hosts and addresses that belong to another node.
@@ -77,7 +78,7 @@ fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
 /// A declared host is added to the certificate of one node, or of all peers behind a gateway. A certificate with the name of
 /// another node could impersonate that node.
 fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
-    let names = names_of(cx, orgs);
+    let names = LazyCell::new(|| names_of(cx, orgs));
     for (owner, exposure) in &exposures.all {
         let Some(host) = exposure.host.as_deref() else {
             continue;
