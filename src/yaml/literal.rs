@@ -30,16 +30,16 @@ pub(super) fn one_line(text: &str) -> Cow<'_, str> {
 
 /// The header of a literal block (`|` with its indicators), if the text can be written as one.
 pub(super) fn block(text: &str) -> Option<&'static str> {
+    memchr::memchr(b'\n', text.as_bytes())?;
     let body = text.trim_end_matches('\n');
     // Some readers drop a line that has only spaces, or end the block there.
-    let blank = |line: &str| !line.is_empty() && line.trim_matches([' ', '\t']).is_empty();
-    if !text.contains('\n') || body.is_empty() || body.split('\n').any(blank) {
-        return None;
-    }
-    if !body
-        .chars()
-        .all(|c| matches!(c, '\n' | '\t') || is_printable(c))
-    {
+    let blank =
+        |line: &str| !line.is_empty() && line.bytes().all(|byte| matches!(byte, b' ' | b'\t'));
+    let is_allowed = all_bytes(body, |byte| matches!(byte, b'\n' | b' '..=b'~'))
+        || body
+            .chars()
+            .all(|c| matches!(c, '\n' | '\t') || is_printable(c));
+    if body.is_empty() || !is_allowed || lines(body).any(blank) {
         return None;
     }
     // Readers cannot detect the indentation if the first line is empty or starts with a space.
@@ -52,6 +52,13 @@ pub(super) fn block(text: &str) -> Option<&'static str> {
         (true, 1) => "|2",
         (true, _) => "|2+",
     })
+}
+
+/// Like `split('\n')`, which takes several times as long for short lines.
+pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    let mut start = 0;
+    let ends = memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]);
+    ends.map(move |end| &text[std::mem::replace(&mut start, end + 1)..end])
 }
 
 /// Whether every reader accepts the character unescaped. Tabs and line ends do not count.
@@ -79,8 +86,13 @@ fn is_plain(text: &str) -> bool {
         && !is_word(text)
         && !is_number_like(text)
         && !text.ends_with([' ', ':', '\u{a0}'])
-        && !(text.contains(' ') && (text.contains(": ") || text.contains(" #")))
-        && (text.bytes().all(|b| matches!(b, b' '..=b'~')) || text.chars().all(is_printable))
+        && (all_bytes(text, |byte| byte.is_ascii_graphic())
+            || !text.contains(": ") && !text.contains(" #") && text.chars().all(is_printable))
+}
+
+/// Like `all`, but it does not stop early, so the processor can test many bytes at once. Most of the output passes through here.
+fn all_bytes(text: &str, test: impl Fn(u8) -> bool) -> bool {
+    text.bytes().fold(true, |all, byte| all & test(byte))
 }
 
 /// Whether a reader could read it as null, a boolean or a special number.

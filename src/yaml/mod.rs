@@ -40,7 +40,7 @@ pub use parse::parse;
 pub use read::{Keys, Rules, Typing, Unknown, read, read_again};
 pub use shape::{Shape, shape};
 pub use spanned::{Ordered, Spanned};
-pub use text::to_text;
+pub use text::{Position, to_text, to_text_with};
 
 /// A Kubernetes object, or a part of one, as data.
 pub use serde_yaml::{Mapping, Value};

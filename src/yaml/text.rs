@@ -3,118 +3,126 @@
 //! It replaces the library's writer, which does not quote strings that readers of YAML 1.1 misread (`yes`, `1_000`, `12:30:45`).
 //! kubectl is such a reader, because sigs.k8s.io/yaml is based on Go's yaml.v2.
 
-use super::literal::{block, one_line};
-use serde_yaml::{Mapping, Value};
+use super::literal::{block, lines, one_line};
+use serde_yaml::Value;
 
 /// A value as a YAML document with a final line end. Every reader of YAML 1.1 or 1.2 reads the same data from it. Tags are not
 /// written, and keys must be scalars, as [`super::documents`] ensures.
 pub fn to_text(value: &Value) -> String {
+    to_text_with(value, &mut Position::string)
+}
+
+/// Writes a string at a position, like [`Position::string`].
+type WriteString<'a> = dyn FnMut(Position, &mut String, &str) + 'a;
+
+/// Like [`to_text`], but `string` writes the strings that are not keys.
+pub fn to_text_with(value: &Value, string: &mut WriteString<'_>) -> String {
     let mut out = String::new();
-    let mut writer = Writer { out: &mut out };
-    if is_nested(value) {
-        writer.collection(value, 0, Begun::No);
-    } else {
-        writer.scalar(value, 0);
-    }
+    write(Position::Document, &mut out, value, string);
     out
 }
 
-/// Whether the first line of a collection continues a line, after `- `.
-#[derive(Clone, Copy, PartialEq)]
-enum Begun {
-    Yes,
-    No,
-}
-
-struct Writer<'o> {
-    out: &'o mut String,
-}
-
-impl Writer<'_> {
-    fn line(&mut self, text: &str) {
-        self.out.push_str(text);
-        self.out.push('\n');
-    }
-
-    fn indent(&mut self, level: usize, begun: Begun) {
-        if begun == Begun::No {
-            self.out.extend(std::iter::repeat_n("  ", level));
-        }
-    }
-
-    /// Writes a list or map that is not empty at `level`.
-    fn collection(&mut self, value: &Value, level: usize, begun: Begun) {
-        match value {
-            Value::Sequence(items) => {
-                for (i, item) in items.iter().enumerate() {
-                    self.indent(level, if i == 0 { begun } else { Begun::No });
-                    self.out.push_str("- ");
-                    if is_nested(item) {
-                        self.collection(item, level + 1, Begun::Yes);
-                    } else {
-                        self.scalar(item, level);
-                    }
-                }
-            }
-            Value::Mapping(map) => self.mapping(map, level, begun),
-            Value::Tagged(tagged) => self.collection(&tagged.value, level, begun),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
-        }
-    }
-
-    fn mapping(&mut self, map: &Mapping, level: usize, begun: Begun) {
-        for (i, (key, value)) in map.iter().enumerate() {
-            self.indent(level, if i == 0 { begun } else { Begun::No });
-            match key {
-                Value::String(text) => self.out.push_str(&one_line(text)),
-                other => self.out.push_str(to_text(other).trim_end()),
-            }
-            self.out.push(':');
-            if is_nested(value) {
-                self.line("");
-                self.collection(value, level + 1, Begun::No);
-            } else {
-                self.out.push(' ');
-                self.scalar(value, level);
-            }
-        }
-    }
-
-    /// Writes the rest of a line, and the lines of a longer text below a key or item at `level`.
-    fn scalar(&mut self, value: &Value, level: usize) {
-        match value {
-            Value::Null => self.line("null"),
-            Value::Bool(b) => self.line(if *b { "true" } else { "false" }),
-            Value::Number(n) => self.line(&n.to_string()),
-            Value::String(text) => self.string(text, level),
-            Value::Sequence(_) => self.line("[]"),
-            Value::Mapping(_) => self.line("{}"),
-            Value::Tagged(tagged) => self.scalar(&tagged.value, level),
-        }
-    }
-
-    fn string(&mut self, text: &str, level: usize) {
-        let Some(head) = block(text) else {
-            return self.line(&one_line(text));
-        };
-        self.line(head);
-        let body = text.strip_suffix('\n').unwrap_or(text);
-        for line in body.split('\n') {
-            if !line.is_empty() {
-                self.indent(level + 1, Begun::No);
-            }
-            self.line(line);
-        }
-    }
-}
-
-/// Whether a value needs lines of its own: a list or map that is not empty.
-fn is_nested(value: &Value) -> bool {
+fn write(position: Position, out: &mut String, value: &Value, string: &mut WriteString<'_>) {
     match value {
-        Value::Sequence(items) => !items.is_empty(),
-        Value::Mapping(map) => !map.is_empty(),
-        Value::Tagged(tagged) => is_nested(&tagged.value),
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => false,
+        Value::Null => position.plain(out, "null"),
+        Value::Bool(value) => position.plain(out, &value.to_string()),
+        Value::Number(number) => position.plain(out, &number.to_string()),
+        Value::String(text) => string(position, out, text),
+        Value::Sequence(items) if items.is_empty() => position.plain(out, "[]"),
+        Value::Mapping(map) if map.is_empty() => position.plain(out, "{}"),
+        Value::Sequence(items) => {
+            for (index, item) in items.iter().enumerate() {
+                write(position.item(out, index), out, item, string);
+            }
+        }
+        Value::Mapping(map) => {
+            for (index, (key, item)) in map.iter().enumerate() {
+                let position = match key {
+                    Value::String(key) => position.key(out, index, key),
+                    other => position.plain_key(out, index, to_text(other).trim_end()),
+                };
+                write(position, out, item, string);
+            }
+        }
+        Value::Tagged(tagged) => write(position, out, &tagged.value, string),
+    }
+}
+
+/// Where a value begins. Its methods append the value to a text that ends there.
+#[derive(Clone, Copy, Debug)]
+pub enum Position {
+    Document,
+    /// After `key:`, which is indented by this many levels.
+    Key(usize),
+    /// After `- `, which is indented by this many levels.
+    Item(usize),
+}
+
+impl Position {
+    /// Writes a value that is YAML already, such as `null`, `7` or `[]`, and ends the line.
+    pub fn plain(self, out: &mut String, text: &str) {
+        if let Self::Key(_) = self {
+            out.push(' ');
+        }
+        out.push_str(text);
+        out.push('\n');
+    }
+
+    /// Writes a string, as a block if it has several lines.
+    pub fn string(self, out: &mut String, text: &str) {
+        let Some(head) = block(text) else {
+            return self.plain(out, &one_line(text));
+        };
+        self.plain(out, head);
+        for line in lines(text.strip_suffix('\n').unwrap_or(text)) {
+            if !line.is_empty() {
+                indent(out, self.inner_level().max(1));
+            }
+            out.push_str(line);
+            out.push('\n');
+        }
+    }
+
+    /// Begins the item of a list with this index, and returns the position of its value.
+    pub fn item(self, out: &mut String, index: usize) -> Self {
+        self.begin_entry(out, index);
+        out.push_str("- ");
+        Self::Item(self.inner_level())
+    }
+
+    /// Begins the entry of a map with this index, and returns the position of its value.
+    pub fn key(self, out: &mut String, index: usize, key: &str) -> Self {
+        self.plain_key(out, index, &one_line(key))
+    }
+
+    fn plain_key(self, out: &mut String, index: usize, key: &str) -> Self {
+        self.begin_entry(out, index);
+        out.push_str(key);
+        out.push(':');
+        Self::Key(self.inner_level())
+    }
+
+    fn begin_entry(self, out: &mut String, index: usize) {
+        match (self, index) {
+            // It continues the line after `- `.
+            (Self::Item(_), 0) => return,
+            (Self::Key(_), 0) => out.push('\n'),
+            _ => {}
+        }
+        indent(out, self.inner_level());
+    }
+
+    fn inner_level(self) -> usize {
+        match self {
+            Self::Document => 0,
+            Self::Key(level) | Self::Item(level) => level + 1,
+        }
+    }
+}
+
+fn indent(out: &mut String, level: usize) {
+    for _ in 0..level {
+        out.push_str("  ");
     }
 }
 
@@ -123,7 +131,7 @@ mod tests {
     use super::super::{Content, Rules, Typing, documents, parse, read};
     use super::*;
     use crate::diag::Problems;
-    use crate::yaml::Dialect;
+    use crate::yaml::{Dialect, Mapping};
 
     /// Strings that some reader might misread, cut, fold or trim.
     fn nasty() -> Vec<String> {
