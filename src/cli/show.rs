@@ -65,13 +65,8 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
             first(NAMED, made.ports.iter())
         ));
     }
-    let scopes = render::scopes(
-        &made.network,
-        &made.material,
-        &made.artifacts,
-        &made.package_ids,
-        Shown::Placeholders,
-    );
+    let view = render::View::new(&made.network, &made.material, Shown::Placeholders);
+    let scopes = view.map_scopes(&made.artifacts, &made.package_ids, |scope| scope);
     let mut all = json!({});
     for scope in &scopes {
         let namesakes = scopes

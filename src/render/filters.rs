@@ -1,5 +1,6 @@
 //! How templates write values, and their own filters and tests.
 
+use super::layout::leaves_gap;
 use super::overlay::overlay;
 use crate::yaml;
 use minijinja::value::Value;
@@ -14,18 +15,19 @@ pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
     }
 }
 
-/// Writes a value as JSON. The output of macros and blocks is written unchanged.
+/// Writes a value as JSON, or leaves a gap for it. The output of macros and blocks is written unchanged.
 pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Result<(), Error> {
     if value.is_undefined() {
         return Err(Error::from(ErrorKind::UndefinedError));
     }
-    let text = if value.is_safe() {
-        value.to_string()
-    } else {
-        serde_json::to_string(value)
-            .map_err(|e| Error::new(ErrorKind::BadSerialization, e.to_string()))?
-    };
-    out.write_str(&text).map_err(Error::from)
+    if value.is_safe() {
+        out.write_str(value.as_str().unwrap_or_default())?;
+    } else if !leaves_gap(out, value) {
+        let json = serde_json::to_string(value)
+            .map_err(|e| Error::new(ErrorKind::BadSerialization, e.to_string()))?;
+        out.write_str(&json)?;
+    }
+    Ok(())
 }
 
 /// `text | canonical`: formats YAML text in its canonical form, without comments.

@@ -4,13 +4,14 @@ mod context;
 mod engine;
 mod external_secrets;
 mod filters;
+mod layout;
 mod object;
 mod openshift;
 mod overlay;
 mod scope;
 mod templates;
 
-pub use context::{Shown, backup_scope, roll_scope, scopes, steps_scope};
+pub use context::{Shown, View, backup_scope, roll_scope, steps_scope};
 pub use external_secrets::entry;
 pub use object::Object;
 pub use scope::{Scope, ScopeKind};
@@ -23,7 +24,6 @@ use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::Network;
 use crate::store::Keys;
 use engine::Engine;
-use rayon::prelude::*;
 use std::collections::BTreeMap;
 
 /// How to output Secrets.
@@ -77,14 +77,11 @@ pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Obje
         secrets,
     } = *request;
     let engine = Engine::new(templates)?;
-    let scopes = scopes(network, material, artifacts, package_ids, secrets.into());
-    let rendered: Vec<(Vec<Object>, Problems)> = scopes
-        .par_iter()
-        .map(|scope| {
-            let mut found = Problems::new();
-            (engine.render(scope, &mut found), found)
-        })
-        .collect();
+    let view = View::new(network, material, secrets.into());
+    let rendered = view.map_scopes(artifacts, package_ids, |scope| {
+        let mut found = Problems::new();
+        (engine.render(&scope, &mut found), found)
+    });
     let mut objects = Vec::new();
     for (some, found) in rendered {
         for problem in found.iter() {
@@ -122,9 +119,9 @@ fn check_unique(objects: &[Object], problems: &mut Problems) {
     let mut known: BTreeMap<(&str, Option<&str>, &str), &Object> = BTreeMap::new();
     for object in objects {
         let key = (
-            object.kind.as_str(),
-            object.namespace.as_deref(),
             object.name.as_str(),
+            object.namespace.as_deref(),
+            object.kind.as_str(),
         );
         if let Some(other) = known.insert(key, object) {
             let (message, help) = if object.place == other.place {

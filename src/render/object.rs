@@ -19,20 +19,26 @@ pub struct Object {
 impl Object {
     /// Creates an object from a rendered document, or returns why it is not an object.
     pub fn new(value: &Value, template: String, place: Place) -> Result<Self, String> {
-        let text = |value: &Value, key: &str| {
-            value
-                .get(key)
-                .and_then(Value::as_str)
-                .filter(|t| !t.is_empty())
-                .map(str::to_owned)
+        let string = |written: &str| Some(written.to_owned());
+        Self::with_text(value, string, &yaml::to_text(value), template, place)
+    }
+
+    /// Like [`Object::new`], with its canonical text. `string` resolves the strings of a document that has gaps.
+    pub(super) fn with_text(
+        value: &Value,
+        string: impl Fn(&str) -> Option<String>,
+        text: &str,
+        template: String,
+        place: Place,
+    ) -> Result<Self, String> {
+        let field = |value: &Value, key: &str| {
+            string(value.get(key)?.as_str()?).filter(|text| !text.is_empty())
         };
         let metadata = value.get("metadata").unwrap_or(&Value::Null);
-        if text(value, "apiVersion").is_none() {
-            return Err("it has no `apiVersion`".to_owned());
-        }
-        let kind = text(value, "kind").ok_or("it has no `kind`")?;
-        let name = text(metadata, "name").ok_or("it has no `metadata.name`")?;
-        let namespace = text(metadata, "namespace");
+        field(value, "apiVersion").ok_or("it has no `apiVersion`")?;
+        let kind = field(value, "kind").ok_or("it has no `kind`")?;
+        let name = field(metadata, "name").ok_or("it has no `metadata.name`")?;
+        let namespace = field(metadata, "namespace");
         for name in namespace.iter().chain([&name]) {
             check_name(name)?;
         }
@@ -42,7 +48,7 @@ impl Object {
             namespace,
             template,
             place,
-            text: yaml::to_text(value),
+            text: text.to_owned(),
         })
     }
 
@@ -52,9 +58,18 @@ impl Object {
 
     /// Keeps a Job when it is done. Otherwise, Kubernetes deletes it after a time.
     pub fn keep(&mut self) {
-        let mut value = self.value();
-        let spec = value.get_mut("spec").and_then(Value::as_mapping_mut);
-        if spec.is_some_and(|spec| spec.remove("ttlSecondsAfterFinished").is_some()) {
+        self.edit("ttlSecondsAfterFinished", |value| {
+            if let Some(spec) = value.get_mut("spec").and_then(Value::as_mapping_mut) {
+                spec.remove("ttlSecondsAfterFinished");
+            }
+        });
+    }
+
+    /// Changes the data of an object that contains `key`. Others are skipped, because parsing is slow.
+    pub(super) fn edit(&mut self, key: &str, change: impl FnOnce(&mut Value)) {
+        if self.text.contains(key) {
+            let mut value = self.value();
+            change(&mut value);
             self.text = yaml::to_text(&value);
         }
     }

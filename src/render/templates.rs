@@ -144,8 +144,12 @@ impl Templates {
 
     /// The templates that are rendered in a scope, by name.
     pub fn of(&self, scope: ScopeKind) -> impl Iterator<Item = &Template> {
-        self.iter()
-            .filter(move |template| template.scope() == Some(scope) && !template.is_partial())
+        let folder = format!("{}/", scope.folder());
+        self.files
+            .range(folder.clone()..)
+            .map(|(_, template)| template)
+            .take_while(move |template| template.name.starts_with(&folder))
+            .filter(|template| !template.is_partial())
     }
 }
 

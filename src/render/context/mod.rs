@@ -11,7 +11,7 @@ use crate::crypto::{self, HeldCertificate, Material, OrgPublic};
 use crate::network::flow::backups::Backup;
 use crate::network::flow::roll::Roll;
 use crate::network::flow::steps::{PublicFiles, Steps};
-use crate::network::{Beginning, Kafka, Network, Node, Org, Role, StateDatabase};
+use crate::network::{Beginning, Kafka, Network, Node, Org, Role, StateDatabase, Workload};
 use crate::profile::Profile;
 use rayon::prelude::*;
 use serde_json::{Value, json};
@@ -37,96 +37,90 @@ impl From<Secrets> for Shown {
     }
 }
 
-/// All scopes of the network with their variables, in the order of the model.
-pub fn scopes(
-    network: &Network,
-    material: &Material,
-    artifacts: &Artifacts,
-    package_ids: &PackageIds,
-    shown: Shown,
-) -> Vec<Scope> {
-    let shared = shared(network);
-    let view = View::new(network, material, shown);
-    let scope = |kind, name: &str, namespace: &str, own| scope(kind, name, namespace, own, &shared);
-    let mut scopes = Vec::new();
-    for namespace in &network.namespaces {
-        scopes.push(scope(
-            ScopeKind::Namespace,
-            &namespace.name,
-            &namespace.name,
-            view.namespace(namespace, artifacts),
-        ));
+impl View<'_> {
+    /// Calls `each` for all scopes of the network in parallel, and returns the results in the order of the model. Each scope is built
+    /// right before its call, because the variables of all nodes together need a lot of memory.
+    pub fn map_scopes<T: Send>(
+        &self,
+        artifacts: &Artifacts,
+        package_ids: &PackageIds,
+        each: impl Fn(Scope) -> T + Sync,
+    ) -> Vec<T> {
+        let shared = shared(self.network);
+        let builders = self.scope_builders(artifacts, package_ids, &shared);
+        builders
+            .into_par_iter()
+            .map(|build| each(build()))
+            .collect()
     }
-    for org in &network.orgs {
-        scopes.push(scope(
-            ScopeKind::Org,
-            &org.name,
-            &org.namespace,
-            view.org(org),
-        ));
-    }
-    for org in &network.orgs {
-        let Some(ca) = &org.fabric_ca else { continue };
-        scopes.extend(
-            view.ca(org, ca)
-                .map(|own| scope(ScopeKind::Ca, &ca.name, &ca.namespace, own)),
-        );
-    }
-    for org in &network.orgs {
-        let Some(cli) = &org.cli else { continue };
-        scopes.push(scope(
-            ScopeKind::Cli,
-            &cli.name,
-            &cli.namespace,
-            view.cli(org, cli),
-        ));
-    }
-    for org in &network.orgs {
-        for (server, own) in view.chaincodes(org, package_ids) {
-            scopes.push(scope(
-                ScopeKind::Chaincode,
-                &server.name,
-                &server.namespace,
-                own,
-            ));
+
+    fn scope_builders<'s>(
+        &'s self,
+        artifacts: &'s Artifacts,
+        package_ids: &PackageIds,
+        shared: &'s Variable,
+    ) -> Vec<Box<dyn FnOnce() -> Scope + Send + 's>> {
+        let network = self.network;
+        let scope =
+            |kind, name: &str, namespace: &str, own| scope(kind, name, namespace, own, shared);
+        let of_pod = move |kind, pod: &Workload, own| scope(kind, &pod.name, &pod.namespace, own);
+        let mut all: Vec<Box<dyn FnOnce() -> Scope + Send>> = Vec::new();
+        for namespace in &network.namespaces {
+            all.push(Box::new(move || {
+                let own = self.namespace(namespace, artifacts);
+                scope(ScopeKind::Namespace, &namespace.name, &namespace.name, own)
+            }));
         }
-    }
-    for org in &network.orgs {
-        let Some(docker) = &org.docker else { continue };
-        let own = vec![("org", view.summary(org)), ("docker", variable(docker))];
-        scopes.push(scope(
-            ScopeKind::Docker,
-            &docker.name,
-            &docker.namespace,
-            own,
-        ));
-    }
-    let nodes: Vec<&Node> = network.nodes().collect();
-    scopes.par_extend(nodes.par_iter().map(|node| {
-        let kind = match node.role {
-            Role::Orderer => ScopeKind::Orderer,
-            Role::Peer => ScopeKind::Peer,
-        };
-        let own = view.node(kind, node);
-        scope(kind, &node.name, &node.namespace, own)
-    }));
-    scopes.extend(
-        network
+        for org in &network.orgs {
+            all.push(Box::new(move || {
+                scope(ScopeKind::Org, &org.name, &org.namespace, self.org(org))
+            }));
+        }
+        for org in &network.orgs {
+            let Some(ca) = &org.fabric_ca else { continue };
+            let Some(own) = self.ca(org, ca) else {
+                continue;
+            };
+            all.push(Box::new(move || of_pod(ScopeKind::Ca, ca, own)));
+        }
+        for org in &network.orgs {
+            let Some(cli) = &org.cli else { continue };
+            all.push(Box::new(move || {
+                of_pod(ScopeKind::Cli, cli, self.cli(org, cli))
+            }));
+        }
+        for org in &network.orgs {
+            for (server, own) in self.chaincodes(org, package_ids) {
+                all.push(Box::new(move || of_pod(ScopeKind::Chaincode, server, own)));
+            }
+        }
+        for org in &network.orgs {
+            let Some(docker) = &org.docker else { continue };
+            let own = vec![("org", self.summary(org)), ("docker", variable(docker))];
+            all.push(Box::new(move || of_pod(ScopeKind::Docker, docker, own)));
+        }
+        for node in network.nodes() {
+            let kind = match node.role {
+                Role::Orderer => ScopeKind::Orderer,
+                Role::Peer => ScopeKind::Peer,
+            };
+            all.push(Box::new(move || of_pod(kind, node, self.node(kind, node))));
+        }
+        for scope in network
             .kafka
             .iter()
-            .flat_map(|kafka| of_kafka(kafka, &shared)),
-    );
-    let first = network
-        .namespaces
-        .first()
-        .map_or("", |namespace| namespace.name.as_str());
-    scopes.push(scope(
-        ScopeKind::Network,
-        &network.name,
-        first,
-        vec![("monitoring", variable(&network.monitoring))],
-    ));
-    scopes
+            .flat_map(|kafka| of_kafka(kafka, shared))
+        {
+            all.push(Box::new(|| scope));
+        }
+        all.push(Box::new(move || {
+            let first = network.namespaces.first();
+            let namespace = first.map_or("", |namespace| namespace.name.as_str());
+            let own = vec![("monitoring", variable(&network.monitoring))];
+            scope(ScopeKind::Network, &network.name, namespace, own)
+        }));
+        all
+    }
 }
 
 /// The scopes of ZooKeeper and Kafka.
@@ -281,7 +275,7 @@ pub(super) fn shared(network: &Network) -> Variable {
 }
 
 /// Turns the model, keys and certificates into variables.
-struct View<'a> {
+pub struct View<'a> {
     network: &'a Network,
     material: &'a Material,
     shown: Shown,
@@ -290,7 +284,8 @@ struct View<'a> {
 }
 
 impl<'a> View<'a> {
-    fn new(network: &'a Network, material: &'a Material, shown: Shown) -> Self {
+    /// `shown` decides whether variables contain secrets.
+    pub fn new(network: &'a Network, material: &'a Material, shown: Shown) -> Self {
         // Without nodes, which have their own scopes.
         let summary = |org: &Org| {
             let mut summary = json!(org);
@@ -301,7 +296,7 @@ impl<'a> View<'a> {
             network,
             material,
             shown,
-            orgs: network.orgs.iter().map(summary).collect(),
+            orgs: network.orgs.par_iter().map(summary).collect(),
         }
     }
 
