@@ -3,10 +3,11 @@
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Mode};
+use crate::memo::Memo;
 use crate::yaml::{self, Dialect, Rules};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Whether the existing lock file is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,6 +120,9 @@ pub struct OrgLock {
     /// The signing keys of BFT consenters, by common name, which identify them in channels, too.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
+    /// A digest of the certificates whose signatures have been verified. It only saves time, and may be outdated.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub verified: String,
 }
 
 /// The genesis block of a channel.
@@ -160,6 +164,16 @@ impl Lock {
         format!("{namespace}/{name}")
     }
 
+    /// Whether both are equal except for [`OrgLock::verified`], which is no reason to change a file that users commit.
+    pub fn has_same_facts(&self, other: &Self) -> bool {
+        let facts = |lock: &Self| {
+            let mut lock = lock.clone();
+            lock.orgs.values_mut().for_each(|org| org.verified.clear());
+            lock
+        };
+        self == other || facts(self) == facts(other)
+    }
+
     /// Loads the lock file; the result is empty if there is none, or if a new network starts.
     pub fn load(file: &Path, memory: Memory, problems: &mut Problems) -> Result<Self, Stop> {
         let mut found = Problems::new();
@@ -193,10 +207,7 @@ impl Lock {
                 problems.push(Problem::new(Code::FK0113, message).at(&Place::file(file)));
                 Self::default()
             } else {
-                let tree = yaml::parse(file, &text, problems)
-                    .map(|tree| tree.merged(Dialect::Strict, problems));
-                tree.and_then(|tree| yaml::read(&tree, Rules::STRICT, problems))
-                    .unwrap_or_default()
+                Self::parse(file, &text, problems)
             };
         let is_empty =
             lock.orgs.is_empty() && lock.node_ports.is_empty() && lock.external_nodes.is_empty();
@@ -238,6 +249,20 @@ impl Lock {
         }
         problems.stop_on_errors()?;
         Ok(Some(lock))
+    }
+
+    fn parse(file: &Path, text: &str, problems: &mut Problems) -> Self {
+        // A run reads the file again when it has claimed the stores. Usually, it has not changed.
+        static KNOWN: Memo<(PathBuf, String), (Lock, Problems)> = Memo::new();
+        let (lock, found) = KNOWN.get(&(file.to_owned(), text.to_owned()), || {
+            let mut found = Problems::new();
+            let tree = yaml::parse(file, text, &mut found)
+                .map(|tree| tree.merged(Dialect::Strict, &mut found));
+            let lock = tree.and_then(|tree| yaml::read(&tree, Rules::STRICT, &mut found));
+            (lock.unwrap_or_default(), found)
+        });
+        problems.append(found);
+        lock
     }
 
     /// Writes the lock file if it has changed.

@@ -146,9 +146,8 @@ impl Signable {
             let Some(admin) = own.find(|identity| identity.msp_id() == msp.name) else {
                 continue;
             };
-            let Certificate {
-                common_name, units, ..
-            } = admin.certificate();
+            let (common_name, units) =
+                (&admin.certificate().common_name, &admin.certificate().units);
             let has_node_ous = msp.fabric_node_ous.is_some();
             let mut known = msp.units_mut();
             if has_node_ous

@@ -29,9 +29,19 @@ pub(super) fn write(label: &str, der: &[u8]) -> String {
     text
 }
 
+/// The DER of a file that has one certificate as [`write`] writes it, and nothing else. Almost all files are like this, and the `pem`
+/// crate needs longer for them than parsing X.509 does.
+pub(super) fn read_only_certificate(bytes: &[u8]) -> Option<Vec<u8>> {
+    let rest = str::from_utf8(bytes)
+        .ok()?
+        .strip_prefix("-----BEGIN CERTIFICATE-----\n")?;
+    let body = rest.strip_suffix("-----END CERTIFICATE-----\n")?;
+    STANDARD.decode(body.lines().collect::<String>()).ok()
+}
+
 /// Whether a file contains a private key of any type, even an encrypted or damaged one.
 pub(super) fn holds_private_key(bytes: &[u8]) -> bool {
-    String::from_utf8_lossy(bytes).contains("PRIVATE KEY-----")
+    memchr::memmem::find(bytes, b"PRIVATE KEY-----").is_some()
 }
 
 pub(super) struct Block<'t> {
@@ -48,17 +58,17 @@ pub(super) fn find<'t>(text: &'t str, is_wanted: impl Fn(&str) -> bool) -> Optio
         let (label, after) = rest.split_once("-----BEGIN ")?.1.split_once("-----")?;
         let (body, after) = after.split_once(&format!("-----END {label}-----"))?;
         if is_wanted(label) {
-            let is_header = |line: &&str| line.contains(':');
-            let is_encrypted = body
-                .lines()
-                .filter(is_header)
-                .any(|line| line.starts_with("DEK-Info"));
-            let columns = body
-                .lines()
-                .filter(|line| !is_header(line))
-                .flat_map(str::bytes);
+            let mut is_encrypted = false;
             let mut base64 = Zeroizing::new(Vec::with_capacity(body.len()));
-            base64.extend(columns.filter(|byte| !byte.is_ascii_whitespace()));
+            for line in body.lines() {
+                // Only headers have a colon.
+                if line.contains(':') {
+                    is_encrypted |= line.starts_with("DEK-Info");
+                } else {
+                    base64.extend_from_slice(line.as_bytes());
+                }
+            }
+            base64.retain(|byte| !byte.is_ascii_whitespace());
             let mut der = Zeroizing::new(vec![0; base64.len().div_ceil(4) * 3]);
             let length = STANDARD.decode_slice(base64.as_slice(), &mut der).ok()?;
             der.truncate(length);

@@ -8,67 +8,74 @@ use super::material::{
 };
 use super::plan::Usage;
 use super::secret::Secret;
+use super::verified;
 use crate::diag::Stop;
-use crate::network::Network;
+use crate::network::{Network, Org};
+use rayon::prelude::*;
 
 pub(super) fn assemble(
     network: &Network,
     found: Vec<FoundOrg>,
     made: Vec<String>,
 ) -> Result<Material, Stop> {
-    let mut public = Vec::new();
-    let mut keys = Vec::new();
-    for (org, found) in network.orgs.iter().zip(found) {
-        let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
-        // In the order of [`Member::all`].
-        let mut members = found.members.into_iter();
-        let mut identities = |count| -> Result<(Vec<_>, Vec<_>), Stop> {
-            members.by_ref().take(count).map(member).collect()
-        };
-        let (nodes, mut node_keys) = identities(org.nodes.len())?;
-        let (users, user_keys) = identities(org.users.len())?;
-        let mut servers = members.map(|server| tls_pair(server.tls, server.tls_ca));
-        let fabric_ca = org
-            .fabric_ca
-            .as_ref()
-            .and_then(|_| servers.next())
-            .transpose()?;
-        let (chaincodes, chaincode_keys) = servers.collect::<Result<(_, _), Stop>>()?;
-        for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
-            if node.hsm {
-                keys.identity = None;
-            }
-        }
-        let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
-        let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
-        let (fabric_ca, tls) = fabric_ca.unzip();
-        public.push(OrgPublic {
-            msp: found.msp,
-            ca,
-            tlsca,
-            nodes,
-            users,
-            authorities,
-            fabric_ca,
-            chaincodes,
-        });
-        let fabric_ca = tls.map(|tls| FabricCaKeys {
-            ca: ca_key,
-            tlsca: tlsca_key,
-            tls,
-        });
-        keys.push(OrgKeys {
-            nodes: node_keys,
-            users: user_keys,
-            fabric_ca,
-            chaincodes: chaincode_keys,
-        });
-    }
+    let orgs = network.orgs.par_iter().zip(found);
+    let orgs: Vec<_> = orgs.map(|(org, found)| of_org(org, found)).collect();
+    let (orgs, keys) = orgs.into_iter().collect::<Result<_, Stop>>()?;
     Ok(Material {
-        public: PublicMaterial { orgs: public },
+        public: PublicMaterial { orgs },
         keys,
         made,
     })
+}
+
+fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
+    let verified = verified::digest(org, &found).unwrap_or_default();
+    let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
+    // In the order of [`Member::all`].
+    let mut members = found.members.into_iter();
+    let mut identities = |count| -> Result<(Vec<_>, Vec<_>), Stop> {
+        members.by_ref().take(count).map(member).collect()
+    };
+    let (nodes, mut node_keys) = identities(org.nodes.len())?;
+    let (users, user_keys) = identities(org.users.len())?;
+    let mut servers = members.map(|server| tls_pair(server.tls, server.tls_ca));
+    let fabric_ca = org
+        .fabric_ca
+        .as_ref()
+        .and_then(|_| servers.next())
+        .transpose()?;
+    let (chaincodes, chaincode_keys) = servers.collect::<Result<(_, _), Stop>>()?;
+    for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
+        if node.hsm {
+            keys.identity = None;
+        }
+    }
+    let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
+    let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
+    let (fabric_ca, tls) = fabric_ca.unzip();
+    let public = OrgPublic {
+        msp: found.msp,
+        ca,
+        tlsca,
+        nodes,
+        users,
+        authorities,
+        fabric_ca,
+        chaincodes,
+        verified,
+    };
+    let fabric_ca = tls.map(|tls| FabricCaKeys {
+        ca: ca_key,
+        tlsca: tlsca_key,
+        tls,
+    });
+    let keys = OrgKeys {
+        nodes: node_keys,
+        users: user_keys,
+        fabric_ca,
+        chaincodes: chaincode_keys,
+    };
+    Ok((public, keys))
 }
 
 fn member(found: FoundMember) -> Result<(IdentityPublic, PairKeys), Stop> {

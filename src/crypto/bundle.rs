@@ -67,7 +67,10 @@ mod tests {
     #[test]
     fn only_the_certificate_of_that_key_is_replaced() {
         let [leaf, ca, new] = [certificate(), certificate(), certificate()];
-        let fingerprint = Certificate::parse(leaf.as_bytes()).unwrap().key_fingerprint;
+        let fingerprint = Certificate::parse(leaf.as_bytes())
+            .unwrap()
+            .key_fingerprint
+            .clone();
         let is_meant = |certificate: &Certificate| certificate.key_fingerprint == fingerprint;
         assert!(
             holds(format!("{ca}{leaf}").as_bytes(), is_meant) && !holds(ca.as_bytes(), is_meant)

@@ -2,18 +2,38 @@
 
 use super::armor;
 use super::signature::{Signature, Signed};
+use crate::memo::Memo;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
+use std::ops::Deref;
+use std::sync::Arc;
 use time::OffsetDateTime;
 use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::{FromDer, SubjectPublicKeyInfo, X509Certificate};
 
-/// A certificate read from a PEM file.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Certificate {
+/// A certificate read from a PEM file. Its clones share their data.
+#[derive(Clone)]
+pub struct Certificate(Arc<Fields>);
+
+impl Deref for Certificate {
+    type Target = Fields;
+
+    fn deref(&self) -> &Fields {
+        &self.0
+    }
+}
+
+impl PartialEq for Certificate {
+    fn eq(&self, other: &Self) -> bool {
+        self.pem == other.pem
+    }
+}
+
+impl Eq for Certificate {}
+
+/// The content of a [`Certificate`].
+pub struct Fields {
     /// The whole file.
     pub pem: Vec<u8>,
     pub der: Vec<u8>,
@@ -101,7 +121,7 @@ impl fmt::Debug for Certificate {
 pub fn key_fingerprint(pem: &[u8]) -> Option<String> {
     Certificate::parse(pem)
         .ok()
-        .map(|certificate| certificate.key_fingerprint)
+        .map(|certificate| certificate.key_fingerprint.clone())
 }
 
 /// `sha256:<hex>` of a DER SubjectPublicKeyInfo.
@@ -119,21 +139,36 @@ pub(super) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).contains("BEGIN CERT")
 }
 
+/// The content of the first `CERTIFICATE` block.
+fn first_der(bytes: &[u8]) -> Result<Vec<u8>, String> {
+    if let Some(der) = armor::read_only_certificate(bytes) {
+        return Ok(der);
+    }
+    let blocks = pem::parse_many(bytes).map_err(|e| format!("it is not a PEM file: {e}"))?;
+    let block = blocks
+        .into_iter()
+        .find(|block| block.tag() == "CERTIFICATE");
+    Ok(block
+        .ok_or("it has no `CERTIFICATE` block")?
+        .into_contents())
+}
+
 impl Certificate {
     /// The first certificate of a PEM file.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
-        let blocks = pem::parse_many(bytes).map_err(|e| format!("it is not a PEM file: {e}"))?;
-        let block = blocks
-            .into_iter()
-            .find(|b| b.tag() == "CERTIFICATE")
-            .ok_or("it has no `CERTIFICATE` block")?;
-        let der = block.into_contents();
+        // Each node has several copies of its org's CA certificates.
+        static KNOWN: Memo<Vec<u8>, Result<Certificate, String>> = Memo::new();
+        KNOWN.get(bytes, || Self::decode(bytes))
+    }
+
+    fn decode(bytes: &[u8]) -> Result<Self, String> {
+        let der = first_der(bytes)?;
         let (rest, read) = X509Certificate::from_der(&der)
             .map_err(|e| format!("its X.509 structure is damaged: {e}"))?;
         if !rest.is_empty() {
             return Err("there is extra data after its X.509 structure".to_owned());
         }
-        let mut facts = Self {
+        let mut facts = Fields {
             pem: bytes.to_vec(),
             key_fingerprint: fingerprint(read.public_key().raw),
             common_name: read
@@ -202,7 +237,7 @@ impl Certificate {
         }
         drop(read);
         facts.der = der;
-        Ok(facts)
+        Ok(Self(Arc::new(facts)))
     }
 
     /// Only its PEM block, without the rest of the file.
@@ -212,11 +247,14 @@ impl Certificate {
 
     /// All readable certificates of a PEM file.
     pub(super) fn parse_all(bytes: &[u8]) -> Vec<Self> {
-        let blocks = pem::parse_many(bytes).unwrap_or_default();
-        let of_certificates = blocks.iter().filter(|block| block.tag() == "CERTIFICATE");
-        of_certificates
-            .filter_map(|block| Self::parse(pem::encode(block).as_bytes()).ok())
-            .collect()
+        static KNOWN: Memo<Vec<u8>, Vec<Certificate>> = Memo::new();
+        KNOWN.get(bytes, || {
+            let blocks = pem::parse_many(bytes).unwrap_or_default();
+            let of_certificates = blocks.iter().filter(|block| block.tag() == "CERTIFICATE");
+            of_certificates
+                .filter_map(|block| Self::parse(pem::encode(block).as_bytes()).ok())
+                .collect()
+        })
     }
 
     /// The OU of its role, if it has one.
@@ -258,17 +296,22 @@ impl Certificate {
             .any(|authority| self.is_issued_by(authority))
     }
 
-    pub(super) fn is_issued_by(&self, authority: &Certificate) -> bool {
-        let same_id = || match (&self.authority_key_id, &authority.subject_key_id) {
+    /// Whether it has the name and the key identifier of this CA as its issuer. The signature is not verified.
+    pub(super) fn names_issuer(&self, authority: &Certificate) -> bool {
+        let same_id = match (&self.authority_key_id, &authority.subject_key_id) {
             (Some(wanted), Some(id)) => wanted == id,
             _ => true,
         };
+        same_id && authority.subject == self.issuer
+    }
+
+    pub(super) fn is_issued_by(&self, authority: &Certificate) -> bool {
         // `check` reports a CA without `CA:TRUE`. Go verifies the signature whatever the key identifiers say.
         authority.subject == self.issuer
             && match self.signed_by(authority) {
                 Signed::Yes => true,
                 Signed::No => false,
-                Signed::Unknown => same_id(),
+                Signed::Unknown => self.names_issuer(authority),
             }
     }
 
@@ -282,17 +325,7 @@ impl Certificate {
 
     /// Whether the key of that certificate signed it; names are not compared.
     pub(super) fn signed_by(&self, signer: &Certificate) -> Signed {
-        // Several checks ask for the same signature, and to verify it takes most of their time.
-        static KNOWN: Mutex<BTreeMap<[u8; 32], Signed>> = Mutex::new(BTreeMap::new());
-        let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-        let pair = Sha256::new_with_prefix(&self.der).chain_update(&signer.key_fingerprint);
-        let pair = pair.finalize().into();
-        if let Some(signed) = known().get(&pair) {
-            return *signed;
-        }
-        let signed = self.signature.made_by(signer);
-        known().insert(pair, signed);
-        signed
+        self.signature.made_by(signer)
     }
 }
 

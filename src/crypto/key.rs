@@ -1,7 +1,7 @@
 //! Reads private keys: parses the types that Fabric and company CAs use, and passes others through unchanged.
 
 use super::armor::{self, Block};
-use super::certificate::{self, Certificate};
+use super::certificate::{self, Certificate, KeyKind};
 use super::secret::Secret;
 use super::{der, signer};
 use hkdf::Hkdf;
@@ -59,6 +59,13 @@ pub(super) enum Fit {
 impl PrivateKey {
     /// The first private key of a PEM file, in PKCS#8, SEC1 or PKCS#1; `None` if it has none, or only an encrypted one.
     pub fn parse(bytes: &[u8]) -> Option<Self> {
+        let mut key = Self::without_public(bytes)?;
+        key.public = signer::public_key(&key.der, key.encoding);
+        Some(key)
+    }
+
+    /// Like [`PrivateKey::parse`], but skips computing the public key, which takes most of the time.
+    fn without_public(bytes: &[u8]) -> Option<Self> {
         let text = str::from_utf8(bytes).ok()?;
         let is_key =
             |label: &str| label.ends_with("PRIVATE KEY") && !label.starts_with("ENCRYPTED");
@@ -76,12 +83,11 @@ impl PrivateKey {
             return None;
         }
         let text = Zeroizing::new(text.to_owned());
-        let public = signer::public_key(&der, encoding);
         Some(Self {
             text,
             der,
             encoding,
-            public,
+            public: None,
         })
     }
 
@@ -131,17 +137,17 @@ impl PrivateKey {
     }
 
     /// The secret to derive passwords from: the scalar of a P-256 key, whatever its file format, otherwise the DER.
-    fn material(&self) -> Zeroizing<Vec<u8>> {
-        let is_p256 = |key: &&PublicKey| key.algorithm == Algorithm::EcdsaP256;
-        let scalar = self.public.as_ref().filter(is_p256).and_then(|_| {
+    fn material(&self, kind: &KeyKind) -> Zeroizing<Vec<u8>> {
+        let is_p256 = matches!(kind, KeyKind::Ecdsa(curve) if curve == "P-256");
+        let scalar = || {
             let in_pkcs8 = |der| der::content(der::children(der)?.get(2)?);
             let sec1 = match self.encoding {
                 Encoding::Pkcs8 => in_pkcs8(&self.der)?,
                 Encoding::Sec1 | Encoding::Pkcs1 => &self.der,
             };
             der::content(der::children(sec1)?.get(1)?)
-        });
-        let Some(scalar) = scalar else {
+        };
+        let Some(scalar) = scalar().filter(|_| is_p256) else {
             return self.der.clone();
         };
         // Some tools leave out leading zeros.
@@ -163,10 +169,10 @@ impl fmt::Debug for PrivateKey {
 pub fn password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
     let value = key
         .expose()
-        .and_then(|text| PrivateKey::parse(text.as_bytes()))
+        .and_then(|text| PrivateKey::without_public(text.as_bytes()))
         .and_then(|key| {
             let mut derived = Zeroizing::new([0u8; 16]);
-            let expanded = Hkdf::<Sha256>::new(None, &key.material())
+            let expanded = Hkdf::<Sha256>::new(None, &key.material(&identity.key_kind))
                 .expand(purpose.as_bytes(), derived.as_mut_slice());
             expanded
                 .ok()

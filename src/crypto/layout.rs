@@ -55,7 +55,9 @@ pub(super) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
         Member::FabricCa(_) => FABRIC_CA,
         Member::Chaincode(_) => CHAINCODES,
     };
-    org.dir().join(section).join(member.common_name())
+    let mut dir = org.dir();
+    dir.extend([section, member.common_name()]);
+    dir
 }
 
 /// The MSP of a member.

@@ -9,7 +9,7 @@ use crate::store::Store;
 use std::ffi::OsStr;
 use std::fmt;
 use std::path::{Component, Path};
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
 /// A public file of an MSP folder. It contains no private key.
 #[derive(Clone)]
@@ -18,7 +18,7 @@ pub struct PemFile {
     /// The whole file, including text around the PEM blocks.
     pub bytes: Vec<u8>,
     /// Parsed only once, because several checks need it.
-    certificate: OnceLock<Result<Arc<Certificate>, String>>,
+    certificate: OnceLock<Result<Certificate, String>>,
 }
 
 impl PemFile {
@@ -34,8 +34,8 @@ impl PemFile {
     pub(super) fn certificate(&self) -> Result<&Certificate, &str> {
         let read = self
             .certificate
-            .get_or_init(|| Certificate::parse(&self.bytes).map(Arc::new));
-        read.as_deref().map_err(String::as_str)
+            .get_or_init(|| Certificate::parse(&self.bytes));
+        read.as_ref().map_err(String::as_str)
     }
 }
 

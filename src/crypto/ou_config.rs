@@ -1,6 +1,7 @@
 //! Reads `config.yaml` of an MSP folder, which defines roles by organizational units (OUs).
 
 use crate::diag::{Code, Place, Problem, Problems};
+use crate::memo::Memo;
 use crate::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
 use serde::Deserialize;
 use std::path::Path;
@@ -126,8 +127,12 @@ impl OuConfig {
 
     /// The same for a file whose problems have been reported.
     pub fn of_judged(bytes: Option<&Vec<u8>>) -> Self {
-        let mut reported_before = Problems::new();
-        Self::read(Path::new("config.yaml"), bytes, &mut reported_before)
+        // Each channel of an org asks several times.
+        static KNOWN: Memo<Option<Vec<u8>>, OuConfig> = Memo::new();
+        KNOWN.get(&bytes.cloned(), || {
+            let mut reported_before = Problems::new();
+            Self::read(Path::new("config.yaml"), bytes, &mut reported_before)
+        })
     }
 }
 

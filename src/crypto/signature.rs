@@ -7,6 +7,7 @@ use ring::signature::{
     RSA_PKCS1_1024_8192_SHA512_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA384, UnparsedPublicKey,
     VerificationAlgorithm,
 };
+use std::sync::OnceLock;
 use x509_parser::x509::AlgorithmIdentifier;
 
 /// The result of a verification.
@@ -19,12 +20,13 @@ pub(super) enum Signed {
 }
 
 /// The signature on a certificate.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Signature {
     message: Vec<u8>,
     /// The algorithm's object identifier.
     algorithm: String,
     bytes: Vec<u8>,
+    /// The fingerprint of the key that is known to have made it. Several checks ask, and verifying takes most of their time.
+    signer: OnceLock<String>,
 }
 
 const ECDSA: &str = "1.2.840.10045.4.";
@@ -37,6 +39,7 @@ impl Signature {
             message: message.to_vec(),
             algorithm: algorithm.algorithm.to_id_string(),
             bytes: bytes.to_vec(),
+            signer: OnceLock::new(),
         }
     }
 
@@ -47,6 +50,9 @@ impl Signature {
 
     /// Whether the key of this certificate made it.
     pub fn made_by(&self, signer: &Certificate) -> Signed {
+        if self.signer.get() == Some(&signer.key_fingerprint) {
+            return Signed::Yes;
+        }
         let is_of_kind = match &signer.key_kind {
             KeyKind::Ecdsa(_) => self.is_ecdsa(),
             KeyKind::Rsa(_) => self.algorithm.starts_with(RSA),
@@ -61,9 +67,17 @@ impl Signature {
         };
         let key = UnparsedPublicKey::new(algorithm, &signer.public_key);
         match key.verify(&self.message, &self.bytes) {
-            Ok(()) => Signed::Yes,
+            Ok(()) => {
+                self.mark_valid(signer);
+                Signed::Yes
+            }
             Err(_) => Signed::No,
         }
+    }
+
+    /// Records that the key of this certificate made it, so that [`Signature::made_by`] does not verify it. The caller must be sure.
+    pub fn mark_valid(&self, signer: &Certificate) {
+        self.signer.get_or_init(|| signer.key_fingerprint.clone());
     }
 
     fn verification(&self, key: &KeyKind) -> Option<&'static dyn VerificationAlgorithm> {

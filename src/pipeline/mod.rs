@@ -128,9 +128,14 @@ fn network_remembered(
     purpose: Purpose,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    let inputs = input::load(project, problems)?;
-    let mut lock = lock(project, memory, problems)?;
-    let network = resolve(project, &inputs, &mut lock, purpose, problems)?;
+    let mut of_lock = Problems::new();
+    let (inputs, lock) = rayon::join(
+        || input::load(project, problems),
+        || lock(project, memory, &mut of_lock),
+    );
+    let inputs = inputs?;
+    problems.append(of_lock);
+    let network = resolve(project, &inputs, &mut lock?, purpose, problems)?;
     match &project.channel {
         Some(choice) => only(network, choice, problems),
         None => Ok(network),

@@ -210,14 +210,16 @@ impl Check<'_> {
                 "`tls/ca.crt`",
             ),
         };
+        if certificate.is_issued_by_one_of(&authorities) {
+            return None;
+        }
+
         let folder = match usage {
             Usage::Identity => layout::member_msp(self.org, member).join("cacerts"),
             Usage::Tls => layout::tls_ca(self.org, member),
         };
         let is_to_come = |file: &PublicFile| file.path.starts_with(&folder);
-        if authorities.is_empty() && (usage == Usage::Tls || to_come.iter().any(is_to_come))
-            || certificate.is_issued_by_one_of(&authorities)
-        {
+        if authorities.is_empty() && (usage == Usage::Tls || to_come.iter().any(is_to_come)) {
             return None;
         }
         let message = format!(

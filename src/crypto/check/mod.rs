@@ -223,6 +223,14 @@ impl<'a> Check<'a> {
             return Vec::new();
         }
         let (own, org) = (&found.msp, &self.found.msp);
+        // Usually, it is a copy of the org's folder with the member's own certificate.
+        if self.missing.is_empty()
+            && own.config == org.config
+            && own.certificates().eq(org.certificates())
+        {
+            return Vec::new();
+        }
+
         let dir = layout::member_msp(self.org, member);
         let mut problems = Problems::new();
         let config = match own.config == org.config {

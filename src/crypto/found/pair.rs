@@ -90,10 +90,11 @@ pub struct KeyFile {
 
 impl KeyFile {
     pub fn read(path: PathBuf, bytes: &SecretBytes) -> Self {
+        let key = PrivateKey::parse(bytes.expose());
         Self {
             path,
-            key: PrivateKey::parse(bytes.expose()),
-            is_encrypted: key::is_encrypted(bytes.expose()),
+            is_encrypted: key.is_none() && key::is_encrypted(bytes.expose()),
+            key,
         }
     }
 

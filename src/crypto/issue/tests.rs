@@ -47,10 +47,11 @@ fn signatures_are_low_s() {
 
 #[test]
 fn a_leaf_never_begins_before_its_authority() {
-    let (org, mut certificate, issuer, key) = org();
+    let (org, certificate, issuer, key) = org();
     assert!(leaf(&org, &issuer, Usage::Tls).not_before >= certificate.not_before);
-    certificate.not_before = now() + Duration::days(1);
-    certificate.not_after += Duration::days(100);
+    let profile = Profile::of_authority(&org, Usage::Identity);
+    let pem = authority(&profile, &key, now() + Duration::days(1)).unwrap();
+    let certificate = Certificate::parse(pem.as_bytes()).unwrap();
     let later = Issuer::open(&certificate, &key).unwrap();
     let made = leaf(&org, &later, Usage::Tls);
     assert_eq!(
@@ -98,7 +99,7 @@ fn key_identifiers_are_whole_hashes_and_leaves_have_only_their_authoritys() {
     );
     let made = leaf(&org, &issuer, Usage::Identity);
     assert_eq!(
-        (made.subject_key_id, made.authority_key_id),
+        (made.subject_key_id.clone(), made.authority_key_id.clone()),
         (None, Some(id))
     );
 }

@@ -1,7 +1,6 @@
 //! Generates what a member lacks: a whole new folder, or the missing files of an existing one.
 
 use super::{File, Maker, NewMember, NewPair, NewPairs, Sources};
-use crate::crypto::certificate::Certificate;
 use crate::crypto::found::{self, FoundMember, FoundPair, Pair};
 use crate::crypto::layout;
 use crate::crypto::missing::{Content, PublicFile};
@@ -35,7 +34,7 @@ impl Maker<'_> {
             }));
             files.push(File {
                 path: layout::certificate(self.org, member, *usage),
-                bytes: certificate.as_bytes(),
+                bytes: &certificate.pem,
                 mode: Mode::Public,
             });
         }
@@ -65,8 +64,7 @@ impl Maker<'_> {
         let member = self.members[index];
         let mut whole = |usage: Usage| {
             let pair = made.pairs.iter_mut().find(|pair| pair.usage == usage)?;
-            let certificate = Certificate::parse(pair.certificate.as_bytes()).ok()?;
-            let pair = Pair::Whole(certificate, pair.key.take()?);
+            let pair = Pair::Whole(pair.certificate.clone(), pair.key.take()?);
             let path = layout::certificate(self.org, member, usage);
             Some(FoundPair::new(path, pair))
         };

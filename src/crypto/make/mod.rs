@@ -121,7 +121,7 @@ struct NewPair {
     usage: Usage,
     /// `None` if the key existed before.
     key: Option<PrivateKey>,
-    certificate: String,
+    certificate: Certificate,
 }
 
 /// A file to write.
@@ -155,7 +155,7 @@ impl NewPairs<'_> {
         self.pairs
             .iter()
             .find(|pair| pair.usage == Usage::Identity)
-            .map(|pair| pair.certificate.as_bytes())
+            .map(|pair| pair.certificate.pem.as_slice())
     }
 }
 
@@ -286,11 +286,13 @@ impl Maker<'_> {
             let issuer = issuer.ok_or_else(|| {
                 Stop::Internal("a certificate was planned without an issuer".to_owned())
             })?;
-            let certificate = issuer.issue(
+            let pem = issuer.issue(
                 &Profile::of_member(self.org, member, *usage),
                 public,
                 self.now,
             )?;
+            let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
+            certificate.signature.mark_valid(&issuer.certificate);
             Ok(NewPair {
                 usage: *usage,
                 key: new,

@@ -70,10 +70,10 @@ fn a_renewed_certificate_keeps_key_subject_and_names_and_takes_those_of_today() 
     assert_eq!(
         (
             made.extended_usage,
-            made.subject_key_id,
-            made.authority_key_id
+            &made.subject_key_id,
+            &made.authority_key_id
         ),
-        (old.extended_usage, None, ca.subject_key_id)
+        (old.extended_usage, &None, &ca.subject_key_id)
     );
 }
 

@@ -128,3 +128,32 @@ fn damaged_files_are_problems_and_no_panics() {
         }
     }
 }
+
+#[test]
+fn a_wrong_signature_is_found_although_the_lock_file_has_a_digest() {
+    let case = Case::made();
+    assert!(case.lock.orgs.values().all(|org| !org.verified.is_empty()));
+    damage_signature(&case, &format!("{PEER}/tls/server.crt"));
+    assert_eq!(case.codes(), [Code::FK0309]);
+}
+
+#[test]
+fn a_wrong_signature_that_is_only_a_warning_is_reported_in_every_run() {
+    let mut case = Case::made();
+    damage_signature(
+        &case,
+        "peerOrganizations/org1.example.com/users/User1@org1.example.com/tls/client.crt",
+    );
+    case.run()
+        .0
+        .unwrap()
+        .remember(&case.network, &mut case.lock);
+    assert_eq!(case.codes(), [Code::FK0309]);
+}
+
+fn damage_signature(case: &Case, file: &str) {
+    let certificate = Certificate::parse(&fs::read(&case.path(file)).unwrap()).unwrap();
+    let mut der = certificate.der.clone();
+    *der.last_mut().unwrap() ^= 1;
+    case.overwrite(file, armor::write("CERTIFICATE", &der).as_bytes());
+}
