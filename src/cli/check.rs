@@ -36,6 +36,8 @@ impl Args {
             print(&of_nodes(&checked, &project.repeated()))?;
             removed::say(&checked.network, &checked.growth.removed);
         }
+        // The program ends here, and freeing a large network takes time.
+        std::mem::forget(checked);
         Ok(())
     }
 

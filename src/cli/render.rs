@@ -254,6 +254,8 @@ impl Args {
             SecretsArg::Store => objects.iter().map(of_store).collect(),
             _ => String::new(),
         };
+        // The program ends soon, and freeing a large network takes time. The keys are still dropped, and so wiped.
+        std::mem::forget(made.network);
         Ok(Rendered {
             objects,
             entries,

@@ -82,13 +82,16 @@ impl Mode {
 
 /// The bytes of a file, or `None` if it does not exist.
 pub fn read_if_there(path: &Path) -> Result<Option<Vec<u8>>> {
-    if_there(path, "read", fs::read(path))
+    // Most files are certificates that fit into this buffer. `take` avoids asking the system for the size of each one.
+    let mut bytes = Vec::with_capacity(1024);
+    let read = fs::File::open(path).and_then(|file| file.take(u64::MAX).read_to_end(&mut bytes));
+    if_there(path, "read", read.map(|_| bytes))
 }
 
 /// Like [`read_if_there`], for a file that may contain a private key.
 pub fn read_secret_if_there(path: &Path) -> Result<Option<SecretBytes>> {
     let read = || {
-        let mut file = fs::File::open(path)?;
+        let file = fs::File::open(path)?;
         // One byte more than the file, so that reading its end does not move the buffer. If the file grows meanwhile, the buffer is
         // moved, and a copy stays in memory.
         let length = usize::try_from(file.metadata()?.len())
@@ -98,7 +101,7 @@ pub fn read_secret_if_there(path: &Path) -> Result<Option<SecretBytes>> {
         bytes
             .try_reserve_exact(length)
             .map_err(|_| io::ErrorKind::OutOfMemory)?;
-        let read = file.read_to_end(&mut bytes);
+        let read = file.take(u64::MAX).read_to_end(&mut bytes);
         let bytes = SecretBytes::new(bytes);
         read.map(|_| bytes)
     };

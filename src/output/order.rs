@@ -39,6 +39,6 @@ pub fn ordered(objects: &[Object]) -> Vec<&Object> {
             .unwrap_or(KINDS.len())
     };
     let mut ordered: Vec<&Object> = objects.iter().collect();
-    ordered.sort_by_key(rank);
+    ordered.sort_by_cached_key(rank);
     ordered
 }

@@ -2,12 +2,16 @@
 
 use super::order::ordered;
 use crate::render::Object;
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 
 /// Writes every object, after `---` and a comment with its template's name.
 pub fn stream(objects: &[Object], out: &mut dyn Write) -> io::Result<()> {
+    // stdout would write each object separately.
+    let mut out = BufWriter::with_capacity(64 * 1024, out);
     for object in ordered(objects) {
-        out.write_all(document(object).as_bytes())?;
+        for part in parts(object) {
+            out.write_all(part.as_bytes())?;
+        }
     }
     out.flush()
 }
@@ -17,5 +21,9 @@ pub const MARK: &str = "---\n# Source: ";
 
 /// An object as a YAML document.
 pub fn document(object: &Object) -> String {
-    format!("{MARK}{}\n{}", object.template, object.text())
+    parts(object).concat()
+}
+
+fn parts(object: &Object) -> [&str; 4] {
+    [MARK, &object.template, "\n", object.text()]
 }
