@@ -31,6 +31,8 @@ fn main() {
                 project.join("crypto-config.yaml"),
             )
             .unwrap();
+            // fabkube flushes the whole disk, so it would also wait for the files that cryptogen has left unflushed.
+            seconds(&mut Command::new("sync"));
             ours.push(seconds(
                 Command::new(env!("CARGO_BIN_EXE_fabkube"))
                     .args(["crypto", "generate"])

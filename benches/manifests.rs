@@ -1,63 +1,111 @@
-//! How long manifests take: `cargo bench --bench manifests` renders networks of 100 and 1,000 peers, with keys and blocks already there,
-//! and prints figures. Where `HELM` names Helm, and `PIVT` the chart `hlf-kube` of <https://github.com/hyfen-nl/PIVT> without its
-//! dependency on Kafka, Helm renders the same in turn. `FABKUBE_BENCH_RUNS` says how often (5). Judge by the ratio: machines differ, and so
-//! do minutes.
+//! `cargo bench --bench manifests` measures `render` and `check` for the sample and for 100 and 1,000 peers, with existing keys and
+//! blocks. If `HELM` names Helm, and `PIVT` the chart `hlf-kube` of <https://github.com/hyfen-nl/PIVT> without its dependency on Kafka,
+//! Helm renders the large networks in turn. `FABKUBE_BENCH_RUNS` sets the number of runs (5). Compare ratios, because times vary.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 
 mod shared;
 
-use shared::{beside, figures, seconds};
-use std::path::{Path, PathBuf};
-use std::process::Command;
-
-const PEERS: usize = 10;
+use shared::{beside, figures, median, seconds};
+use std::io::Read;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use tempfile::TempDir;
 
 fn main() {
-    let runs = shared::runs();
-    let helm = std::env::var_os("HELM").zip(std::env::var_os("PIVT"));
-    println!("orgs × peers, 3 Raft orderers; seconds by the clock: median (least, most) of {runs}");
-    for orgs in [10, 100] {
-        let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let fabkube = || {
-            let mut command = Command::new(env!("CARGO_BIN_EXE_fabkube"));
-            command.current_dir(dir.path());
-            command
-        };
-        let names = (1..=orgs).flat_map(|i| ["--org".to_owned(), format!("Org{i}")]);
-        let peers = ["--peers".to_owned(), PEERS.to_string()];
-        seconds(fabkube().arg("init").args(names).args(peers));
-        seconds(fabkube().arg("render"));
-        let chart = helm
-            .as_ref()
-            .map(|(_, pivt)| chart(dir.path(), pivt.as_ref()));
-        let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-        for _ in 0..runs {
-            ours.push(seconds(fabkube().arg("render")));
-            if let (Some((helm, _)), Some(chart)) = (&helm, &chart) {
-                let files = ["-f", "network.yaml", "-f", "crypto-config.yaml"];
-                let mut template = Command::new(helm);
-                template.arg("template").arg(chart).args(files);
-                theirs.push(seconds(template.current_dir(dir.path())));
-            }
-        }
-        println!(
-            "{orgs:>4} × {PEERS}   fabkube {}{}",
-            figures(&ours),
-            beside(&ours, "helm", &theirs)
+    println!(
+        "seconds by the clock: median (least, most) of {}",
+        shared::runs()
+    );
+    let sample = folder();
+    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("samples");
+    copy(&samples.join("."), sample.path());
+    seconds(&mut fabkube(sample.path(), "render"));
+    measure("samples", sample.path(), None);
+
+    let [small, large] = [10, 100].map(|orgs| {
+        let dir = folder();
+        let names = (1..=orgs).map(|i| format!("--org=Org{i}"));
+        seconds(fabkube(dir.path(), "init").args(names).arg("--peers=10"));
+        seconds(&mut fabkube(dir.path(), "render"));
+        let time = measure(
+            &format!("{orgs} orgs with 10 peers each"),
+            dir.path(),
+            helm(dir.path()),
         );
-    }
+        if let Some(megabytes) = peak_megabytes(dir.path()) {
+            println!("  memory {megabytes} MB");
+        }
+        time
+    });
+    println!("1,000 peers take {:.1} times as long as 100", large / small);
 }
 
-/// A copy of the chart with the keys and blocks of the network, as PIVT's `init.sh` makes it.
-fn chart(project: &Path, pivt: &Path) -> PathBuf {
+/// Prints the times of a project, and returns the median of `render`.
+fn measure(title: &str, project: &Path, mut helm: Option<Command>) -> f64 {
+    let (mut render, mut check, mut theirs) = (Vec::new(), Vec::new(), Vec::new());
+    for _ in 0..shared::runs() {
+        render.push(seconds(&mut fabkube(project, "render")));
+        check.push(seconds(&mut fabkube(project, "check")));
+        theirs.extend(helm.as_mut().map(seconds));
+    }
+    println!("{title}");
+    println!(
+        "  render {}{}",
+        figures(&render),
+        beside(&render, "helm", &theirs)
+    );
+    println!(
+        "  check  {}{}",
+        figures(&check),
+        beside(&check, "render", &render)
+    );
+    median(&render)
+}
+
+/// The peak memory of `render`, on Linux. When it starts to print, it has rendered everything, and waits for the full pipe.
+fn peak_megabytes(project: &Path) -> Option<u64> {
+    let mut render = fabkube(project, "render")
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    render
+        .stdout
+        .as_mut()
+        .unwrap()
+        .read_exact(&mut [0])
+        .unwrap();
+    let status = std::fs::read_to_string(format!("/proc/{}/status", render.id()));
+    render.wait_with_output().unwrap();
+
+    let status = status.ok()?;
+    let kibibytes = status.split_once("VmHWM:")?.1.split_whitespace().next()?;
+    Some(kibibytes.parse::<u64>().ok()? * 1024 / 1_000_000)
+}
+
+/// `helm template` for a copy of the chart with the keys and blocks of the project, as PIVT's `init.sh` creates it.
+fn helm(project: &Path) -> Option<Command> {
+    let mut helm = Command::new(std::env::var_os("HELM")?);
     let chart = project.join("hlf-kube");
-    let copy = |from: &Path, to: &Path| {
-        seconds(Command::new("cp").arg("-r").arg(from).arg(to));
-    };
-    copy(pivt, &chart);
+    copy(std::env::var_os("PIVT")?.as_ref(), &chart);
     for name in ["crypto-config", "channel-artifacts", "configtx.yaml"] {
         copy(&project.join(name), &chart.join(name));
     }
-    chart
+    helm.current_dir(project).arg("template").arg(chart);
+    helm.args(["-f", "network.yaml", "-f", "crypto-config.yaml"]);
+    Some(helm)
+}
+
+fn fabkube(project: &Path, command: &str) -> Command {
+    let mut fabkube = Command::new(env!("CARGO_BIN_EXE_fabkube"));
+    fabkube.current_dir(project).arg(command);
+    fabkube
+}
+
+fn folder() -> TempDir {
+    tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap()
+}
+
+fn copy(from: &Path, to: &Path) {
+    seconds(Command::new("cp").arg("-r").arg(from).arg(to));
 }
