@@ -14,7 +14,7 @@ use tempfile::TempDir;
 
 fn main() {
     println!(
-        "seconds by the clock: median (least, most) of {}",
+        "wall-clock seconds: median (min, max) of {}",
         shared::runs()
     );
     let sample = folder();

@@ -164,7 +164,7 @@ impl Lock {
         format!("{namespace}/{name}")
     }
 
-    /// Whether both are equal except for [`OrgLock::verified`], which is no reason to change a file that users commit.
+    /// Whether both are equal except for [`OrgLock::verified`], which does not justify changing a file that users commit.
     pub fn has_same_facts(&self, other: &Self) -> bool {
         let facts = |lock: &Self| {
             let mut lock = lock.clone();

@@ -31,7 +31,7 @@ pub(super) fn write(label: &str, der: &[u8]) -> String {
 
 /// The DER of a file that has one certificate as [`write`] writes it, and nothing else. Almost all files are like this, and the `pem`
 /// crate needs longer for them than parsing X.509 does.
-pub(super) fn read_only_certificate(bytes: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn read_single_certificate(bytes: &[u8]) -> Option<Vec<u8>> {
     let rest = str::from_utf8(bytes)
         .ok()?
         .strip_prefix("-----BEGIN CERTIFICATE-----\n")?;

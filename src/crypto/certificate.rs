@@ -141,7 +141,7 @@ pub(super) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
 
 /// The content of the first `CERTIFICATE` block.
 fn first_der(bytes: &[u8]) -> Result<Vec<u8>, String> {
-    if let Some(der) = armor::read_only_certificate(bytes) {
+    if let Some(der) = armor::read_single_certificate(bytes) {
         return Ok(der);
     }
     let blocks = pem::parse_many(bytes).map_err(|e| format!("it is not a PEM file: {e}"))?;

@@ -127,7 +127,7 @@ impl OuConfig {
 
     /// The same for a file whose problems have been reported.
     pub fn of_judged(bytes: Option<&Vec<u8>>) -> Self {
-        // Each channel of an org asks several times.
+        // An org's file is read several times for each of its channels.
         static KNOWN: Memo<Option<Vec<u8>>, OuConfig> = Memo::new();
         KNOWN.get(&bytes.cloned(), || {
             let mut reported_before = Problems::new();

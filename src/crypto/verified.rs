@@ -1,8 +1,8 @@
-//! Avoids verifying the same signatures in every run, which would take a third of the time of `render`.
+//! Avoids verifying the same signatures in every run.
 //!
 //! `fabkube.lock` has a digest of each org's certificates and of the keys that signed them. It only says that these signatures are
 //! valid, which cannot change over time. If the digest differs, they are verified again. Dates, names and private keys are checked in
-//! every run, and `crypto verify` ignores the digest.
+//! every run, and `crypto verify` ignores the digest. It detects changed files, but anyone who can edit the lock file can forge it.
 
 use super::certificate::Certificate;
 use super::found::FoundOrg;

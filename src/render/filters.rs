@@ -5,6 +5,7 @@ use super::overlay::overlay;
 use crate::yaml;
 use minijinja::value::Value;
 use minijinja::{Error, ErrorKind, Output, State};
+use std::fmt::Write;
 
 /// Jinja's own test, but an undefined value is an error.
 pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
@@ -25,7 +26,13 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
     } else if !leaves_gap(out, value) {
         let json = serde_json::to_string(value)
             .map_err(|e| Error::new(ErrorKind::BadSerialization, e.to_string()))?;
-        out.write_str(&json)?;
+        // JSON allows some characters that YAML refuses or reads as line ends.
+        for c in json.chars() {
+            match yaml::is_printable(c) {
+                true => out.write_char(c)?,
+                false => write!(out, "\\u{:04x}", u32::from(c))?,
+            }
+        }
     }
     Ok(())
 }

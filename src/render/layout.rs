@@ -17,6 +17,11 @@ const GAP: u8 = 0xff;
 /// For the parser, a gap is a string of this character (for private use in Unicode) and the index of its value.
 const MARK: char = '\u{e000}';
 
+/// In bytes. Parsers refuse keys of more than 1024 characters, and an escaped byte takes up to four.
+const LONGEST_KEY: usize = 250;
+/// The parser refuses more than 128 levels.
+const DEEPEST_LEVEL: usize = 100;
+
 thread_local! {
     /// Passes a value from [`leaves_gap`] to [`Draft`], because minijinja passes only text between them.
     static OFFERED: Cell<Option<Value>> = const { Cell::new(None) };
@@ -85,8 +90,8 @@ struct Gap {
 }
 
 impl Layout {
-    /// The documents of a draft. `None` if it is not valid YAML, or unless each gap is exactly one whole value: a gap can also be in a
-    /// comment or a longer string, or be repeated by an alias.
+    /// The documents of a draft. `None` if it is not valid YAML, or if a gap is not exactly one whole value: it can also be in a comment
+    /// or a longer string, or be repeated by an alias.
     pub fn parse(draft: &Draft) -> Option<Vec<Self>> {
         let mut text = String::new();
         for (index, part) in draft.text.split(|byte| *byte == GAP).enumerate() {
@@ -150,7 +155,7 @@ fn index_of(gap: &str) -> Option<usize> {
     gap.strip_prefix(MARK)?.parse().ok()
 }
 
-/// Writes a value as canonical YAML. `None` for rare values that JSON changes, such as fractions and keys that are not strings.
+/// Writes a value as canonical YAML. `None` for rare values that the parser may change or refuse, such as fractions.
 fn write(position: Position, out: &mut String, value: &Value) -> Option<()> {
     match value.kind() {
         ValueKind::String => position.string(out, value.as_str()?),
@@ -159,6 +164,7 @@ fn write(position: Position, out: &mut String, value: &Value) -> Option<()> {
         ValueKind::Number if value.is_integer() => {
             position.plain(out, &value.as_i64()?.to_string());
         }
+        _ if position.inner_level() > DEEPEST_LEVEL => return None,
         ValueKind::Seq if value.len()? == 0 => position.plain(out, "[]"),
         ValueKind::Map if value.len()? == 0 => position.plain(out, "{}"),
         ValueKind::Seq => {
@@ -168,7 +174,8 @@ fn write(position: Position, out: &mut String, value: &Value) -> Option<()> {
         }
         ValueKind::Map => {
             for (index, (key, item)) in value.as_object()?.try_iter_pairs()?.enumerate() {
-                write(position.key(out, index, key.as_str()?), out, &item)?;
+                let key = key.as_str().filter(|key| key.len() <= LONGEST_KEY)?;
+                write(position.key(out, index, key), out, &item)?;
             }
         }
         _ => return None,

@@ -62,7 +62,7 @@ pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Whether every reader accepts the character unescaped. Tabs and line ends do not count.
-fn is_printable(c: char) -> bool {
+pub fn is_printable(c: char) -> bool {
     match c {
         ' '..='~' => true,
         // Unicode's line ends, the byte order mark, and noncharacters.

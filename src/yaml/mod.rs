@@ -34,6 +34,7 @@ pub use assign::{Assignment, SetKind, assignments};
 pub use documents::documents;
 pub use edit::Step;
 pub use free::{Free, FreeMap};
+pub use literal::is_printable;
 pub use merge::Dialect;
 pub use node::{Content, Node, Scalar, Style};
 pub use parse::parse;

@@ -112,7 +112,8 @@ impl Position {
         indent(out, self.inner_level());
     }
 
-    fn inner_level(self) -> usize {
+    /// The indentation of the entries of a list or map at this position.
+    pub fn inner_level(self) -> usize {
         match self {
             Self::Document => 0,
             Self::Key(level) | Self::Item(level) => level + 1,

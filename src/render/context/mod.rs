@@ -38,8 +38,8 @@ impl From<Secrets> for Shown {
 }
 
 impl View<'_> {
-    /// Calls `each` for all scopes of the network in parallel, and returns the results in the order of the model. Each scope is built
-    /// right before its call, because the variables of all nodes together need a lot of memory.
+    /// Calls `each` for all scopes of the network in parallel, and returns the results in the order of the model. The scope of a node
+    /// is built right before its call, because the variables of all nodes together need a lot of memory.
     pub fn map_scopes<T: Send>(
         &self,
         artifacts: &Artifacts,

@@ -23,6 +23,8 @@ pub struct Engine<'a> {
     templates: &'a Templates,
     /// By the text of their draft.
     layouts: Memo<Vec<u8>, Option<Arc<[Layout]>>>,
+    /// Whether templates use Jinja's `namespace()`, the only value that can change before its gap is filled.
+    has_mutable_values: bool,
 }
 
 impl<'a> Engine<'a> {
@@ -58,6 +60,9 @@ impl<'a> Engine<'a> {
             environment,
             templates,
             layouts: Memo::new(),
+            has_mutable_values: templates
+                .users()
+                .any(|template| template.text.contains("namespace(")),
         })
     }
 
@@ -104,6 +109,10 @@ impl<'a> Engine<'a> {
 
     /// The same as [`Engine::parsed`], but much faster. `None` if the template has a problem, or its output has no [`Layout`].
     fn filled(&self, template: &Template, variables: &Value) -> Option<Vec<Object>> {
+        if self.has_mutable_values {
+            return None;
+        }
+
         let mut draft = Draft::new(template);
         let compiled = self.environment.get_template(&template.name).ok()?;
         compiled.render_captured_to(variables, &mut draft).ok()?;

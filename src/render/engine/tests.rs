@@ -83,7 +83,7 @@ fn without_layout(body: &str) -> Vec<serde_json::Value> {
     let own = templates.get("peer/own.yaml.j2").unwrap();
     let engine = Engine::new(&templates).unwrap();
     let values = json!([
-        "a", "", "yes", "a: b", " a\n\nb\n", "\u{e000}0", -7, 1.5, true, null, [], {},
+        "a", "", "yes", "a: b", " a\n\nb\n", "\u{e000}0", "a\u{85} \u{2028}\u{7f}", -7, 1.5, true, null, [], {},
         [[1, 2], {"a": "b\nc", "on": [{}]}], {"8080": {"b": [null]}, "a": 1},
     ]);
     let mut left = Vec::new();
@@ -124,6 +124,8 @@ fn a_layout_never_changes_the_output() {
         "# a: {{ 1 }}\nb: [{{ peer }}]",
         "# a: {{ 1 }}\nb: &b {c: {{ peer }}}\nd: *b",
         "a: {{ {1: peer} }}",
+        "a: {{ {'k' * 1100: 1} }}",
+        "{% set n = namespace(v=1) %}a: {{ n }}\n{% set n.v = 2 %}b: {{ n }}",
         "a: {{ peer }}\na: 1",
         "{% set b %}c: {{ peer }}{% endset %}a: {{ b | sha256 }}",
         "{% macro b() %}c: {{ peer }}{% endmacro %}a: {{ b() | length }}",
