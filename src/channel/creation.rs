@@ -3,7 +3,7 @@
 
 use super::block::{now, transaction};
 use super::delta::config_update;
-use super::proto::common::Timestamp;
+use super::proto::common::{ChannelHeader, Envelope, Payload, Timestamp};
 use super::proto::configtx::{
     ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,
 };
@@ -12,6 +12,7 @@ use super::proto::msp::MspConfig;
 use super::{Hosts, encoder};
 use crate::diag::{Code, Problem, Problems, Severity, Stop};
 use crate::network::{Channel, MemberOrg, Network};
+use prost::Message;
 use std::collections::BTreeMap;
 
 const APPLICATION: &str = "Application";
@@ -52,6 +53,21 @@ pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
         .get_or_insert_default()
         .add_value("Consortium", &Consortium { name }, "");
     Ok(wrapped(channel_id, &update, Some(now())))
+}
+
+/// An unsigned transaction without its time, for manifests, which must be the same in every run. `peer` replaces the header when it
+/// signs (fabric `internal/peer/channel/create.go`, `sanityCheckAndSignConfigTx`). Fails if the bytes are not a transaction.
+pub fn without_time(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
+    let damaged = |error: prost::DecodeError| Stop::Internal(error.to_string());
+    let mut envelope = Envelope::decode(transaction).map_err(damaged)?;
+    let mut payload = Payload::decode(&*envelope.payload).map_err(damaged)?;
+    let header = payload.header.get_or_insert_default();
+    let mut channel = ChannelHeader::decode(&*header.channel_header).map_err(damaged)?;
+
+    channel.timestamp = None;
+    header.channel_header = channel.encode_to_vec();
+    envelope.payload = payload.encode_to_vec();
+    Ok(envelope.encode_to_vec())
 }
 
 /// A file for the folder of artifacts, such as a transaction.
@@ -240,4 +256,22 @@ fn root(application: ConfigGroup) -> ConfigGroup {
 
 fn wrapped(channel_id: &str, update: &ConfigUpdate, time: Option<Timestamp>) -> Vec<u8> {
     transaction(channel_id, &ConfigUpdateEnvelope::unsigned(update), time)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_time_is_removed() {
+        let update = ConfigUpdate {
+            channel_id: "trade".into(),
+            ..ConfigUpdate::default()
+        };
+        let timed = wrapped("trade", &update, Some(now()));
+        assert_eq!(
+            without_time(&timed).unwrap(),
+            wrapped("trade", &update, None)
+        );
+    }
 }

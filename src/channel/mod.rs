@@ -43,7 +43,7 @@ mod update;
 mod wanted;
 
 pub use compare::KnownRoots;
-pub use creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creation};
+pub use creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time};
 pub use deployment::deployment;
 pub use external::preflight;
 pub use founding::{check_founder, check_founders};

@@ -76,7 +76,9 @@ pub(super) fn of_channel(
     }
     let mut data = BTreeMap::from([(
         channel.transaction_file(),
-        text(&channel::channel_creation(channel)?),
+        text(&channel::without_time(&channel::channel_creation(
+            channel,
+        )?)?),
     )]);
     for org in with_anchors(&made.network, channel) {
         let of = AnchorsOf {
@@ -88,7 +90,7 @@ pub(super) fn of_channel(
         let transaction = channel::anchor_peers(channel, &of, problems)?;
         data.insert(
             format!("{org}.{}.anchors.tx", channel.name),
-            text(&transaction.bytes),
+            text(&channel::without_time(&transaction.bytes)?),
         );
     }
     Ok(data)
