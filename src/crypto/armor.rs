@@ -1,4 +1,4 @@
-//! Reads and writes PEM blocks with secrets. Unlike the `pem` crate, it wipes all copies.
+//! Reads and writes PEM blocks. Unlike the `pem` crate, it wipes all copies of secrets.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -29,9 +29,23 @@ pub(super) fn write(label: &str, der: &[u8]) -> String {
     text
 }
 
+/// The content of the first `CERTIFICATE` block, or the reason why it cannot be read.
+pub(super) fn first_certificate(bytes: &[u8]) -> Result<Vec<u8>, String> {
+    if let Some(der) = read_single_certificate(bytes) {
+        return Ok(der);
+    }
+    let blocks = pem::parse_many(bytes).map_err(|e| format!("it is not a PEM file: {e}"))?;
+    let block = blocks
+        .into_iter()
+        .find(|block| block.tag() == "CERTIFICATE");
+    Ok(block
+        .ok_or("it has no `CERTIFICATE` block")?
+        .into_contents())
+}
+
 /// The DER of a file that has one certificate as [`write`] writes it, and nothing else. Almost all files are like this, and the `pem`
 /// crate needs longer for them than parsing X.509 does.
-pub(super) fn read_single_certificate(bytes: &[u8]) -> Option<Vec<u8>> {
+fn read_single_certificate(bytes: &[u8]) -> Option<Vec<u8>> {
     let rest = str::from_utf8(bytes)
         .ok()?
         .strip_prefix("-----BEGIN CERTIFICATE-----\n")?;

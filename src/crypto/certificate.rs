@@ -139,20 +139,6 @@ pub(super) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).contains("BEGIN CERT")
 }
 
-/// The content of the first `CERTIFICATE` block.
-fn first_der(bytes: &[u8]) -> Result<Vec<u8>, String> {
-    if let Some(der) = armor::read_single_certificate(bytes) {
-        return Ok(der);
-    }
-    let blocks = pem::parse_many(bytes).map_err(|e| format!("it is not a PEM file: {e}"))?;
-    let block = blocks
-        .into_iter()
-        .find(|block| block.tag() == "CERTIFICATE");
-    Ok(block
-        .ok_or("it has no `CERTIFICATE` block")?
-        .into_contents())
-}
-
 impl Certificate {
     /// The first certificate of a PEM file.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
@@ -162,7 +148,7 @@ impl Certificate {
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let der = first_der(bytes)?;
+        let der = armor::first_certificate(bytes)?;
         let (rest, read) = X509Certificate::from_der(&der)
             .map_err(|e| format!("its X.509 structure is damaged: {e}"))?;
         if !rest.is_empty() {
