@@ -140,6 +140,7 @@ pub(super) fn read(
     let orgs: Vec<Read<FoundOrg>> = network
         .orgs
         .par_iter()
+        .with_max_len(1)
         .map(|org| read_org(org, store))
         .collect::<Result<_, Stop>>()?;
     Ok(orgs.into_iter().map(|org| org.report(problems)).collect())

@@ -50,6 +50,8 @@ impl View<'_> {
         let builders = self.scope_builders(artifacts, package_ids, &shared);
         builders
             .into_par_iter()
+            // By default, one thread can end up with a quarter of the scopes while the others wait.
+            .with_max_len(4)
             .map(|build| each(build()))
             .collect()
     }
