@@ -1,5 +1,6 @@
 //! network.yaml: PIVT's file with additional optional keys. `network` interprets it.
 
+use super::values::{EnvSettings, ResourceSettings};
 use crate::yaml::Spanned;
 use serde::Deserialize;
 
@@ -57,6 +58,11 @@ pub struct ChaincodeEntry {
     pub collections: Vec<Spanned<CollectionEntry>>,
     pub endorsement_plugin: Option<Spanned<String>>,
     pub validation_plugin: Option<Spanned<String>>,
+    /// For its servers. This key and the next two override `chaincode` of values.yaml, entry by
+    /// entry.
+    pub extra_env: Vec<Spanned<EnvSettings>>,
+    pub resources: Option<Spanned<ResourceSettings>>,
+    pub replicas: Option<Spanned<i64>>,
 }
 
 /// A channel of a chaincode.

@@ -85,6 +85,39 @@ fn a_version_that_is_no_longer_listed_is_told_once() {
     assert!(!render().1.contains("no longer rendered"));
 }
 
+/// The manifest of a server's Deployment.
+fn server(project: &Project, name: &str) -> String {
+    let objects = render(project, &["-f", "values.yaml", "-f", "own.yaml"]);
+    let name = format!("Deployment/{name}");
+    objects.iter().find(|it| it.0 == name).unwrap().1.clone()
+}
+
+#[test]
+fn servers_get_the_variables_that_peers_give_to_chaincodes() {
+    let values = "peer: {config: {chaincode: {logging: {level: debug}}}}";
+    let server = server(&with(BASIC, values), "org2-cc-basic-1-0");
+    let server = Vec::from_iter(server.split_whitespace()).join(" ");
+    assert!(server.contains("CORE_PEER_LOCALMSPID value: Org2MSP"));
+    assert!(server.contains("CORE_CHAINCODE_LOGGING_LEVEL value: debug"));
+}
+
+#[test]
+fn settings_of_one_chaincode_override_those_of_all() {
+    let heavy = "  - {name: heavy, image: 'heavy:1', channels: [{name: mychannel}], replicas: 3,
+     resources: {requests: {memory: 1500Mi}},
+     extraEnv: [{name: A, valueFrom: {secretKeyRef: {name: mine, key: a}}}]}\n";
+    let values = "chaincode: {extraEnv: [{name: A, value: replaced}, {name: B, value: kept}]}";
+    let project = with(&[BASIC, heavy].concat(), values);
+    let basic = server(&project, "org1-cc-basic-1-0");
+    let heavy = server(&project, "org1-cc-heavy-1-0");
+
+    for own in ["replicas: 3", "memory: 1500Mi", "name: mine"] {
+        assert!(heavy.contains(own) && !basic.contains(own), "{own}");
+    }
+    assert!(heavy.contains("cpu: 50m") && heavy.contains("value: kept"));
+    assert!(!heavy.contains("replaced"));
+}
+
 #[test]
 fn servers_are_of_orgs_or_of_peers_and_settings_of_all_or_of_one_org() {
     let project = with(

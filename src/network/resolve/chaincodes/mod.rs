@@ -105,6 +105,9 @@ impl Reading<'_> {
             collections,
             endorsement_plugin,
             validation_plugin,
+            extra_env: _,
+            resources: _,
+            replicas: _,
         } = &self.entry.value;
         let default = Spanned {
             value: DEFAULT_VERSION.to_owned(),

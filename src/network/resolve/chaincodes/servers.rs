@@ -3,6 +3,7 @@
 use super::Reading;
 use crate::diag::{Code, Problem};
 use crate::input::given_text;
+use crate::input::network_file::ChaincodeEntry;
 use crate::input::values::{ChaincodeSettings, NodeSettings};
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
@@ -20,6 +21,16 @@ const OF_PACKAGE: [&str; 3] = [
     "CORE_CHAINCODE_ID",
 ];
 
+/// The defaults of `chaincode.logging` in core.yaml.
+const LOGGING: [(&str, &str); 3] = [
+    ("level", "info"),
+    ("shim", "warning"),
+    (
+        "format",
+        "%{color}%{time:2006-01-02 15:04:05.000 MST} [%{module}] %{shortfunc} -> %{level:.4s} %{id:03x}%{color:reset} %{message}",
+    ),
+];
+
 /// Where a server's TLS key and certificate are mounted.
 const TLS: &str = "/etc/hyperledger/tls";
 
@@ -34,6 +45,9 @@ impl Reading<'_> {
             .map(|install| &self.orgs[install.org.index()])
             .collect();
         let Some(first) = orgs.first() else {
+            if !chaincode.installs.is_empty() {
+                self.report_unused_settings();
+            }
             return Vec::new();
         };
         let Some(image) = given_text(&self.entry.image) else {
@@ -53,6 +67,7 @@ impl Reading<'_> {
         let image = settings::named_image(self.cx, image);
         let making = Servers {
             chaincode,
+            entry: self.entry,
             image: &image,
             cx: self.cx,
         };
@@ -63,11 +78,32 @@ impl Reading<'_> {
         }
         servers
     }
+
+    /// Reports settings for servers in a chaincode that has none.
+    fn report_unused_settings(&self) {
+        let entry = self.entry;
+        let places = [
+            ("extraEnv", entry.extra_env.first().map(|it| &it.place)),
+            ("resources", entry.resources.as_ref().map(|it| &it.place)),
+            ("replicas", entry.replicas.as_ref().map(|it| &it.place)),
+        ];
+        for (key, place) in places {
+            let Some(place) = place else { continue };
+            let message = format!(
+                "`{key}` of the chaincode `{}` has no effect: peers start this chaincode themselves",
+                entry.name
+            );
+            let help = format!("remove `{key}`: it only applies to `runtime: ccaas`");
+            self.cx
+                .report(Problem::new(Code::FK0105, message).at(place).help(help));
+        }
+    }
 }
 
 /// Builds the servers of one chaincode.
 struct Servers<'a> {
     chaincode: &'a Chaincode,
+    entry: &'a ChaincodeEntry,
     image: &'a Image,
     cx: &'a Context<'a>,
 }
@@ -76,7 +112,13 @@ impl Servers<'_> {
     /// The servers of an org: one, or one for each peer.
     fn of_org(&self, org: &OrgDraft) -> Vec<ChaincodeServer> {
         let own = self.cx.inputs.values.chaincode(&org.domain);
-        let of_pod = self.cx.inputs.values.pod_of(&org.domain, "chaincode");
+        let mut of_pod = self.cx.inputs.values.pod_of(&org.domain, "chaincode");
+        if let Some(resources) = &self.entry.resources {
+            // The last entry for a resource wins.
+            let merged = &mut of_pod.resources;
+            merged.requests.0.extend_from_slice(&resources.requests);
+            merged.limits.0.extend_from_slice(&resources.limits);
+        }
         let whose: Vec<&str> = if own.servers.value == "peer" {
             org.nodes.iter().map(|node| node.name.as_str()).collect()
         } else {
@@ -99,14 +141,7 @@ impl Servers<'_> {
         of_pod: &NodeSettings,
     ) -> ChaincodeServer {
         let tls = own.tls.enabled.then(|| self.tls(&name, org));
-        let mut env = env(tls.as_ref());
-        // The package ID is added with the package.
-        let taken = [
-            env.as_slice(),
-            &OF_PACKAGE.map(|name| EnvVar::plain(name, "")),
-        ]
-        .concat();
-        env.extend(pod::env(self.cx, &own.extra_env, &taken));
+        let env = self.env(org, own, tls.as_ref());
         let labels = names::chaincode_labels(&self.cx.network, Some(&org.name));
         let made = pod::Made {
             siblings: Some(pod::Siblings {
@@ -122,8 +157,45 @@ impl Servers<'_> {
             port: port::CHAINCODE,
             tls,
             env,
-            replicas: replicas(self.cx, &own.replicas),
+            replicas: replicas(
+                self.cx,
+                self.entry.replicas.as_ref().unwrap_or(&own.replicas),
+            ),
         }
+    }
+
+    /// All variables of a server except the package ID, which is added with the package.
+    fn env(
+        &self,
+        org: &OrgDraft,
+        own: &ChaincodeSettings,
+        tls: Option<&ChaincodeTls>,
+    ) -> Vec<EnvVar> {
+        let mut env = connection_env(tls);
+        env.push(EnvVar::plain("CORE_PEER_LOCALMSPID", &org.msp_id));
+        let of_package = OF_PACKAGE.map(|name| EnvVar::plain(name, ""));
+        let reserved = [env.as_slice(), &of_package].concat();
+
+        env.extend(self.logging_env(org));
+        for level in [&own.extra_env, &self.entry.extra_env] {
+            for variable in pod::env(self.cx, level, &reserved) {
+                env.retain(|known| known.name != variable.name);
+                env.push(variable);
+            }
+        }
+        env
+    }
+
+    /// `chaincode.logging` of core.yaml, which peers pass to the chaincodes that they start (fabric
+    /// `internal/peer/node/start.go`, LoggingEnv).
+    fn logging_env(&self, org: &OrgDraft) -> [EnvVar; 3] {
+        let peers = self.cx.inputs.values.pod_of(&org.domain, "peer");
+        let section = peers.config.get("chaincode");
+        LOGGING.map(|(key, default)| {
+            let value = section.and_then(|section| section.get("logging").get(key).text());
+            let name = format!("CORE_CHAINCODE_LOGGING_{}", key.to_uppercase());
+            EnvVar::plain(&name, value.unwrap_or(default))
+        })
     }
 
     fn tls(&self, name: &str, org: &OrgDraft) -> ChaincodeTls {
@@ -175,9 +247,9 @@ fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {
     })
 }
 
-/// The variables of a server except the package ID, as its readers call them: Fabric's Go samples, the library for Java
+/// The address and TLS files of a server, as its readers call them: Fabric's Go samples, the library for Java
 /// (`ChaincodeBase`, processEnvironmentOptions), and the library for Node (`serverCommand`, options by `CORE_…`).
-fn env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
+fn connection_env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
     let address = format!("0.0.0.0:{}", port::CHAINCODE);
     let is_on = tls.is_some();
     let mut env = vec![

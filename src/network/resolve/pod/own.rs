@@ -31,11 +31,11 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ("ORDERER_METRICS_STATSD_ADDRESS", STATSD),
     (
         "CORE_PEER_LOCALMSPID",
-        "set the organization's `ID` in configtx.yaml",
+        "remove it: fabkube sets it to the organization's `ID` in configtx.yaml",
     ),
     (
         "ORDERER_GENERAL_LOCALMSPID",
-        "set the organization's `ID` in configtx.yaml",
+        "remove it: fabkube sets it to the organization's `ID` in configtx.yaml",
     ),
     ("CORE_PEER_NETWORKID", "use `network.name`"),
     ("CORE_PEER_BCCSP_PKCS11_PIN", HSM),
