@@ -332,12 +332,11 @@ chaincode:
   # `dind`: peers build and start them in a privileged Docker container. `docker-socket`: the same with the Docker of the peers' machines,
   # which most clusters do not have. `none`: peers run no chaincodes. Empty: `ccaas` from Fabric 2.4.1 on, `dind` before.
   runtime: ""
-  # For `ccaas`: `org` (one server per chaincode for all peers of an org) or `peer` (one for each peer). After a change, chaincodes must be
-  # installed and approved again.
+  # For `ccaas`: `org` (one server per chaincode for all peers of an org) or `peer` (one for each peer).
   servers: org
   # TLS between peers and chaincode servers.
   tls:
-    # Whether to use TLS, with certificates of the org's TLS CA. After a change, chaincodes must be installed and approved again.
+    # Whether to use TLS, with certificates of the org's TLS CA.
     enabled: false
   # The number of pods for each chaincode server.
   replicas: 1

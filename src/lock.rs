@@ -59,6 +59,9 @@ pub struct ServerLock {
     pub org: String,
     pub chaincode: String,
     pub version: String,
+    /// The suffix of its name, if the package has changed within this version.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub revision: String,
     /// The image of its container.
     pub image: String,
     /// The ID of its package, which peers expect.
@@ -228,6 +231,7 @@ impl Lock {
                 version,
                 image,
                 package,
+                revision: _,
                 tls: _,
             } = server;
             key.contains('/')

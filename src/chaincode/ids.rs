@@ -8,6 +8,9 @@ use crate::lock::{self, Lock, ServerLock};
 use crate::network::{Chaincode, ChaincodeServer, Content, Network};
 use std::collections::BTreeMap;
 
+/// How many hex digits of a package ID become the revision.
+const REVISION_DIGITS: usize = 5;
+
 /// Package IDs by namespace and name of the server.
 #[derive(Clone, Debug, Default)]
 pub struct PackageIds(BTreeMap<(String, String), String>);
@@ -20,30 +23,24 @@ impl PackageIds {
             .map(String::as_str)
     }
 
-    /// Warns of servers that would no longer serve the installed packages.
-    pub fn compare(&self, network: &Network, lock: &Lock, problems: &mut Problems) {
-        for server in network.orgs.iter().flat_map(|org| &org.chaincodes) {
-            let (name, chaincode, version) = (&server.name, &server.chaincode, &server.version);
-            let is_other_package = |known: &&ServerLock| {
-                (&known.chaincode, &known.version) == (chaincode, version)
-                    && Some(known.package.as_str()) != self.of(server)
-            };
-            let known = lock
-                .chaincodes
-                .get(&Lock::deployed_key(&server.namespace, name));
-            if known.filter(is_other_package).is_some() {
-                let message = format!(
-                    "the package of the chaincode `{chaincode}` {version} has changed, so peers with the old package could no longer use the server `{name}`"
-                );
-                let help = "keep this version as it was, and add the changed chaincode to network.yaml as a new entry with another `version`; remove the old entry when all channels use \
-                the new version. Or have all orgs install and approve the new package at the same time";
-                problems.push(
-                    Problem::new(Code::FK0820, message)
-                        .at(&lock::place())
-                        .help(help),
-                );
+    /// Gives a new revision to the servers in `lock` whose package has changed, and returns whether
+    /// there are any. A server answers for only one package, and a peer that waits for a missing
+    /// server commits no blocks. So the new package needs a server with another name.
+    pub fn revise(&self, lock: &mut Lock) -> bool {
+        let mut revisions = BTreeMap::new();
+        for ((namespace, name), id) in &self.0 {
+            let known = lock.chaincodes.get(&Lock::deployed_key(namespace, name));
+            if let Some(known) = known.filter(|known| known.package != *id) {
+                revisions.insert(known.package.clone(), &id[id.len() - REVISION_DIGITS..]);
             }
         }
+
+        for known in lock.chaincodes.values_mut() {
+            if let Some(revision) = revisions.get(&known.package) {
+                known.revision = (*revision).to_owned();
+            }
+        }
+        !revisions.is_empty()
     }
 
     /// Replaces the servers of this deployment in the lock file.
@@ -55,6 +52,7 @@ impl PackageIds {
                     org: lock::key(&org.dir()),
                     chaincode: server.chaincode.clone(),
                     version: server.version.clone(),
+                    revision: server.revision.clone(),
                     image: server.image.reference.clone(),
                     package: self.of(server).unwrap_or_default().to_owned(),
                     tls: server.tls.is_some(),
@@ -66,10 +64,10 @@ impl PackageIds {
     }
 }
 
-/// Packs the chaincodes of all servers, only for their IDs.
+/// Packs the chaincodes of all servers, only for their IDs. Servers with TLS need `public`.
 pub fn ids(
     network: &Network,
-    public: &PublicMaterial,
+    public: Option<&PublicMaterial>,
     problems: &mut Problems,
 ) -> Result<PackageIds, Stop> {
     let mut packed = BTreeMap::new();
@@ -79,7 +77,7 @@ pub fn ids(
             .iter()
             .filter(|install| matches!(install.content, Content::Service { .. }))
         {
-            if let Some(package) = pack(chaincode, install, Some(public), problems)? {
+            if let Some(package) = pack(chaincode, install, public, problems)? {
                 packed.insert(
                     (install.org, &chaincode.name, &chaincode.version),
                     package.id,

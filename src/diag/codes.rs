@@ -41,7 +41,7 @@ macro_rules! codes {
 // 01xx reading files, 02xx the network, 03xx crypto material, 04xx channels, 05xx rendering, 06xx output, 07xx exposure and other
 // workloads, 08xx chaincodes, 09xx several companies, and changes of a running network.
 // Retired, never use again: FK0116, FK0229, FK0246, FK0262, FK0267, FK0294, FK0299, FK0339, FK0340, FK0361, FK0712, FK0713,
-// FK0714, FK0715, FK0717, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0821, FK0902.
+// FK0714, FK0715, FK0717, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0820, FK0821, FK0902.
 codes! {
     FK0101 Error "invalid YAML"
         "Parsing stopped at the reported line. The cause is often one or two lines above: a tab, a missing\nspace after a colon, an unclosed quote or bracket. fabkube also refuses files with more than a\nmillion values or more than 100 levels."
@@ -519,8 +519,6 @@ codes! {
         "With `chaincode.runtime: k8s`, peers can start pods in the namespace for chaincodes, and these pods\ncan read every Secret there. Here, this includes private keys of an org. Use a separate namespace:\nremove `chaincode.k8s.namespace`, or set another one."
     FK0819 Warning "machines that may not have Docker"
         "Since version 1.24, Kubernetes runs containers with containerd or CRI-O. Peers can use Docker only\non machines where it is installed separately. Kubernetes does not see what this Docker runs, and a\nchaincode that breaks out of it controls the machine."
-    FK0820 Warning "a chaincode server whose package has changed"
-        "A chaincode server works only for one package. This package has changed, so peers would refuse the\nserver until their org has installed and approved the new package. Give the changed chaincode a new\n`version`."
     FK0822 Error "a chaincode package with the keys of a network"
         "Every org of a chaincode installs its package, so all of them would get these keys. A Go package\ncontains the whole folder with the nearest go.mod. Run `go mod init NAME` and `go mod tidy` in the\nchaincode's own folder. For other languages, move the chaincode into its own folder."
     FK0823 Warning "a chaincode that too few orgs run"

@@ -157,6 +157,9 @@ pub struct ChaincodeServer {
     pub workload: Workload,
     pub chaincode: String,
     pub version: String,
+    /// The suffix of its name if the package has changed within this version, otherwise empty.
+    #[serde(skip)]
+    pub revision: String,
     pub port: u16,
     pub tls: Option<ChaincodeTls>,
     /// Its variables, except the package ID.

@@ -135,7 +135,11 @@ fn network_remembered(
     );
     let inputs = inputs?;
     problems.append(of_lock);
-    let network = resolve(project, &inputs, &mut lock?, purpose, problems)?;
+    let mut lock = lock?;
+    let mut network = resolve(project, &inputs, &mut lock, purpose, problems)?;
+    if packages::revise(project, &network, &mut lock)? {
+        network = resolve(project, &inputs, &mut lock, purpose, problems)?;
+    }
     match &project.channel {
         Some(choice) => only(network, choice, problems),
         None => Ok(network),
@@ -190,8 +194,7 @@ pub fn make(walk: Walk<'_>, problems: &mut Problems) -> Result<Made, Stop> {
         claim: _claim,
     } = provision(walk, &network, &store, problems)?;
     let artifacts = channel::encode(&network, material.public(), history, problems)?;
-    let package_ids = chaincode::ids(&network, material.public(), problems)?;
-    package_ids.compare(&network, &lock, problems);
+    let package_ids = chaincode::ids(&network, Some(material.public()), problems)?;
     let ports = network
         .allotted_now(&lock.node_ports)
         .iter()

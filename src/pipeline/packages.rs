@@ -3,10 +3,12 @@
 
 use super::{Walk, keys_of, network};
 use crate::chaincode::{self, Package};
-use crate::crypto::Material;
+use crate::crypto::{Material, Names};
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use crate::lock::Lock;
 use crate::network::{Chaincode, Content, Install, Network, Purpose, ServerTls, names};
 use crate::project::Project;
+use crate::store::Making;
 
 /// Selects install packages.
 #[derive(Clone, Copy, Debug)]
@@ -39,26 +41,15 @@ pub fn packages(
     wanted: WantedPackages<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<OrgPackage>, Stop> {
-    let mut network = network(project, Purpose::Deployment, problems)?;
+    let network = network(project, Purpose::Deployment, problems)?;
     let chaincode = the_one(&network, wanted.chaincode, problems)?.clone();
     let installs = installs(&network, &chaincode, wanted.org, problems)?;
-    let needs_roots = installs.iter().any(|install| {
-        matches!(
-            install.content,
-            Content::Service {
-                tls: ServerTls::On,
-                ..
-            }
-        )
-    });
-    let mut material = None;
-    if needs_roots {
-        // Packages only contain the certificates of CAs.
-        network.leave_out_what_no_block_names();
-        let keyed = keys_of(Walk::of_existing(project), network, problems)?;
-        network = keyed.network;
-        material = Some(keyed.material);
-    }
+    let material = roots(
+        Walk::of_existing(project),
+        &network,
+        installs.iter().copied(),
+        problems,
+    )?;
     let mut packages = Vec::new();
     for install in installs {
         let org = network.org(install.org);
@@ -72,6 +63,55 @@ pub fn packages(
     }
     problems.stop_on_errors()?;
     Ok(packages)
+}
+
+/// Gives a new revision to the servers in `lock` whose package has changed, and returns whether
+/// there are any. The network must then be resolved again.
+pub(super) fn revise(project: &Project, network: &Network, lock: &mut Lock) -> Result<bool, Stop> {
+    if lock.chaincodes.is_empty() {
+        return Ok(false);
+    }
+
+    // Later stages report the same problems, if they matter for the command.
+    let problems = &mut Problems::new();
+    let installs = network.chaincodes.iter().flat_map(|it| &it.installs);
+    // New orgs have no CA yet.
+    let walk = Walk {
+        names: Names::Unchecked,
+        purpose: Purpose::Keys,
+        ..Walk::new(project, Making::InMemory)
+    };
+    let ids = roots(walk, network, installs, problems).and_then(|material| {
+        chaincode::ids(network, material.as_ref().map(Material::public), problems)
+    });
+    match ids {
+        Err(Stop::Reported) => Ok(false),
+        ids => Ok(ids?.revise(lock)),
+    }
+}
+
+/// The certificates of the CAs, if one of these packages contains them.
+fn roots<'a>(
+    walk: Walk<'_>,
+    network: &Network,
+    mut installs: impl Iterator<Item = &'a Install>,
+    problems: &mut Problems,
+) -> Result<Option<Material>, Stop> {
+    if !installs.any(|it| {
+        matches!(
+            it.content,
+            Content::Service {
+                tls: ServerTls::On,
+                ..
+            }
+        )
+    }) {
+        return Ok(None);
+    }
+
+    let mut network = network.clone();
+    network.leave_out_what_no_block_names();
+    Ok(Some(keys_of(walk, network, problems)?.material))
 }
 
 fn the_one<'n>(

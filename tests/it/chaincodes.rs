@@ -85,6 +85,31 @@ fn a_version_that_is_no_longer_listed_is_told_once() {
     assert!(!render().1.contains("no longer rendered"));
 }
 
+#[test]
+fn a_changed_package_gets_a_new_server() {
+    let project = with(BASIC, "");
+    let run = |args: &[&str]| project.run(&[args, &["-f", "own.yaml"]].concat()).ok();
+    let mut known = vec![deployments(&parsed(&run(&["render"]).stdout))];
+    let mut expect_new_servers = || {
+        let id = run(&["chaincode", "id", "basic", "--org", "Org1"]).stdout;
+        let manifests = run(&["render"]).stdout;
+        assert!(manifests.contains(id.split_whitespace().last().unwrap()));
+        assert_eq!(run(&["render"]).stdout, manifests);
+
+        let names = deployments(&parsed(&manifests));
+        assert!(!known.contains(&names), "{names}");
+        known.push(names);
+    };
+
+    let index = r#"{"index": {"fields": ["owner"]}, "type": "json"}"#;
+    project.write("cc/META-INF/statedb/couchdb/indexes/owner.json", index);
+    project.replace("network.yaml", "name: basic,", "name: basic, path: cc,");
+    expect_new_servers();
+
+    project.write("own.yaml", "chaincode: {tls: {enabled: true}}");
+    expect_new_servers();
+}
+
 /// The manifest of a server's Deployment.
 fn server(project: &Project, name: &str) -> String {
     let objects = render(project, &["-f", "values.yaml", "-f", "own.yaml"]);

@@ -127,6 +127,14 @@ pub fn chaincode_server(whose: &str, name: &str, version: &str) -> String {
         .to_owned()
 }
 
+/// The same for a package that has changed within its version. `revision` is empty for the first.
+pub fn with_revision(server: String, revision: &str) -> String {
+    match revision {
+        "" => server,
+        _ => format!("{server}-{revision}"),
+    }
+}
+
 /// The label of a chaincode's install package.
 pub fn package_label(name: &str, version: &str) -> String {
     format!("{name}_{version}")

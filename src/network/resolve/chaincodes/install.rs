@@ -1,7 +1,7 @@
 //! How an org's peers run a chaincode: as a server that they connect to, as a Job that they start, or from sources that they build.
 //! `servers` builds the servers.
 
-use super::Reading;
+use super::{Reading, revision};
 use crate::diag::{Code, Place, Problem};
 use crate::input::given_text;
 use crate::input::values::words;
@@ -119,10 +119,11 @@ impl Reading<'_> {
         } else {
             &org.name
         };
-        let host = self.cx.service_fqdn(
-            &names::chaincode_server(whose, name, version),
-            &org.namespace,
+        let server = names::with_revision(
+            names::chaincode_server(whose, name, version),
+            revision(self.cx, org, name, version),
         );
+        let host = self.cx.service_fqdn(&server, &org.namespace);
         let tls = if own.tls.enabled {
             ServerTls::On
         } else {

@@ -1,6 +1,6 @@
 //! The chaincode servers of an org: one for all its peers, or one for each peer. `install` builds what the peers install.
 
-use super::Reading;
+use super::{Reading, revision};
 use crate::diag::{Code, Problem};
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
@@ -125,17 +125,20 @@ impl Servers<'_> {
             vec![&org.name]
         };
         let Chaincode { name, version, .. } = self.chaincode;
+        let revision = revision(self.cx, org, name, version);
         whose
             .into_iter()
             .map(|whose| names::chaincode_server(whose, name, version))
+            .map(|name| names::with_revision(name, revision))
             .filter(|name| self.check_name(name, org, &own))
-            .map(|name| self.server(name, org, &own, &of_pod))
+            .map(|name| self.server(name, revision, org, &own, &of_pod))
             .collect()
     }
 
     fn server(
         &self,
         name: String,
+        revision: &str,
         org: &OrgDraft,
         own: &ChaincodeSettings,
         of_pod: &NodeSettings,
@@ -154,6 +157,7 @@ impl Servers<'_> {
             workload: pod::workload(self.cx, &name, &org.namespace, of_pod, made),
             chaincode: self.chaincode.name.clone(),
             version: self.chaincode.version.clone(),
+            revision: revision.to_owned(),
             port: port::CHAINCODE,
             tls,
             env,

@@ -13,6 +13,9 @@ metadata:
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   replicas: 1
   strategy:
@@ -93,6 +96,14 @@ spec:
               value: /etc/hyperledger/tls/tls.crt
             - name: CORE_PEER_TLS_ROOTCERT_FILE
               value: /etc/hyperledger/tls/ca.crt
+            - name: CORE_PEER_LOCALMSPID
+              value: Org2MSP
+            - name: CORE_CHAINCODE_LOGGING_LEVEL
+              value: info
+            - name: CORE_CHAINCODE_LOGGING_SHIM
+              value: warning
+            - name: CORE_CHAINCODE_LOGGING_FORMAT
+              value: "%{color}%{time:2006-01-02 15:04:05.000 MST} [%{module}] %{shortfunc} -> %{level:.4s} %{id:03x}%{color:reset} %{message}"
           ports:
             - name: chaincode
               containerPort: 9999

@@ -13,4 +13,7 @@ metadata:
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: contracts
     org: org2
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 automountServiceAccountToken: false
