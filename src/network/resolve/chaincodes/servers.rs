@@ -275,8 +275,8 @@ fn connection_env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
         .map(|name| EnvVar::plain(&name, path.clone()))
     };
     env.extend(pair.filter(|_| is_on).flat_map(variables));
-    env.extend(
-        is_on.then(|| EnvVar::plain("CORE_PEER_TLS_ROOTCERT_FILE", format!("{TLS}/ca.crt"))),
-    );
+    // Java's library requires this variable. With a value, Go's contract API would require a client
+    // certificate (`loadTLSProperties`), which peers do not send.
+    env.extend(is_on.then(|| EnvVar::plain("CORE_PEER_TLS_ROOTCERT_FILE", "")));
     env
 }
