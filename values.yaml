@@ -259,7 +259,7 @@ couchdb:
   user: fabric
   # The log level: `debug`, `info`, `notice`, `warning`, `error`, `critical`, `alert`, `emergency` or `none`. Empty: `info`.
   logLevel: ""
-  # Additional settings for CouchDB, by section: `{couchdb: {max_document_size: 16000000}}`.
+  # Additional settings for CouchDB, by section: `{couchdb: {max_dbs_open: 1000}}`.
   config: {}
   # Additional environment variables, as in Kubernetes.
   extraEnv: []
@@ -353,8 +353,8 @@ chaincode:
   k8s:
     # The image that contains the builder. Its programs are copied into the peers.
     image:
-      # The registry of this image. `image.registry` does not apply to it.
-      registry: ghcr.io
+      # The registry of this image. Empty: `image.registry`, or `ghcr.io` if that is Docker Hub.
+      registry: ""
       # The image name without registry and tag.
       repository: hyperledger-labs/fabric-builder-k8s/k8s-fabric-peer
       # The image tag.
@@ -521,8 +521,8 @@ flow:
     image:
       # The registry of this image. Empty: `image.registry`.
       registry: ""
-      # The image name without registry and tag.
-      repository: fabkube
+      # The image name without registry and tag, such as `fabkube`. Empty: `flow update` is not available.
+      repository: ""
       # The image tag. Empty: the version of the fabkube that prints the flow.
       tag: ""
       # Pin the image to this digest (`sha256:…`); the tag is then ignored.

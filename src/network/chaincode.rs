@@ -2,7 +2,7 @@
 
 use super::{EnvVar, OrgId, Policy, Workload, workload::embeds};
 use crate::diag::Place;
-use crate::yaml::Value;
+use crate::yaml::{Spanned, Value};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 
@@ -71,6 +71,18 @@ pub struct Collection {
     pub name: String,
     /// The entry for Fabric's collections file.
     pub definition: Value,
+    /// Its members.
+    #[serde(skip)]
+    pub policy: Policy,
+    /// How many other peers must have the data before a peer endorses a write.
+    #[serde(skip)]
+    pub required_peers: Spanned<usize>,
+    /// `None` if the user did not decide.
+    #[serde(skip)]
+    pub member_only_read: Option<bool>,
+    /// Where the user wrote it.
+    #[serde(skip)]
+    pub place: Place,
 }
 
 /// What one org installs.

@@ -93,6 +93,16 @@ impl FabricVersion {
         self >= FabricVersion::new(2, 5, 11)
     }
 
+    /// The version of the base images of Fabric 1.4 (`BASEIMAGE_RELEASE` in the `Makefile`).
+    pub fn base_image_version(self) -> &'static str {
+        match (self.major, self.patch) {
+            (1, ..=6) => "0.4.18",
+            (1, 7) => "0.4.20",
+            (1, 8 | 9) => "0.4.21",
+            _ => "0.4.22",
+        }
+    }
+
     /// The tag of Docker's image for the release's peers: older than 29, and much older for peers before 2.4.1.
     pub fn docker_tag(self) -> &'static str {
         if self.features().ccaas_builder {

@@ -29,6 +29,7 @@ mod node;
 mod node_ous;
 mod operations;
 mod org;
+mod overrides;
 pub mod pod;
 pub mod pod_security;
 mod policy;
@@ -78,6 +79,7 @@ pub use org::{
     Budget, CertificateAuthority, KeyAlgorithm, Org, OrgId, OrgKind, OrgSecrets, Service,
     SessionAffinity, Subject, User,
 };
+pub use overrides::Overrides;
 pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
 pub use policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
 pub use resolve::{Purpose, cluster_domain, named_version, organization, resolve};

@@ -1,8 +1,8 @@
 //! A node: a peer or an orderer, with everything that its pod, its Service and its certificates need.
 
 use super::{
-    ChaincodeRuntime, Exposure, KeyAlgorithm, Operations, OrgId, StateDatabase, Workload,
-    workload::embeds,
+    ChaincodeRuntime, Exposure, KeyAlgorithm, Operations, OrgId, Overrides, StateDatabase,
+    Workload, workload::embeds,
 };
 use crate::diag::Place;
 use crate::yaml::{Mapping, Value};
@@ -84,6 +84,11 @@ pub struct Node {
     pub env: Vec<EnvVar>,
     /// The user's additions to core.yaml or orderer.yaml.
     pub config: Value,
+    /// The same and the user's variables, by key.
+    #[serde(skip)]
+    pub overrides: Overrides,
+    /// The images that a peer's Docker pulls for chaincodes: `builder`, `golang`, `java`, `node`.
+    pub build_images: BTreeMap<&'static str, String>,
     /// The volumes that its pod keeps.
     pub claims: Vec<VolumeClaim>,
     pub paths: Paths,

@@ -2,9 +2,10 @@
 
 use super::{Founding, Made, Walk, make, note_unnamed, objects};
 use crate::chaincode;
-use crate::diag::{Problems, Stop};
+use crate::diag::{Problem, Problems, Severity, Stop};
 use crate::lock::Memory;
-use crate::network::{Growth, Network};
+use crate::network::flow::updates;
+use crate::network::{Content, Growth, Network};
 use crate::output;
 use crate::project::Project;
 use crate::render::{Object, Secrets, Templates};
@@ -77,6 +78,25 @@ pub fn images(
 ) -> Result<BTreeSet<String>, Stop> {
     let made = made_in_memory(project, Memory::Counts, Keys::NotNeeded, problems)?;
     let mut images = output::images(&objects(&made, templates, Secrets::Redact, problems)?);
-    images.insert(made.network.flow.template.image.reference);
+    let network = made.network;
+    // Peers start these themselves, so they are in no pod of the manifests.
+    images.extend(
+        network
+            .nodes()
+            .flat_map(|node| node.build_images.values().cloned()),
+    );
+    for install in network.chaincodes.iter().flat_map(|of| &of.installs) {
+        if let Content::Job { image, digest, .. } = &install.content {
+            images.insert(format!("{image}@{digest}"));
+        }
+    }
+    images.insert(network.flow.template.image.reference);
+    match network.flow.fabkube {
+        Some(image) => images.extend([image.reference]),
+        None => problems.push(Problem {
+            severity: Severity::Note,
+            ..updates::missing_image()
+        }),
+    }
     Ok(images)
 }

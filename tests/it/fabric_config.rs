@@ -80,3 +80,27 @@ fn own_settings_of_orderer_yaml_may_be_new_keys() {
         ",
     );
 }
+
+#[test]
+fn counterparts_follow_the_users_settings() {
+    let project = crate::support::Project::sample_with_stores();
+    let own = "
+peer:
+  extraEnv: [{name: CORE_CHAINCODE_EXECUTETIMEOUT, value: 50s}]
+  config:
+    Peer:
+      keepalive: {client: {interval: 20s}}
+      gossip: {useLeaderElection: true, aliveTimeInterval: 30s}
+";
+    project.write("own.yaml", own);
+    let ran = project.run(&["render", "-f", "own.yaml"]).ok();
+    assert!(!ran.stderr.contains("FK0774"), "{}", ran.stderr);
+    for line in [
+        "endorsementTimeout: 50s",
+        "minInterval: 20s",
+        "orgLeader: false",
+        "aliveExpirationTimeout: 2m30s",
+    ] {
+        assert!(ran.stdout.contains(line), "{line}");
+    }
+}

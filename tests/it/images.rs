@@ -68,3 +68,42 @@ fn they_come_from_the_mirror_as_pods_ask_for_them() {
         "{listed:?}"
     );
 }
+
+#[test]
+fn the_registry_applies_to_images_outside_the_manifests_and_to_extra_containers() {
+    let project = Project::sample_with_stores();
+    let digest = format!("sha256:{}", "0a".repeat(32));
+    project.write(
+        "network.yaml",
+        &format!(
+            "network:
+  channels: [{{name: mychannel, profile: TwoOrgs}}]
+  chaincodes: [{{name: job, image: 'job@{digest}', orgs: [Org2]}}]"
+        ),
+    );
+    let own = "
+image: {registry: mirror.corp}
+chaincode: {runtime: dind}
+orgs: {org2.example.com: {chaincode: {runtime: k8s}}}
+flow: {fabkube: {image: {repository: fabkube, tag: own}}}
+peer:
+  extraContainers: [{name: a, image: 'logger:1'}]
+  config: {chaincode: {Node: {runtime: '$(DOCKER_NS)/fabric-nodeenv:2.4'}}}
+";
+    let listed = images(&project, own);
+    let rendered = project.run(&["render", "-f", "own.yaml"]).ok().stdout;
+    assert!(
+        listed.iter().all(|image| image.starts_with("mirror.corp/")),
+        "{listed:?}"
+    );
+    for name in ["ccenv:2.5", "baseos:2.5", "javaenv:2.5", "nodeenv:2.4"] {
+        let image = format!("mirror.corp/hyperledger/fabric-{name}");
+        assert!(
+            listed.contains(&image) && rendered.contains(&image),
+            "{image}"
+        );
+    }
+    for name in ["fabkube:own", &format!("job@{digest}")] {
+        assert!(listed.contains(&format!("mirror.corp/{name}")), "{name}");
+    }
+}

@@ -208,6 +208,8 @@ fn a_null_takes_the_more_general_entry_of_a_map_away() {
         ),
         "
         ConfigMap/org1-peer0 ConfigMap/org2-peer0 ConfigMap/org2-peer1
+        - endorsementTimeout: 30s
+        + endorsementTimeout: 1m0s
         - executetimeout: 30s
         + executetimeout: 60s
         StatefulSet/org1-peer0

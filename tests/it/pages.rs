@@ -7,7 +7,7 @@
 //! Programs that fabkube does not bring along have stand-ins that do nothing. Where `KUBECONFIG` names a cluster, pages that begin with
 //! nothing use those on the PATH instead, one after another.
 
-use crate::support::{Project, copy_tree, read, root, write_program};
+use crate::support::{OWN_IMAGE, Project, copy_tree, read, root, write_program};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
@@ -107,13 +107,21 @@ fn run_page(file: &str) {
     let has_cluster = ON_CLUSTER.contains(&file) && std::env::var_os("KUBECONFIG").is_some();
     let _alone = has_cluster.then(|| CLUSTER.lock());
 
-    let steps = steps(&read(&root().join(file)));
+    let page = read(&root().join(file));
+    let steps = steps(&page);
     let project = Project::sample_with_stores();
     copy_tree(&root().join("samples"), &project.path().join("samples"));
     let outside = tempfile::tempdir().unwrap();
     let stand_ins = write_stand_ins(outside.path(), has_cluster);
 
     let mut script = String::from("set -eo pipefail\n");
+    // The reader has followed this link, and has set the image.
+    if page.contains("#build-the-image-for-flow-update") {
+        script += &format!(
+            "fabkube() {{ [ \"$1\" != flow ] || set -- \"$@\" {}; command fabkube \"$@\"; }}\n",
+            OWN_IMAGE.join(" ")
+        );
+    }
     for (i, step) in steps.iter().enumerate() {
         let out = outside.path().join(format!("{i}.out"));
         let is_refused = step.output.as_deref().is_some_and(shows_an_error);

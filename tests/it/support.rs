@@ -233,3 +233,6 @@ pub fn compare_with_file(path: &Path, actual: &str) {
         );
     }
 }
+
+/// The arguments that give `flow update` an image of fabkube.
+pub const OWN_IMAGE: &[&str] = &["--set", "flow.fabkube.image.repository=fabkube"];

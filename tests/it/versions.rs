@@ -57,16 +57,16 @@ fn a_peer_without_docker_leaves_everything_else_as_it_is() {
         - max-size: 50m
         - max-file: "5"
         - Memory: 2147483648
-        - builder: $(DOCKER_NS)/fabric-ccenv:$(TWO_DIGIT_VERSION)
+        - builder: docker.io/hyperledger/fabric-ccenv:1.4
         - golang:
-        - runtime: $(BASE_DOCKER_NS)/fabric-baseos:$(ARCH)-$(BASE_VERSION)
+        - runtime: docker.io/hyperledger/fabric-baseos:amd64-0.4.22
         - dynamicLink: false
         - car:
-        - runtime: $(BASE_DOCKER_NS)/fabric-baseos:$(ARCH)-$(BASE_VERSION)
+        - runtime: docker.io/hyperledger/fabric-baseos:amd64-0.4.22
         - java:
-        - runtime: $(DOCKER_NS)/fabric-javaenv:$(TWO_DIGIT_VERSION)
+        - runtime: docker.io/hyperledger/fabric-javaenv:1.4
         - node:
-        - runtime: $(BASE_DOCKER_NS)/fabric-baseimage:$(ARCH)-$(BASE_VERSION)
+        - runtime: docker.io/hyperledger/fabric-baseimage:amd64-0.4.22
         StatefulSet/org1-peer0 StatefulSet/org2-peer0
         - initContainers:
         - - name: dind
@@ -167,7 +167,7 @@ fn a_later_fabric_begins_with_the_same_block() {
         + ClientRootCAs: []
         + ChannelParticipation:
         + Enabled: true
-        + MaxRequestBodySize: 1 MB
+        + MaxRequestBodySize: 100 MB
         - image: docker.io/hyperledger/fabric-orderer:1.4.12
         + image: docker.io/hyperledger/fabric-orderer:2.5.16
         - - name: ORDERER_GENERAL_GENESISMETHOD

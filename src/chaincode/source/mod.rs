@@ -1,6 +1,7 @@
 //! Selects the files of a chaincode's folder for its package, as Fabric's own packager does.
 
 mod go_module;
+mod index;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, slashed};
@@ -39,10 +40,13 @@ pub fn indexes(dir: &Path, problems: &mut Problems) -> Result<Vec<File>, Stop> {
         {
             continue;
         }
-        files.push((
-            format!("{METADATA}/{}", slashed(&path)),
-            fs::read(&root.join(&path))?,
-        ));
+        let file = root.join(&path);
+        let content = fs::read(&file)?;
+        if path.starts_with("statedb/couchdb") && path.extension().is_some_and(|end| end == "json")
+        {
+            index::check(&file, &content, problems);
+        }
+        files.push((format!("{METADATA}/{}", slashed(&path)), content));
     }
     Ok(files)
 }

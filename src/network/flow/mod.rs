@@ -20,8 +20,8 @@ pub struct Flow {
     /// Its image has a shell, kubectl and curl; its labels are those of all objects of flows.
     #[serde(flatten)]
     pub template: PodTemplate,
-    /// The image of fabkube, which steps copy it from.
-    pub fabkube: Image,
+    /// The image of fabkube, which steps copy it from, if the user has built one.
+    pub fabkube: Option<Image>,
     /// Where backups are stored, if that is set.
     #[serde(skip)]
     pub backups: Option<backups::Store>,

@@ -9,6 +9,9 @@ use crate::network::{
 };
 use std::collections::BTreeSet;
 
+/// The folder to which a step copies fabkube.
+const TOOLS: &str = "/tools";
+
 /// The user's choice; by default everything.
 #[derive(Clone, Copy, Debug)]
 pub struct Choice<'a> {
@@ -94,10 +97,31 @@ pub fn updates(
             .push(problem.help("add the channel to network.yaml; to create an update without the cluster, use `fabkube channel update --from BLOCK` (`fabkube explain channels`)"));
         return Err(Stop::Reported);
     };
-    let steps = by_namespace
-        .iter()
-        .map(|acting| (acting.org, step(network, acting, &peer.image, choice, run)));
+    let Some(image) = &network.flow.fabkube else {
+        problems.push(missing_image());
+        return Err(Stop::Reported);
+    };
+    let steps = by_namespace.iter().map(|acting| {
+        let mut step = step(network, acting, &peer.image, choice, run);
+        step.fabkube = Some(Fabkube {
+            image: image.clone(),
+            path: TOOLS,
+        });
+        (acting.org, step)
+    });
     Ok(Steps::new(network, run, "update", steps.collect()))
+}
+
+/// The problem that no image of fabkube is set. None is published, so there is no default.
+pub fn missing_image() -> Problem {
+    let image = concat!("registry.example.com/fabkube:", env!("CARGO_PKG_VERSION"));
+    let message =
+        "`flow update` needs an image of fabkube, but `flow.fabkube.image.repository` is not set";
+    Problem::new(Code::FK0772, message).help(format!(
+        "in a clone of fabkube, run `docker build -t {image} .`\n\
+         then `kind load docker-image {image}`, or with your registry's name `docker push {image}`\n\
+         then write in values.yaml: `flow: {{fabkube: {{image: {{registry: registry.example.com, repository: fabkube}}}}}}`"
+    ))
 }
 
 /// The org that updates a channel: the chosen one, or the first with peers in it, or the first that orders it.
@@ -138,10 +162,6 @@ fn step(
         format!("{} {}{without}", channel.name, file_of(channel))
     };
     let files = channels.iter().map(line);
-    let fabkube = Fabkube {
-        image: network.flow.fabkube.clone(),
-        path: "/tools",
-    };
     let variables = vec![
         ("UPDATES", files.collect::<Vec<_>>().join("\n")),
         (
@@ -156,7 +176,7 @@ fn step(
         ("CONSENTERS", consenters(network, channels)),
         ("ORIGIN", choice.origin.word().to_owned()),
         ("END", choice.end.word().to_owned()),
-        ("FABKUBE", format!("{}/fabkube", fabkube.path)),
+        ("FABKUBE", format!("{TOOLS}/fabkube")),
     ];
     let mut step = Step::new(network, org, Action::UpdateChannels, run, image).with_env(variables);
     // The step acts for several orgs, so its name contains none.
@@ -173,7 +193,6 @@ fn step(
             path: path(other),
         })
         .collect();
-    step.fabkube = Some(fabkube);
     step.joining =
         replaced.map(|node| Box::new(replacement::joining(network, node, channels, run)));
     step

@@ -215,7 +215,7 @@ spec:
                 fi
               }
 
-              # Whether the chaincode's server runs, if it has one. After the commit, peers no longer call the old version.
+              # Whether the chaincode's server runs, if it has one. After the approval or the commit, peers no longer call the old package.
               is_served() {
                 while read -r server number address; do
                   [ "$server $number" = "$name $version" ] || continue
@@ -317,8 +317,8 @@ spec:
                     next=$((committed + 1))
                     [ "$next" -le "${sequence:-$next}" ] ||
                       stop "$what: the channel's definition (sequence $committed) differs from your files: if your files are newer, write \`sequence: $next\` in network.yaml, else change them to match the channel"
-                    await "$TIMEOUT" is_served || stop "$what: did not start within $TIMEOUT seconds: $why"
                   fi
+                  await "$TIMEOUT" is_served || stop "$what: did not start within $TIMEOUT seconds: $why"
                   await "$TIMEOUT" is_approved "$next" || stop "$what: could not approve it within $TIMEOUT seconds: $why"
                   await "$TIMEOUT" is_committed "$next" || stop "$what: was not committed within $TIMEOUT seconds: $why"
                 done
@@ -635,7 +635,7 @@ spec:
                 fi
               }
 
-              # Whether the chaincode's server runs, if it has one. After the commit, peers no longer call the old version.
+              # Whether the chaincode's server runs, if it has one. After the approval or the commit, peers no longer call the old package.
               is_served() {
                 while read -r server number address; do
                   [ "$server $number" = "$name $version" ] || continue
@@ -737,8 +737,8 @@ spec:
                     next=$((committed + 1))
                     [ "$next" -le "${sequence:-$next}" ] ||
                       stop "$what: the channel's definition (sequence $committed) differs from your files: if your files are newer, write \`sequence: $next\` in network.yaml, else change them to match the channel"
-                    await "$TIMEOUT" is_served || stop "$what: did not start within $TIMEOUT seconds: $why"
                   fi
+                  await "$TIMEOUT" is_served || stop "$what: did not start within $TIMEOUT seconds: $why"
                   await "$TIMEOUT" is_approved "$next" || stop "$what: could not approve it within $TIMEOUT seconds: $why"
                   await "$TIMEOUT" is_committed "$next" || stop "$what: was not committed within $TIMEOUT seconds: $why"
                 done

@@ -55,7 +55,7 @@ impl Flows<'_> {
         let printed = |args: &[&str]| self.project.run(&[args, self.set].concat()).ok().stdout;
         let stream = [
             printed(&["render", "--frozen"]),
-            printed(&[&["flow"], args].concat()),
+            printed(&[&["flow"], args, crate::support::OWN_IMAGE].concat()),
         ]
         .join("---\n");
         let manifests = Manifests::read(&stream);

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 fn printed(project: &Project, args: &[&str]) -> Vec<Value> {
     let stream = project
-        .run(&[&["flow"], args, &["--run", "1"]].concat())
+        .run(&[&["flow"], args, &["--run", "1"], crate::support::OWN_IMAGE].concat())
         .ok()
         .stdout;
     serde_yaml::Deserializer::from_str(&stream)

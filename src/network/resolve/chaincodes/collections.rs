@@ -117,9 +117,16 @@ fn collection(
         .into_iter()
         .map(|(key, value)| (Value::from(key), value))
         .collect::<Mapping>();
+    let required_at = required_peer_count
+        .as_ref()
+        .map_or(&entry.place, |count| &count.place);
     Some(Collection {
         name: name.value.clone(),
         definition: Value::Mapping(definition),
+        policy: rule,
+        required_peers: Spanned::new(usize::try_from(required).unwrap_or(0), required_at.clone()),
+        member_only_read: member_only_read.as_ref().map(|only| only.value),
+        place: entry.place.clone(),
     })
 }
 

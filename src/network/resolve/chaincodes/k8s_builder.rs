@@ -13,8 +13,20 @@ use crate::network::{K8sBuilder, Org, Tls, names, versions};
 pub fn k8s_builder(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> K8sBuilder {
     check_peers(cx, own);
     let name = names::chaincodes_of_k8s(&org.name);
+    let mut image = own.k8s.image.clone();
+    let shared = cx
+        .inputs
+        .values
+        .settings
+        .image
+        .registry
+        .trim_end_matches('/');
+    // Docker Hub does not have the builder, but a mirror does.
+    if image.registry.is_empty() && ["", "docker.io"].contains(&shared) {
+        "ghcr.io".clone_into(&mut image.registry.value);
+    }
     K8sBuilder {
-        image: settings::image(cx, &own.k8s.image, ""),
+        image: settings::image(cx, &image, ""),
         namespace: namespace(cx, org, own),
         labels: names::chaincode_labels(&cx.network, Some(&org.name)),
         pull_secrets: settings::pull_secrets(cx),

@@ -37,6 +37,7 @@ impl Reader<'_> {
             consensus: consensus?,
         };
         self.check_consenters_orgs(&config);
+        check_sizes(self.cx, &config, section);
         Some(config)
     }
 
@@ -225,6 +226,36 @@ fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> BatchSi
         );
     }
     size
+}
+
+/// Warns of limits that disagree with `AbsoluteMaxBytes`, and that no setting of a node can change.
+fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<configtx::Orderer>) {
+    // The client that fetches blocks ignores `peer.maxRecvMsgSize` (fabric
+    // `core/deliverservice/deliveryclient.go`).
+    const GRPC_BYTES: u32 = 100 << 20;
+    let bytes = config.batch_size.absolute_max_bytes;
+    let given = section.batch_size.absolute_max_bytes.as_ref();
+    let place = given.map_or(&section.place, |text| &text.place);
+    if bytes > GRPC_BYTES {
+        let message = format!(
+            "`AbsoluteMaxBytes` allows {bytes} bytes, but peers cannot receive blocks above gRPC's limit of {GRPC_BYTES} (100 MiB)"
+        );
+        cx.report(
+            Problem::new(Code::FK0773, message)
+                .at(place)
+                .help("write `AbsoluteMaxBytes: 99 MB` or less"),
+        );
+    }
+    if let Consensus::Bft { options, .. } = &config.consensus
+        && ![0, u64::from(bytes)].contains(&options.request_max_bytes)
+    {
+        let message = format!(
+            "`RequestMaxBytes` of SmartBFT ({}) differs from `AbsoluteMaxBytes` ({bytes})",
+            options.request_max_bytes
+        );
+        let help = "remove `RequestMaxBytes`: orderers refuse transactions if it is smaller, and the channel if it is larger";
+        cx.report(Problem::new(Code::FK0773, message).at(place).help(help));
+    }
 }
 
 fn batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> String {

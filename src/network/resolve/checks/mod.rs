@@ -1,9 +1,12 @@
 //! Checks the finished network without changing it.
 
+mod collections;
+mod counterparts;
 mod deployment;
 mod hosts;
 mod ordering;
 mod orgs;
+mod sizes;
 mod unique_names;
 
 use super::chaincodes::k8s_builder;
@@ -40,6 +43,9 @@ pub fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(
 
     if is_deployed {
         deployment::check(cx, orgs, channels);
+        sizes::check(cx, network);
+        counterparts::check(cx, network);
+        collections::check(cx, network);
         namespaces::warn_of_unlabelled(cx, namespaces);
         network_policies::warn(cx);
     }

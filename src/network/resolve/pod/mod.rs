@@ -9,7 +9,7 @@ pub mod structures;
 
 use crate::diag::{Code, Problem};
 use crate::input::given;
-use crate::input::values::{EnvSettings, NodeSettings, words};
+use crate::input::values::{EnvSettings, NodeSettings, is_default, words};
 use crate::network::pod::{ANNOTATIONS, CONTAINERS, SOME_VOLUMES, VOLUMES};
 use crate::network::resolve::context::Context;
 use crate::network::{
@@ -124,8 +124,8 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, made: &Made<'_>) -> Pod {
         anti_affinity: anti_affinity(cx, settings, made.siblings.as_ref()),
         topology_spread_constraints: data(&settings.topology_spread_constraints),
         host_aliases: host_aliases::host_aliases(&settings.host_aliases, made.hosts),
-        containers: data(&settings.extra_containers),
-        init_containers: data(&settings.extra_init_containers),
+        containers: containers(cx, &settings.extra_containers),
+        init_containers: containers(cx, &settings.extra_init_containers),
         volumes: data(&settings.extra_volumes),
         volume_mounts: data(&settings.extra_volume_mounts),
         security,
@@ -150,6 +150,19 @@ fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
             structures::check(cx, structure, entries);
         }
     }
+}
+
+/// The user's containers. If `image.registry` is set, it also applies to them.
+fn containers(cx: &Context<'_>, list: &[Spanned<FreeMap>]) -> Vec<Value> {
+    let mut containers: Vec<Value> = list.iter().map(|container| container.data()).collect();
+    if !is_default(&cx.inputs.values.settings.image.registry) {
+        for container in &mut containers {
+            if let Some(Value::String(image)) = container.get_mut("image") {
+                *image = settings::with_registry(cx, image);
+            }
+        }
+    }
+    containers
 }
 
 /// Reports names that fabkube uses in the pod itself.

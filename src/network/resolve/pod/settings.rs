@@ -141,14 +141,25 @@ pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
         Some(digest) => format!("{untagged}@{digest}"),
         None => name.to_owned(),
     };
-    let registry = everywhere.registry.trim_end_matches('/');
     Image {
-        reference: if registry.is_empty() || image_reference::has_registry(untagged) {
-            reference
-        } else {
-            format!("{registry}/{reference}")
-        },
+        reference: with_registry(cx, &reference),
         pull_policy: everywhere.pull_policy.value.clone(),
+    }
+}
+
+/// An image in `image.registry`, unless it names a registry itself.
+pub fn with_registry(cx: &Context<'_>, image: &str) -> String {
+    let registry = cx
+        .inputs
+        .values
+        .settings
+        .image
+        .registry
+        .trim_end_matches('/');
+    if registry.is_empty() || image_reference::has_registry(image) {
+        image.to_owned()
+    } else {
+        format!("{registry}/{image}")
     }
 }
 

@@ -29,7 +29,8 @@ pub fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> Flow {
     template.pod.topology_spread_constraints.clear();
     Flow {
         template,
-        fabkube: settings::image(cx, &given.fabkube.image, env!("CARGO_PKG_VERSION")),
+        fabkube: input::given(&given.fabkube.image.repository)
+            .then(|| settings::image(cx, &given.fabkube.image, env!("CARGO_PKG_VERSION"))),
         backups: backups(cx, &given.backup),
     }
 }

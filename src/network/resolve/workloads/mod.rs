@@ -1,6 +1,8 @@
 //! Everything that runs: nodes, and the pods beside them. Each kind of pod has its own file.
 
+mod build_images;
 pub mod cli;
+pub mod counterparts;
 mod environment;
 mod fabric_ca;
 mod fabric_config;

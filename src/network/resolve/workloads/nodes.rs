@@ -1,7 +1,8 @@
 //! One node with the settings of values.yaml: the names in its certificates, its environment, pod and probes.
 
+use super::build_images::build_images;
 use super::environment::{self, Common};
-use super::{fabric_config, hsm, monitoring, operations, state_database, volumes};
+use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
 use crate::diag::{Code, Problem};
 use crate::input::given;
 use crate::input::values::NodeSettings;
@@ -78,9 +79,16 @@ impl NodeBuilder<'_> {
             _ => environment::orderer(&common, &self.plan.ordering),
         };
         env.extend(hsm.iter().cloned());
-        let fabric_config::Settings { config, mut env } =
-            fabric_config::settings(self.cx, &settings.config, draft.role, env);
+        let fabric_config::Settings {
+            mut config,
+            mut env,
+        } = fabric_config::settings(self.cx, &settings.config, draft.role, env);
         let own_env = pod::env(self.cx, &settings.extra_env, &env);
+        let written = counterparts::overrides(&settings, draft.role);
+        let overrides = counterparts::derive(&self.cx.version.features(), written, &mut config);
+        let build_images = chaincode_runtime
+            .and_then(ChaincodeRuntime::docker)
+            .map(|_| build_images(self.cx, &overrides, &own_env, &mut config));
         env.extend(own_env);
         settings::check_release(self.cx, &settings.image);
         let image = settings::image(self.cx, &settings.image, &self.cx.version.to_string());
@@ -113,6 +121,8 @@ impl NodeBuilder<'_> {
             exposure: exposure.cloned(),
             env,
             config,
+            overrides,
+            build_images: build_images.unwrap_or_default(),
             claims: volumes::claims(
                 settings::storage(self.cx, &settings.storage),
                 state_database.as_ref(),

@@ -7,7 +7,7 @@ use crate::network::addresses::{port, without_user};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::{CouchDb, EnvVar, ExternalCouchDb, HostPort, StateDatabase};
-use crate::yaml::{Free, Spanned};
+use crate::yaml::{Free, FreeMap, Spanned};
 use std::collections::BTreeMap;
 
 /// The state database of a peer. `secret` is the name of the peer's own Secret for CouchDB.
@@ -52,6 +52,9 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
     );
     // Peers of Fabric 1.4 do not start without it: they change the security of `_users`.
     ini += "[couchdb]\nusers_db_security_editable = true\n";
+    // A peer panics if CouchDB refuses a value of a valid block, and private data can be larger than
+    // any block. This is the default of CouchDB 2, and still that of `max_http_request_size`.
+    ini += "max_document_size = 4294967296\n";
     if given(&couchdb.log_level) {
         let level = &couchdb.log_level;
         settings::one_of(cx, level, "CouchDB log level", words::COUCHDB_LOG_LEVEL);
@@ -61,9 +64,12 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
         let Free::Map(keys) = &keys.value else {
             let message = format!("`couchdb.config.{section}` must be a map of keys and values");
             let problem = Problem::new(Code::FK0103, message).at(&section.place);
-            cx.report(problem.help("write `config: {couchdb: {max_document_size: 16000000}}`"));
+            cx.report(problem.help("write `config: {couchdb: {max_dbs_open: 1000}}`"));
             continue;
         };
+        if section.value == "chttpd" {
+            check_listener(cx, keys);
+        }
         ini += &format!("[{section}]\n");
         let lines = keys.iter().filter_map(|(key, value)| {
             let value = value.single()?.replace('\n', " ");
@@ -72,6 +78,35 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
         ini.extend(lines);
     }
     ini
+}
+
+/// Warns if CouchDB would not answer its peer or its probes.
+fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
+    let port = port::COUCHDB.to_string();
+    for (key, value) in chttpd.iter() {
+        let spares_probes = chttpd
+            .get("require_valid_user_except_for_up")
+            .and_then(|on| on.single());
+        let working: &[&str] = match key.as_str() {
+            "port" => &[port.as_str()],
+            "bind_address" => &["127.0.0.1", "0.0.0.0", "::", "any"],
+            "require_valid_user" if spares_probes.as_deref() != Some("true") => &["false"],
+            _ => continue,
+        };
+        if let Some(text) = value
+            .single()
+            .filter(|text| !working.contains(&text.as_str()))
+        {
+            let message = format!(
+                "with `{key}: {text}`, CouchDB never becomes ready: its probes connect to `127.0.0.1:{port}`, without a password"
+            );
+            cx.report(
+                Problem::new(Code::FK0774, message)
+                    .at(&key.place)
+                    .help("remove this setting"),
+            );
+        }
+    }
 }
 
 /// The variables of CouchDB's container.

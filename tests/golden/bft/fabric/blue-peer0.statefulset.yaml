@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: compass
         org: blue
       annotations:
-        checksum/config: "350d82a6314f74587e789d68741d83462a7698c6f0ee549b709184867897f11e"
+        checksum/config: "92312165b514f0ecea263e5959536ca323b8846ca274d194b3acfdd36194d576"
         checksum/material: "3c9db9f5114d4d8e5cf9c6049502c36e200ba03f4e15cf80e34026ed13c2d67a"
     spec:
       serviceAccountName: blue-peer0

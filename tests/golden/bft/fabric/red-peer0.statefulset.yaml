@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: compass
         org: red
       annotations:
-        checksum/config: "350d82a6314f74587e789d68741d83462a7698c6f0ee549b709184867897f11e"
+        checksum/config: "92312165b514f0ecea263e5959536ca323b8846ca274d194b3acfdd36194d576"
         checksum/material: "713e2a792d34212a0fb0c02808a61a043a7dfff57018d447d7a9ff6185be168f"
     spec:
       serviceAccountName: red-peer0

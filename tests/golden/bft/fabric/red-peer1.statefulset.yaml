@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: compass
         org: red
       annotations:
-        checksum/config: "350d82a6314f74587e789d68741d83462a7698c6f0ee549b709184867897f11e"
+        checksum/config: "92312165b514f0ecea263e5959536ca323b8846ca274d194b3acfdd36194d576"
         checksum/material: "3b5188ce7f7120f35d0caaa493132daac709aab00b2839e5b4d47e86b5af172e"
     spec:
       serviceAccountName: red-peer1

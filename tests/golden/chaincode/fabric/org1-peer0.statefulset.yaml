@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: contracts
         org: org1
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "a8cd5aed956c684f353f682b5064d9c464a11ed63899183ec8bb070081f94434"
     spec:
       serviceAccountName: org1-peer0

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: contracts
         org: org1
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "4c7b3f512f16056cd6d8f57864e58b2f3768a05c24e77a07708be08f3c270560"
     spec:
       serviceAccountName: org1-peer1

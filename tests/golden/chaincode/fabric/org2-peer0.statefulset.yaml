@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: contracts
         org: org2
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "024483ff459b0e04131fe5ba5bd8abe6a6620bb0432c9177084ef0eb99cc504e"
     spec:
       serviceAccountName: org2-peer0

@@ -104,7 +104,7 @@ spec:
               ClientRootCAs: []
           ChannelParticipation:
             Enabled: true
-            MaxRequestBodySize: 1 MB
+            MaxRequestBodySize: 100 MB
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org1
       annotations:
-        checksum/config: "a2706574b2d3ab591c63783cebe001d451ffdde44e1424acb9609da794ac4949"
+        checksum/config: "86729907fddf1fdbef7575ec386d2736484ad1196905439ad74cef221d0f32c0"
         checksum/material: "0268a62235c9abe79067f7de26433c302be4a49223009a0572d062d8e357bff0"
     spec:
       serviceAccountName: org1-peer0

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org2
       annotations:
-        checksum/config: "a2706574b2d3ab591c63783cebe001d451ffdde44e1424acb9609da794ac4949"
+        checksum/config: "86729907fddf1fdbef7575ec386d2736484ad1196905439ad74cef221d0f32c0"
         checksum/material: "5477d021f3997b465e8380c52cb8364601325bb3c38c4ab0bf3330af8a2cfe43"
     spec:
       serviceAccountName: org2-peer0

@@ -161,14 +161,14 @@ data:
           path: /opt/hyperledger/ccaas_builder
           propagateEnvironment:
             - CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG
-      builder: $(DOCKER_NS)/fabric-ccenv:$(TWO_DIGIT_VERSION)
+      builder: docker.io/hyperledger/fabric-ccenv:2.5
       golang:
-        runtime: $(DOCKER_NS)/fabric-baseos:$(TWO_DIGIT_VERSION)
+        runtime: docker.io/hyperledger/fabric-baseos:2.5
         dynamicLink: false
       java:
-        runtime: $(DOCKER_NS)/fabric-javaenv:$(TWO_DIGIT_VERSION)
+        runtime: docker.io/hyperledger/fabric-javaenv:2.5
       node:
-        runtime: $(DOCKER_NS)/fabric-nodeenv:$(TWO_DIGIT_VERSION)
+        runtime: docker.io/hyperledger/fabric-nodeenv:2.5
       installTimeout: 300s
       startuptimeout: 300s
       executetimeout: 30s

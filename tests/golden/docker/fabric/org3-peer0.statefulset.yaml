@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org3
       annotations:
-        checksum/config: "a2706574b2d3ab591c63783cebe001d451ffdde44e1424acb9609da794ac4949"
+        checksum/config: "86729907fddf1fdbef7575ec386d2736484ad1196905439ad74cef221d0f32c0"
         checksum/material: "cfdf4a93a5f368c504da6b9697c1fa9c695604c9b47b30d0c70b7a6844882091"
     spec:
       serviceAccountName: org3-peer0

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: jobs
         org: org1
       annotations:
-        checksum/config: "cc3cbc4be97d8e5a1647f60eeef03c2a218736213313943212d953c61264e80a"
+        checksum/config: "d2bf05bd82c1a99fc6a7b1498a0b1cb3ac9a3d6877b90983ddf80bade1f07846"
         checksum/material: "80be6a2f5b20253c98a51dbb1d2b28859f1f95048494248b5e94284bb7b90a69"
     spec:
       serviceAccountName: org1-peer0

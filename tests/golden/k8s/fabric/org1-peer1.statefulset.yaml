@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: jobs
         org: org1
       annotations:
-        checksum/config: "cc3cbc4be97d8e5a1647f60eeef03c2a218736213313943212d953c61264e80a"
+        checksum/config: "d2bf05bd82c1a99fc6a7b1498a0b1cb3ac9a3d6877b90983ddf80bade1f07846"
         checksum/material: "d7f3859dd79cbeae5e293fa196831649fb6b5d9c5bb048034e05520124cd8b47"
     spec:
       serviceAccountName: org1-peer1

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: ordered-by-kafka
         org: org1
       annotations:
-        checksum/config: "4bdabd3f7b0dc8dc44411378a674ad3f34e6b7f595f69ad39056d9f5014339a3"
+        checksum/config: "1b281cccac7cc08603d8ebaf52f94009f7df8206bcc675872269452ed66edd76"
         checksum/material: "40eb98127f87eb442ff768a44884623510f3346b90d8898b0eb1648372174eb9"
     spec:
       serviceAccountName: org1-peer0

@@ -20,6 +20,7 @@ data:
     port = 5984
     [couchdb]
     users_db_security_editable = true
+    max_document_size = 4294967296
   core.yaml: |
     peer:
       addressAutoDetect: false
@@ -146,16 +147,16 @@ data:
           Memory: 2147483648
     chaincode:
       pull: false
-      builder: $(DOCKER_NS)/fabric-ccenv:$(TWO_DIGIT_VERSION)
+      builder: docker.io/hyperledger/fabric-ccenv:1.4
       golang:
-        runtime: $(BASE_DOCKER_NS)/fabric-baseos:$(ARCH)-$(BASE_VERSION)
+        runtime: docker.io/hyperledger/fabric-baseos:amd64-0.4.22
         dynamicLink: false
       car:
-        runtime: $(BASE_DOCKER_NS)/fabric-baseos:$(ARCH)-$(BASE_VERSION)
+        runtime: docker.io/hyperledger/fabric-baseos:amd64-0.4.22
       java:
-        runtime: $(DOCKER_NS)/fabric-javaenv:$(TWO_DIGIT_VERSION)
+        runtime: docker.io/hyperledger/fabric-javaenv:1.4
       node:
-        runtime: $(BASE_DOCKER_NS)/fabric-baseimage:$(ARCH)-$(BASE_VERSION)
+        runtime: docker.io/hyperledger/fabric-baseimage:amd64-0.4.22
       installTimeout: 300s
       startuptimeout: 300s
       executetimeout: 30s

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: ordered-by-kafka
         org: org1
       annotations:
-        checksum/config: "4bdabd3f7b0dc8dc44411378a674ad3f34e6b7f595f69ad39056d9f5014339a3"
+        checksum/config: "1b281cccac7cc08603d8ebaf52f94009f7df8206bcc675872269452ed66edd76"
         checksum/material: "00cf4cf814fe7967081c764db1964ca9b19b620766715d0cff30e80a360a45da"
     spec:
       serviceAccountName: org1-peer1

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: apart
         org: org1
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "362f1b2fd99d300477acbfb82e718fd337d0434ba3abc6080212992c8542e8a0"
     spec:
       serviceAccountName: org1-peer0

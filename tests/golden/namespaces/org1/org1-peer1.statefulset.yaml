@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: apart
         org: org1
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "91ca118a8df736561cda0efc4d627a330754547bc8e83ad70a7c1853eb768d24"
     spec:
       serviceAccountName: org1-peer1

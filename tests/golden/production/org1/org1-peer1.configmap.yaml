@@ -20,6 +20,7 @@ data:
     port = 5984
     [couchdb]
     users_db_security_editable = true
+    max_document_size = 4294967296
     [log]
     level = warning
   core.yaml: |
@@ -27,7 +28,7 @@ data:
       addressAutoDetect: false
       gateway:
         enabled: true
-        endorsementTimeout: 30s
+        endorsementTimeout: 1m0s
         broadcastTimeout: 30s
         dialTimeout: 2m
       keepalive:

@@ -34,7 +34,7 @@ spec:
         example.com/team: blockchain
         org: org2
       annotations:
-        checksum/config: "10157995dc67e117703652bf43a0f26100e9b1fb1db6ba7a8565805df3ca3252"
+        checksum/config: "6948a5bd8f7dbb3c81b8b28bbcae26ae71476722bdf76685552341ed8e81a3f9"
         checksum/material: "cef0a96c9fd2f69fc4b479970c7eaed83ba53396d5106fe2f46c606c28cde491"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

@@ -34,7 +34,7 @@ spec:
         example.com/team: blockchain
         org: org2
       annotations:
-        checksum/config: "10157995dc67e117703652bf43a0f26100e9b1fb1db6ba7a8565805df3ca3252"
+        checksum/config: "6948a5bd8f7dbb3c81b8b28bbcae26ae71476722bdf76685552341ed8e81a3f9"
         checksum/material: "7e67abfee97953e04a46511588e5b4ec8958397b0b6e90bfd6027a75449a4bac"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

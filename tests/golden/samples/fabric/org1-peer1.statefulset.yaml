@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: sample
         org: org1
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "821a09340e3c1b5185434e91d7193576a3457f4e1e8e34191a0048c5eb44253e"
     spec:
       serviceAccountName: org1-peer1

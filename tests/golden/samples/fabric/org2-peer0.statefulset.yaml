@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: sample
         org: org2
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "c7bd7b8bf1394d8589360feb0c7b7bb90700ccf9bb6d4cd0ec2a1271acf89a47"
     spec:
       serviceAccountName: org2-peer0

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: sample
         org: org2
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "b307ddb8bd118d3b8a71803616c2d3cd3b7a4ec8b2d8ad14cc0373c6e00f17e5"
     spec:
       serviceAccountName: org2-peer1

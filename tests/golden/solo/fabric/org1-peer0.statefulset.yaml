@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: solo
         org: org1
       annotations:
-        checksum/config: "d192c85b9330eee12ebb4befecf96adcf85b34e6d3944eda1501c5826dbd11a0"
+        checksum/config: "e9b3c2f42a48c9fc65b791e8f94ff70e32247ee6623e2a69da0b3ff8d73978ae"
         checksum/material: "9dfd0ac30638b653189543493a1a6c5fff02fa5fbf629954a410425d4e7a55f8"
     spec:
       serviceAccountName: org1-peer0

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: solo
         org: org2
       annotations:
-        checksum/config: "d192c85b9330eee12ebb4befecf96adcf85b34e6d3944eda1501c5826dbd11a0"
+        checksum/config: "e9b3c2f42a48c9fc65b791e8f94ff70e32247ee6623e2a69da0b3ff8d73978ae"
         checksum/material: "b8e7363c1c0f34b1a79be60462eec7cfd68b732960ac603d335ca2fb18b8f703"
     spec:
       serviceAccountName: org2-peer0

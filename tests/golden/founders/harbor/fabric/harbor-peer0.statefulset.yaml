@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: harbor
         org: harbor
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "6da575594307ff3a7abf49d07328f53d5698d32e5b049a2b9fcf2deba6b6437e"
     spec:
       serviceAccountName: harbor-peer0

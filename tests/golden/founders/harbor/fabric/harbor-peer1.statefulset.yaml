@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: harbor
         org: harbor
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "3b4b3d2dade6c0ef974767864d94692efd6b007e901f7dc1794ba4cf3cb71240"
     spec:
       serviceAccountName: harbor-peer1

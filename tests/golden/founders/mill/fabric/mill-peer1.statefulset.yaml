@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: mill
         org: mill
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "c52cb6b70ad91d2b5b6fedf810922d19956436bbf7c5bce84c4b282e19832e2f"
     spec:
       serviceAccountName: mill-peer1

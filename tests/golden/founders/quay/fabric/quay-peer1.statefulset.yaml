@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: quay
         org: quay
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "31c2f6fe08eb21729eb1daa05aa8e02fe6aa60b752694d8ab74b91a80233fc63"
     spec:
       serviceAccountName: quay-peer1

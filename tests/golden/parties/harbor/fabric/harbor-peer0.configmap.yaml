@@ -20,6 +20,7 @@ data:
     port = 5984
     [couchdb]
     users_db_security_editable = true
+    max_document_size = 4294967296
   core.yaml: |
     peer:
       addressAutoDetect: false

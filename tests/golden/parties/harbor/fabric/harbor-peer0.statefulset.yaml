@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: harbor
         org: harbor
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "86398c5052aba95a364902299e43adeb7870f1109783c9ad1bc957f8631d5ee5"
     spec:
       serviceAccountName: harbor-peer0

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: mill
         org: mill
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "72ecf6abb1f594218fa3022c47770eeef6ef8ad46723a0d01388f70b5300ceaa"
     spec:
       serviceAccountName: mill-peer0

@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: mill
         org: mill
       annotations:
-        checksum/config: "22ee65cd8ba98b9b9c250d5ab8f1107275407b470cbd5b6a95a046d01f652a1e"
+        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
         checksum/material: "d8959249f1a03281cb22e5eed595cb1c7bc5bf040de65f67f4b2d760884aa2c4"
     spec:
       serviceAccountName: mill-peer1

@@ -1,0 +1,306 @@
+//! Warns of Fabric settings that are valid alone, but contradict the rest of the network.
+
+use crate::diag::{Code, Place, Problem, count};
+use crate::network::resolve::context::Context;
+use crate::network::resolve::workloads::counterparts::{
+    BLOCK_GOSSIP, DIGEST, ELECTION, ENDORSEMENT, EXECUTION, LEADER, MAX_PEERS, PAIRS, PULL, Pair,
+    REQUIRED_PEERS, RESPONSE, STATE_TRANSFER, Timer,
+};
+use crate::network::units::go_duration;
+use crate::network::{
+    Chaincode, Content, Network, Node, Org, OrgKind, Overrides, Role, StateDatabase, Tls,
+};
+
+/// Checks all nodes. Messages name settings and not nodes, so that each mistake is reported once.
+pub fn check(cx: &Context<'_>, network: &Network) {
+    for pair in PAIRS {
+        check_pair(cx, network, pair);
+    }
+    for org in network.orgs.iter().filter(|org| org.kind == OrgKind::Peer) {
+        check_leaders(cx, org);
+    }
+    for node in network.nodes().filter(|node| !node.overrides.is_empty()) {
+        let own = &node.overrides;
+        check_mutual_tls(cx, own);
+        match node.role {
+            Role::Orderer => check_topics(cx, network, own),
+            Role::Peer => {
+                check_timeouts(cx, own);
+                check_services(cx, own);
+                check_implicit_collection(cx, network.org(node.id.org()), own);
+            }
+        }
+    }
+    for chaincode in &network.chaincodes {
+        for install in &chaincode.installs {
+            for peer in &network.org(install.org).nodes {
+                check_chaincode(cx, chaincode, &install.content, peer);
+            }
+        }
+    }
+}
+
+fn warn(cx: &Context<'_>, places: Vec<Place>, message: &str, help: &str) {
+    cx.report(
+        Problem::new(Code::FK0774, message)
+            .at_all(places)
+            .help(help),
+    );
+}
+
+/// The help that sets a key for all nodes of a role.
+fn write(role: Role, key: &str, value: &str) -> String {
+    let path = format!("{}.config.{key}", role.word());
+    let close = "}".repeat(path.matches('.').count());
+    format!("write `{}: {value}{close}`", path.replace('.', ": {"))
+}
+
+fn check_pair(cx: &Context<'_>, network: &Network, pair: &Pair) {
+    let Pair {
+        shorter,
+        longer,
+        effect,
+    } = *pair;
+    let times = |timer: Timer| {
+        let nodes = network.nodes().filter(move |node| node.role == timer.role);
+        nodes.map(move |node| {
+            (
+                timer.of(&node.overrides),
+                node.overrides.places(&[timer.key]),
+            )
+        })
+    };
+    let (Some((short, here)), Some((long, there))) = (times(shorter).max(), times(longer).min())
+    else {
+        return;
+    };
+    if pair.allows(short, long) {
+        return;
+    }
+    let message = format!(
+        "`{}` ({}) is too short for `{}` ({}), so {effect}",
+        longer.key,
+        go_duration(long),
+        shorter.key,
+        go_duration(short)
+    );
+    let help = if here.is_empty() {
+        write(shorter.role, shorter.key, &shorter.matching(longer, long))
+    } else if there.is_empty() {
+        write(longer.role, longer.key, &longer.matching(shorter, short))
+    } else {
+        format!(
+            "raise `{}` to {}",
+            longer.key,
+            longer.matching(shorter, short)
+        )
+    };
+    warn(cx, [there, here].concat(), &message, &help);
+}
+
+fn check_mutual_tls(cx: &Context<'_>, own: &Overrides) {
+    for key in [
+        "peer.tls.clientAuthRequired",
+        "General.TLS.ClientAuthRequired",
+    ] {
+        if cx.tls == Tls::On && own.flag(key) == Some(true) {
+            let message = format!(
+                "with `{key}`, flows and `render --populate` fail, because their Jobs present no client certificate"
+            );
+            let help =
+                "remove this setting; to limit who can connect, use `networkPolicies.clients`";
+            warn(cx, own.places(&[key]), &message, help);
+        }
+    }
+}
+
+fn check_timeouts(cx: &Context<'_>, own: &Overrides) {
+    let endorsement = ENDORSEMENT.of(own);
+    if let Some(execution) = own.duration(EXECUTION.key)
+        && cx.version.features().gateway
+        && execution > endorsement
+    {
+        let message = format!(
+            "chaincodes can run for {}, but the gateway waits only {} for them",
+            go_duration(execution),
+            go_duration(endorsement)
+        );
+        let help = "remove `endorsementTimeout`: it then follows `executetimeout`";
+        warn(
+            cx,
+            own.places(&[ENDORSEMENT.key, EXECUTION.key]),
+            &message,
+            help,
+        );
+    }
+    let round = DIGEST.of(own).saturating_add(RESPONSE.of(own));
+    if PULL.of(own) <= round {
+        let message = format!(
+            "`{}` ({}) must be longer than `digestWaitTime` and `responseWaitTime` together ({})",
+            PULL.key,
+            go_duration(PULL.of(own)),
+            go_duration(round)
+        );
+        let help = "raise `pullInterval`, or lower the other two";
+        warn(
+            cx,
+            own.places(&[PULL.key, DIGEST.key, RESPONSE.key]),
+            &message,
+            help,
+        );
+    }
+}
+
+/// Parts of a peer that others depend on (fabric `internal/peer/node/start.go`).
+fn check_services(cx: &Context<'_>, own: &Overrides) {
+    const DISCOVERY: &str = "peer.discovery.enabled";
+    const GATEWAY: &str = "peer.gateway.enabled";
+    let features = cx.version.features();
+    if features.gateway && own.flag(DISCOVERY) == Some(false) && own.flag(GATEWAY) != Some(false) {
+        let message = "without discovery, peers do not start the gateway that applications use";
+        let help = format!(
+            "remove this setting; if you need no gateway, {}",
+            write(Role::Peer, GATEWAY, "false")
+        );
+        warn(cx, own.places(&[DISCOVERY]), message, &help);
+    }
+    let lifecycle = if features.lifecycle {
+        "_lifecycle"
+    } else {
+        "lscc"
+    };
+    for (name, task) in [("cscc", "join channels"), (lifecycle, "install chaincodes")] {
+        let key = format!("chaincode.system.{name}");
+        if own.get(&key).is_some_and(|word| {
+            !["enable", "enabled", "true", "t", "1", "yes"].contains(&word.to_lowercase().as_str())
+        }) {
+            let message = format!("peers cannot {task} without the system chaincode `{name}`");
+            warn(cx, own.places(&[&key]), &message, "remove this setting");
+        }
+    }
+}
+
+/// Every peer must get blocks from orderers or from a leader of its org (fabric
+/// `gossip/service/gossip_service.go`, InitializeChannel).
+fn check_leaders(cx: &Context<'_>, org: &Org) {
+    let features = cx.version.features();
+    let leads = |own: &Overrides| own.flag(LEADER).unwrap_or(features.own_deliveries);
+    let elects = |own: &Overrides| own.flag(ELECTION).unwrap_or(!features.own_deliveries);
+    let gossips = |own: &Overrides| own.flag(BLOCK_GOSSIP).unwrap_or(!features.delivery_policy);
+    let transfers = |own: &Overrides| own.flag(STATE_TRANSFER).unwrap_or(!features.own_deliveries);
+    let peers = || org.nodes.iter().map(|peer| &peer.overrides);
+    let has_source =
+        peers().any(|own| (leads(own) || elects(own)) && gossips(own) && transfers(own));
+    let candidates = peers().filter(|own| elects(own)).count();
+    for own in peers() {
+        let always_leads = leads(own) || elects(own) && candidates == 1;
+        if leads(own) && elects(own) {
+            let message = "peers with both `orgLeader` and `useLeaderElection` crash when they join a channel";
+            warn(
+                cx,
+                own.places(&[ELECTION, LEADER]),
+                message,
+                "remove one of them",
+            );
+        } else if !(always_leads || has_source && transfers(own)) {
+            let message = "peers that are not leaders fall behind, unless their org has a leader, `blockGossipEnabled` and `state.enabled`";
+            let help = "write `orgLeader: true` and remove `useLeaderElection`, so that each peer gets blocks from the orderers";
+            warn(
+                cx,
+                own.places(&[LEADER, ELECTION, BLOCK_GOSSIP, STATE_TRANSFER]),
+                message,
+                help,
+            );
+        }
+    }
+}
+
+fn check_implicit_collection(cx: &Context<'_>, org: &Org, own: &Overrides) {
+    let Some(required) = own.number(REQUIRED_PEERS) else {
+        return;
+    };
+    let others = org.nodes.len().saturating_sub(1);
+    if let Some(most) = own.number(MAX_PEERS).filter(|most| *most < required) {
+        let message = format!(
+            "`maxPeerCount` ({most}) is less than `requiredPeerCount` ({required}), so peers do not start"
+        );
+        let help = "remove `maxPeerCount`: it then follows `requiredPeerCount`";
+        warn(cx, own.places(&[MAX_PEERS, REQUIRED_PEERS]), &message, help);
+    } else if required > others as u64 {
+        let message = format!(
+            "`requiredPeerCount` is {required}, but a peer has {} in its org, so writes to the implicit collection fail",
+            count(others, "other peer")
+        );
+        let problem = Problem::new(Code::FK0774, message).at_all(own.places(&[REQUIRED_PEERS]));
+        let help = format!("write `requiredPeerCount: {others}`, or add peers");
+        cx.report_listed(problem.help(help), &format!("`{}`", org.msp_id));
+    }
+}
+
+fn check_topics(cx: &Context<'_>, network: &Network, own: &Overrides) {
+    const KEY: &str = "Kafka.Topic.ReplicationFactor";
+    if let (Some(kafka), Some(copies)) = (&network.kafka, own.number(KEY))
+        && copies > kafka.pods.replicas as u64
+    {
+        let message = format!(
+            "`{KEY}` is {copies}, but Kafka has only {}",
+            count(kafka.pods.replicas, "broker")
+        );
+        warn(
+            cx,
+            own.places(&[KEY]),
+            &message,
+            "remove this setting: it then follows the number of brokers",
+        );
+    }
+}
+
+/// What a chaincode needs from a peer that installs it.
+fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, peer: &Node) {
+    const BUILDERS: &str = "chaincode.externalBuilders";
+    let (name, own) = (&chaincode.name, &peer.overrides);
+    let builder = match content {
+        Content::Service { .. } => Some("ccaas_builder"),
+        Content::Job { .. } => Some("k8s_builder"),
+        Content::Source { .. } => None,
+    };
+    if let (Some(builder), Some(list)) = (builder, own.get(BUILDERS))
+        && !list.contains(builder)
+    {
+        let message = format!(
+            "`{BUILDERS}` replaces the builder `{builder}`, which the chaincode `{name}` needs"
+        );
+        let help = format!(
+            "add the entry `{builder}` to your list: `fabkube render` prints it without this setting"
+        );
+        warn(cx, own.places(&[BUILDERS]), &message, &help);
+    }
+    for (plugin, section, standard) in [
+        (&chaincode.plugins.endorsement, "endorsers", "escc"),
+        (&chaincode.plugins.validation, "validators", "vscc"),
+    ] {
+        let Some(plugin) = plugin.as_ref().filter(|plugin| *plugin != standard) else {
+            continue;
+        };
+        let key = |last| format!("peer.handlers.{section}.{plugin}.{last}");
+        if own.get(&key("library")).or(own.get(&key("name"))).is_none() {
+            let message = format!(
+                "the chaincode `{name}` needs the plugin `{plugin}`, which not all of its peers have"
+            );
+            warn(
+                cx,
+                vec![chaincode.place.clone()],
+                &message,
+                &write(Role::Peer, &key("library"), "PATH"),
+            );
+        }
+    }
+    if content.indexes().is_some() && matches!(peer.state_database, Some(StateDatabase::LevelDb)) {
+        let message = format!(
+            "the chaincode `{name}` has CouchDB indexes, but rich queries fail on peers with LevelDB"
+        );
+        let help = "if these peers have never run, write `stateDatabase: couchdb` for them; if you need no rich queries, remove the chaincode's `path`";
+        let problem = Problem::new(Code::FK0774, message).at(&chaincode.place);
+        cx.report_listed(problem.help(help), &format!("`{}`", peer.name));
+    }
+}

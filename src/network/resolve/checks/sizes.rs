@@ -1,0 +1,135 @@
+//! Warns of limits that refuse a transaction which the channel allows. The defaults refuse none.
+
+use crate::diag::{Code, Place, Problem};
+use crate::network::resolve::context::Context;
+use crate::network::{Beginning, Channel, Network, Node, Org, Role, StateDatabase, units};
+use crate::yaml::{Free, FreeMap};
+
+/// The default of `max_document_size` since CouchDB 3.0.
+const COUCHDB_DOCUMENT: u32 = 8_000_000;
+const COUCHDB_LIMITS: &[&str] = &[
+    "max_document_size",
+    "max_attachment_size",
+    "max_http_request_size",
+];
+
+/// The largest transaction that some channels allow.
+struct Largest<'a> {
+    cx: &'a Context<'a>,
+    bytes: u32,
+}
+
+/// Compares the limits of each node with its channels.
+pub fn check(cx: &Context<'_>, network: &Network) {
+    let of = |channel: &Channel| {
+        Some(
+            channel
+                .config
+                .orderer
+                .as_ref()?
+                .batch_size
+                .absolute_max_bytes,
+        )
+    };
+    let channels = || network.channels.iter();
+    // A channel without an Orderer section has that of the system channel.
+    let inherited = channels()
+        .find(|channel| channel.begins_with == Beginning::SystemBlock)
+        .and_then(of);
+    for org in &network.orgs {
+        let own = channels().filter(|channel| {
+            channel.members.contains(&org.id) || channel.config.is_ordered_by(org.id)
+        });
+        if let Some(bytes) = own.filter_map(|channel| of(channel).or(inherited)).max() {
+            for node in &org.nodes {
+                Largest { cx, bytes }.node(org, node);
+            }
+        }
+    }
+    if let (Some(_), Some(bytes)) = (&network.kafka, inherited) {
+        let config = cx.inputs.values.pod("kafka").config;
+        Largest { cx, bytes }.keys(&config, &["log.segment.bytes"]);
+    }
+    for node in network.nodes() {
+        check_joining(cx, network, node);
+    }
+}
+
+impl Largest<'_> {
+    fn node(&self, org: &Org, node: &Node) {
+        let keys = match node.role {
+            Role::Peer => ["peer.maxRecvMsgSize", "peer.maxSendMsgSize"],
+            Role::Orderer => ["General.MaxRecvMsgSize", "General.MaxSendMsgSize"],
+        };
+        for key in keys {
+            if let Some(limit) = node.overrides.get(key) {
+                self.limit(key, limit, &limit.place);
+            }
+        }
+        let couchdb = || self.cx.inputs.values.couchdb(&org.domain, &node.hostname);
+        match node.state_database {
+            Some(StateDatabase::CouchDb(_)) => {
+                for (_, section) in couchdb().config.iter() {
+                    if let Free::Map(section) = &section.value {
+                        self.keys(section, COUCHDB_LIMITS);
+                    }
+                }
+            }
+            Some(StateDatabase::External(_)) if self.bytes > COUCHDB_DOCUMENT => {
+                let message = "by default, an external CouchDB refuses values above 8 MB, and one such transaction stops its peer";
+                let help = "make sure that your CouchDB has `max_document_size = 4294967296` in the section `[couchdb]`";
+                let problem =
+                    Problem::new(Code::FK0775, message).at(&couchdb().external.address.place);
+                self.cx
+                    .report_listed(problem.help(help), &format!("`{}`", node.name));
+            }
+            _ => {}
+        }
+    }
+
+    fn keys(&self, config: &FreeMap, keys: &[&str]) {
+        for (key, value) in config
+            .iter()
+            .filter(|(key, _)| keys.contains(&key.as_str()))
+        {
+            self.limit(key, &value.single().unwrap_or_default(), &key.place);
+        }
+    }
+
+    fn limit(&self, key: &str, text: &str, place: &Place) {
+        let bytes = self.bytes;
+        // Fabric replaces 0 with its default.
+        if let Ok(limit @ 1..) = units::size(text)
+            && limit < bytes
+        {
+            let message = format!(
+                "`{key}` allows {limit} bytes, but a transaction can have {bytes} (`AbsoluteMaxBytes`)"
+            );
+            let help = "remove this setting, or lower `AbsoluteMaxBytes` in configtx.yaml";
+            self.cx
+                .report(Problem::new(Code::FK0773, message).at(place).help(help));
+        }
+    }
+}
+
+/// An orderer joins a channel with a config block, which consists mostly of certificates.
+fn check_joining(cx: &Context<'_>, network: &Network, node: &Node) {
+    const KEY: &str = "ChannelParticipation.MaxRequestBodySize";
+    let Some(text) = node.overrides.get(KEY) else {
+        return;
+    };
+    let kilobytes = |Channel { config, .. }: &Channel| {
+        6 * config.orgs().count() + 2 * config.consenters().len()
+    };
+    let block = network.channels.iter().map(kilobytes).max().unwrap_or(0);
+    if units::size(text).is_ok_and(|limit| (limit as usize) < block << 10) {
+        let message = format!(
+            "`{KEY}` is {text}, but orderers join channels with blocks of up to about {block} KB"
+        );
+        cx.report(
+            Problem::new(Code::FK0773, message)
+                .at(&text.place)
+                .help("remove this setting"),
+        );
+    }
+}

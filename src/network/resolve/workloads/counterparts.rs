@@ -1,0 +1,189 @@
+//! Fabric settings that depend on each other. If the user sets only one, the other one of the same
+//! node follows it. `checks::counterparts` reports the contradictions that remain.
+
+use crate::input::values::NodeSettings;
+use crate::network::{Features, Overrides, Role, units};
+use crate::yaml::{self, Free, FreeMap, Spanned, Value};
+
+pub const ELECTION: &str = "peer.gossip.useLeaderElection";
+pub const LEADER: &str = "peer.gossip.orgLeader";
+pub const BLOCK_GOSSIP: &str = "peer.deliveryclient.blockGossipEnabled";
+pub const STATE_TRANSFER: &str = "peer.gossip.state.enabled";
+pub const REQUIRED_PEERS: &str =
+    "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount";
+pub const MAX_PEERS: &str =
+    "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount";
+
+/// A duration in core.yaml or orderer.yaml.
+#[derive(Clone, Copy)]
+pub struct Timer {
+    pub role: Role,
+    pub key: &'static str,
+    /// The default in the templates.
+    milliseconds: i64,
+}
+
+impl Timer {
+    const fn peer(key: &'static str, milliseconds: i64) -> Self {
+        Self {
+            role: Role::Peer,
+            key,
+            milliseconds,
+        }
+    }
+
+    /// Its nanoseconds for a node.
+    pub fn of(self, own: &Overrides) -> i64 {
+        own.duration(self.key)
+            .unwrap_or(self.milliseconds * 1_000_000)
+    }
+
+    /// The value that has the same ratio to the time of another timer as their defaults have.
+    pub fn matching(self, other: Timer, time: i64) -> String {
+        units::go_duration(time.saturating_mul(self.milliseconds) / other.milliseconds)
+    }
+}
+
+pub const EXECUTION: Timer = Timer::peer("chaincode.executetimeout", 30_000);
+pub const ENDORSEMENT: Timer = Timer::peer("peer.gateway.endorsementTimeout", 30_000);
+pub const DIGEST: Timer = Timer::peer("peer.gossip.digestWaitTime", 1_000);
+pub const RESPONSE: Timer = Timer::peer("peer.gossip.responseWaitTime", 2_000);
+pub const PULL: Timer = Timer::peer("peer.gossip.pullInterval", 4_000);
+
+/// Two timers at the two ends of a connection.
+pub struct Pair {
+    pub shorter: Timer,
+    pub longer: Timer,
+    /// What happens if they are not in this order.
+    pub effect: &'static str,
+}
+
+impl Pair {
+    /// Whether two times are in order. They can be equal only if the defaults are.
+    pub fn allows(&self, shorter: i64, longer: i64) -> bool {
+        shorter < longer
+            || shorter == longer && self.shorter.milliseconds == self.longer.milliseconds
+    }
+}
+
+/// The rules of fabric `sampleconfig/core.yaml` and `gossip/gossip/config.go`.
+pub const PAIRS: &[Pair] = &[
+    Pair {
+        shorter: Timer::peer("peer.keepalive.minInterval", 60_000),
+        longer: Timer::peer("peer.keepalive.client.interval", 60_000),
+        effect: "peers disconnect each other for too many pings",
+    },
+    Pair {
+        shorter: Timer {
+            role: Role::Orderer,
+            key: "General.Keepalive.ServerMinInterval",
+            milliseconds: 60_000,
+        },
+        longer: Timer::peer("peer.keepalive.deliveryClient.interval", 60_000),
+        effect: "orderers disconnect peers for too many pings",
+    },
+    Pair {
+        shorter: Timer::peer("peer.gossip.aliveTimeInterval", 5_000),
+        longer: Timer::peer("peer.gossip.aliveExpirationTimeout", 25_000),
+        effect: "healthy peers consider each other dead",
+    },
+    Pair {
+        shorter: DIGEST,
+        longer: Timer::peer("peer.gossip.requestWaitTime", 1_500),
+        effect: "peers ignore each other's gossip requests",
+    },
+];
+
+/// What the user set for a node. As in Fabric, variables override the file.
+pub fn overrides(settings: &NodeSettings, role: Role) -> Overrides {
+    let mut own = flatten("", &settings.config, Overrides::default());
+    let prefix = match role {
+        Role::Peer => "CORE_",
+        Role::Orderer => "ORDERER_",
+    };
+    for variable in &settings.extra_env {
+        if let Some(key) = variable.name.strip_prefix(prefix) {
+            let value = variable.value.value.clone().unwrap_or_default();
+            own.set(key, Spanned::new(value, variable.place.clone()));
+        }
+    }
+    own
+}
+
+fn flatten(prefix: &str, map: &FreeMap, mut own: Overrides) -> Overrides {
+    for (name, value) in map.iter() {
+        let key = format!("{prefix}{name}");
+        match &value.value {
+            Free::Null => {}
+            Free::Map(inner) => own = flatten(&format!("{key}."), inner, own),
+            other => {
+                let text = other
+                    .single()
+                    .unwrap_or_else(|| yaml::to_text(&other.data()));
+                own.set(&key, Spanned::new(text, name.place.clone()));
+            }
+        }
+    }
+    own
+}
+
+/// Adds the settings that follow from the user's to a peer's overrides and to its core.yaml.
+pub fn derive(features: &Features, mut own: Overrides, config: &mut Value) -> Overrides {
+    for (cause, key, value) in consequences(features, &own) {
+        if let (Some(cause), None) = (own.get(cause), own.get(key)) {
+            let text = Spanned::new(value.single().unwrap_or_default(), cause.place.clone());
+            own.set(key, text);
+            put(config, key, value.data());
+        }
+    }
+    own
+}
+
+/// Each is a key, another key that follows it, and the value for that one.
+fn consequences(features: &Features, own: &Overrides) -> Vec<(&'static str, &'static str, Free)> {
+    let follow = |cause: Timer, timer: Timer| {
+        (
+            cause.key,
+            timer.key,
+            Free::Text(timer.matching(cause, cause.of(own))),
+        )
+    };
+    let mut all = Vec::new();
+    for pair in PAIRS.iter().filter(|pair| pair.shorter.role == Role::Peer) {
+        if !pair.allows(pair.shorter.of(own), pair.longer.of(own)) {
+            all.push(follow(pair.shorter, pair.longer));
+            all.push(follow(pair.longer, pair.shorter));
+        }
+    }
+    if features.gateway && EXECUTION.of(own) > ENDORSEMENT.of(own) {
+        all.push(follow(EXECUTION, ENDORSEMENT));
+    }
+    if let Some(required @ 2..) = own.number(REQUIRED_PEERS) {
+        all.push((REQUIRED_PEERS, MAX_PEERS, Free::Unsigned(required)));
+    }
+    if own.flag(LEADER) == Some(true) {
+        all.push((LEADER, ELECTION, Free::Bool(false)));
+    }
+    if own.flag(ELECTION) == Some(true) {
+        all.push((ELECTION, LEADER, Free::Bool(false)));
+        // Only the elected peer asks orderers, so the others need its new and its past blocks.
+        all.push((ELECTION, STATE_TRANSFER, Free::Bool(true)));
+        if features.gateway {
+            all.push((ELECTION, BLOCK_GOSSIP, Free::Bool(true)));
+        }
+    }
+    all
+}
+
+/// Sets a key in the user's part of a file, in the user's spelling.
+pub fn put(config: &mut Value, key: &str, value: Value) {
+    let mut at = config;
+    for word in key.split('.') {
+        let Value::Mapping(map) = at else { return };
+        let known = map.keys().filter_map(Value::as_str);
+        let known = known.filter(|name| name.eq_ignore_ascii_case(word)).last();
+        let name = Value::from(known.unwrap_or(word));
+        at = map.entry(name).or_insert(yaml::Mapping::new().into());
+    }
+    *at = value;
+}
