@@ -145,25 +145,27 @@ fn volumes_come_back_as_they_were_and_nothing_is_overwritten() {
 
     let part = "one/org1-peer0/data.org1-peer0-save-1.2";
     let file = folders.path("store").join(part);
-    let mut bytes = std::fs::read(&file).unwrap();
-    bytes[0] ^= 1;
-    std::fs::write(&file, &bytes).unwrap();
-    let damaged = format!(
-        "stopped: the volume is only partly restored: {part} is damaged or does not have 65536 bytes"
-    );
-    assert_eq!(folders.run(restore, &[]), said(&damaged, false));
-    std::fs::remove_file(&file).unwrap();
     let identity = restore["spec"]["template"]["spec"]["containers"][0]["env"][3]["value"]
         .as_str()
         .unwrap();
     let asked = format!("needed one/org1-peer0/data {identity}");
-    let lost = format!(
-        "stopped: the backup one/org1-peer0/data is incomplete: {part} is missing or damaged"
-    );
-    assert_eq!(
-        folders.run(check, &[("BACKUPS", &asked)]),
-        said(&lost, false)
-    );
+    let checked = || folders.run(check, &[("BACKUPS", &asked)]);
+    let is_refused = |reason: &str| {
+        let (line, ended_well) = checked();
+        assert!(!ended_well && line.contains(reason), "{line}");
+    };
+    assert_eq!(checked(), said("verified backup one/org1-peer0/data", true));
+    let list = folders.path("store").join("one/org1-peer0/data");
+    std::fs::write(&list, read(&list).trim_end().rsplit_once(' ').unwrap().0).unwrap();
+    is_refused("its list of parts is damaged");
+    let mut bytes = std::fs::read(&file).unwrap();
+    bytes[0] ^= 1;
+    std::fs::write(&file, &bytes).unwrap();
+    is_refused(&format!("nothing was changed: {part} is damaged"));
+    let damaged = format!("stopped: the volume is only partly restored: {part} is damaged");
+    assert_eq!(folders.run(restore, &[]), said(&damaged, false));
+    std::fs::remove_file(&file).unwrap();
+    is_refused(&format!("cannot read {part}"));
     // A peer that came later has none.
     assert_eq!(
         folders.run(restore, &[("KEY", "two")]),
