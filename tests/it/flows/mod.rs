@@ -420,3 +420,11 @@ fn a_large_network_stays_within_what_kubernetes_keeps() {
         );
     }
 }
+
+#[test]
+fn an_evicted_invocation_is_not_repeated() {
+    let project = Project::other_sample_with_stores("chaincode");
+    let objects = printed(&project, &["invoke", r#"{"Args":[]}"#]);
+    let spec = &of_kind(&objects, "Job").next().unwrap()["spec"];
+    assert!(spec["backoffLimit"] == 0 && spec["podFailurePolicy"].is_null());
+}
