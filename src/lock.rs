@@ -123,9 +123,9 @@ pub struct OrgLock {
     /// The signing keys of BFT consenters, by common name, which identify them in channels, too.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
-    /// A digest of the certificates whose signatures have been verified. It only saves time, and may be outdated.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub verified: String,
+    /// Only lets older lock files load. It is neither used nor written.
+    #[serde(skip_serializing)]
+    verified: String,
 }
 
 /// The genesis block of a channel.
@@ -165,16 +165,6 @@ impl Lock {
     /// The key of a chaincode server or a deployed org.
     pub fn deployed_key(namespace: &str, name: &str) -> String {
         format!("{namespace}/{name}")
-    }
-
-    /// Whether both are equal except for [`OrgLock::verified`], which does not justify changing a file that users commit.
-    pub fn has_same_facts(&self, other: &Self) -> bool {
-        let facts = |lock: &Self| {
-            let mut lock = lock.clone();
-            lock.orgs.values_mut().for_each(|org| org.verified.clear());
-            lock
-        };
-        self == other || facts(self) == facts(other)
     }
 
     /// Loads the lock file; the result is empty if there is none, or if a new network starts.

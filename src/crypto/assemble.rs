@@ -8,7 +8,6 @@ use super::material::{
 };
 use super::plan::Usage;
 use super::secret::Secret;
-use super::verified;
 use crate::diag::Stop;
 use crate::network::{Network, Org};
 use rayon::prelude::*;
@@ -29,7 +28,6 @@ pub(super) fn assemble(
 }
 
 fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
-    let verified = verified::digest(org, &found).unwrap_or_default();
     let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
     // In the order of [`Member::all`].
     let mut members = found.members.into_iter();
@@ -62,7 +60,6 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
         authorities,
         fabric_ca,
         chaincodes,
-        verified,
     };
     let fabric_ca = tls.map(|tls| FabricCaKeys {
         ca: ca_key,

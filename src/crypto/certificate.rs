@@ -283,7 +283,7 @@ impl Certificate {
     }
 
     /// Whether it has the name and the key identifier of this CA as its issuer. The signature is not verified.
-    pub(super) fn names_issuer(&self, authority: &Certificate) -> bool {
+    fn names_issuer(&self, authority: &Certificate) -> bool {
         let same_id = match (&self.authority_key_id, &authority.subject_key_id) {
             (Some(wanted), Some(id)) => wanted == id,
             _ => true,

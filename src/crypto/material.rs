@@ -41,8 +41,6 @@ pub struct OrgPublic {
     pub fabric_ca: Option<TlsPublic>,
     /// Those of `Org::chaincodes` with TLS, in the same order.
     pub chaincodes: Vec<TlsPublic>,
-    /// For [`lock::OrgLock::verified`].
-    pub verified: String,
 }
 
 /// The public material of a node or a user.
@@ -242,7 +240,6 @@ impl Material {
             ] {
                 *pinned = public.pin(authority, pinned);
             }
-            known.verified = public.verified.clone();
             for keys in [&mut known.consenters, &mut known.signers] {
                 keys.retain(|name, _| org.nodes.iter().any(|node| &node.common_name == name));
             }

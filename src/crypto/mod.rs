@@ -31,7 +31,6 @@ mod signing_identity;
 mod tests;
 mod trace;
 mod unnamed;
-mod verified;
 mod verify;
 
 pub use certificate::{Certificate, KeyKind, key_fingerprint};
@@ -157,8 +156,6 @@ pub struct Judged<'a> {
 pub fn judge<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Judged<'a>, Stop> {
     let Request { network, store, .. } = *request;
     let found = found::read(network, store, problems)?;
-    let orgs = network.orgs.par_iter().zip(&found);
-    orgs.for_each(|(org, found)| verified::recall(org, found, request.lock));
     let without_ca = memory::judge(request, &found, problems)?;
     let missing = missing_of(network, &found);
     let orgs = network

@@ -136,7 +136,7 @@ pub(super) fn remember(
     }
     let mut with_facts = lock.clone();
     facts(&mut with_facts);
-    if with_facts.has_same_facts(lock) {
+    if with_facts == *lock {
         return Ok(LockFile::Untouched);
     }
     with_facts.save(&walk.project.lock_file())?;

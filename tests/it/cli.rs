@@ -396,7 +396,6 @@ fn a_lock_whose_keys_are_elsewhere_stops_until_a_new_network_is_wanted() {
     let new = project.read("fabkube.lock");
     let fingerprints = |text: &str| {
         text.lines()
-            .filter(|line| !line.contains("verified:"))
             .flat_map(str::split_whitespace)
             .filter(|word| word.starts_with("sha256:"))
             .map(str::to_owned)

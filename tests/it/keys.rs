@@ -606,3 +606,16 @@ fn keys_are_found_where_configtx_yaml_names_them() {
         ran.stderr
     );
 }
+
+#[test]
+fn the_line_verified_is_not_written_but_old_lock_files_load() {
+    let project = Project::sample();
+    project.run(&["crypto", "generate"]).ok();
+    let lock = project.read("fabkube.lock");
+    assert!(!lock.contains("verified"), "{lock}");
+    let old = lock.replace("    tlsca:", "    verified: sha256:00\n    tlsca:");
+    assert_ne!(old, lock);
+    project.write("fabkube.lock", &old);
+    assert!(!project.run(&["render"]).ok().stderr.contains("verified"));
+    assert!(!project.read("fabkube.lock").contains("verified"));
+}

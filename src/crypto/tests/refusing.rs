@@ -130,44 +130,10 @@ fn damaged_files_are_problems_and_no_panics() {
 }
 
 #[test]
-fn a_wrong_signature_is_found_although_the_lock_file_has_a_digest() {
+fn a_wrong_signature_is_found() {
     let case = Case::made();
-    assert!(case.lock.orgs.values().all(|org| !org.verified.is_empty()));
     damage_signature(&case, &format!("{PEER}/tls/server.crt"));
     assert_eq!(case.codes(), [Code::FK0309]);
-}
-
-#[test]
-fn a_wrong_signature_that_is_only_a_warning_is_reported_in_every_run() {
-    let mut case = Case::made();
-    damage_signature(
-        &case,
-        "peerOrganizations/org1.example.com/users/User1@org1.example.com/tls/client.crt",
-    );
-    case.run()
-        .0
-        .unwrap()
-        .remember(&case.network, &mut case.lock);
-    assert_eq!(case.codes(), [Code::FK0309]);
-}
-
-#[test]
-fn signatures_that_the_lock_file_covers_are_not_verified_again() {
-    let mut case = Case::empty();
-    case.provide().remember(&case.network, &mut case.lock);
-    // Only a wrong signature shows whether it is verified, so declare one valid.
-    let file = format!("{PEER}/tls/server.crt");
-    damage_signature(&case, &file);
-    let parsed = |file: &str| Certificate::parse(&fs::read(&case.path(file)).unwrap()).unwrap();
-    let damaged = parsed(&file);
-    damaged
-        .signature
-        .mark_valid(&parsed(&format!("{PEER}/tls/ca.crt")));
-    case.provide().remember(&case.network, &mut case.lock);
-
-    // With other bytes around it, the certificate is parsed again, as in a new run.
-    case.overwrite(&file, &[&damaged.pem[..], b"\n"].concat());
-    assert_eq!(case.codes(), []);
 }
 
 fn damage_signature(case: &Case, file: &str) {
