@@ -347,6 +347,7 @@ fn only_objects_that_are_asked_for_are_shown() {
 #[test]
 fn a_lost_peer_pair_is_made_again_and_nothing_else() {
     let project = Project::sample_with_stores();
+    project.write("crypto-config/.gitignore", "# The user's own rules.\n");
     let before = project.tree(".");
     let tls = "crypto-config/peerOrganizations/org2.example.com/peers/peer1.org2.example.com/tls";
     project.remove(&format!("{tls}/server.crt"));

@@ -47,6 +47,7 @@ fn generated(case: &Path) -> Project {
 fn the_tree_is_cryptogens() {
     for case in cases() {
         let project = generated(&case);
+        project.remove("crypto-config/.gitignore");
         let ours: BTreeMap<String, u32> = project
             .tree("crypto-config")
             .into_keys()

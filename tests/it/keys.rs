@@ -619,3 +619,16 @@ fn the_line_verified_is_not_written_but_old_lock_files_load() {
     assert!(!project.run(&["render"]).ok().stderr.contains("verified"));
     assert!(!project.read("fabkube.lock").contains("verified"));
 }
+
+#[test]
+fn gitignore_excludes_exactly_the_private_keys() {
+    let project = Project::sample();
+    project.run(&["render", "--set", "ca.enabled=true"]).ok();
+    let rules = project.read("crypto-config/.gitignore");
+    for (path, bytes) in crate::support::files(&project.path().join("crypto-config")) {
+        let mut endings = rules.lines().filter_map(|rule| rule.strip_prefix('*'));
+        let is_ignored = endings.any(|ending| path.to_str().unwrap().ends_with(ending));
+        let is_private = String::from_utf8_lossy(&bytes).contains("PRIVATE KEY");
+        assert_eq!(is_ignored, is_private, "{path:?}");
+    }
+}

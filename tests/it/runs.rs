@@ -64,7 +64,7 @@ fn is_sound(tree: &BTreeMap<PathBuf, Vec<u8>>) {
     for path in tree.keys() {
         let name = path.to_str().unwrap();
         let key = match path.extension().and_then(|e| e.to_str()) {
-            _ if name.starts_with(".fabkube-new/") => continue,
+            _ if name.starts_with(".fabkube-new/") || name == ".gitignore" => continue,
             Some("crt") if !name.ends_with("/ca.crt") => path.with_extension("key"),
             Some("pem") if name.contains("/signcerts/") => {
                 path.ancestors().nth(2).unwrap().join("keystore/priv_sk")
@@ -91,7 +91,7 @@ fn is_complete(project: &Project) {
         .unwrap()
         .map(|e| e.unwrap().file_name())
         .collect();
-    assert_eq!(names.len(), 2, "{names:?}");
+    assert_eq!(names.len(), 3, "{names:?}");
     is_sound(&before);
 }
 

@@ -41,6 +41,12 @@ pub(super) fn make(
         .zip(missing)
         .flat_map(|(org, missing)| made(org, missing))
         .collect();
+    // Before the first key, because the run may be interrupted.
+    let gitignore = Path::new(".gitignore");
+    if !request.store.has(gitignore)? {
+        let rules = layout::GITIGNORE.as_bytes();
+        request.store.add(gitignore, rules, Mode::Public)?;
+    }
     progress.begin("generating keys", made.len());
     let work: Vec<_> = orgs.iter().zip(found).zip(missing).collect();
     let complete = |((org, found), missing): ((_, FoundOrg), &Missing)| {
