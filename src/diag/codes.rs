@@ -494,7 +494,7 @@ codes! {
     FK0775 Note "the size limit of an external CouchDB"
         "CouchDB 3 refuses documents above 8 MB by default. A peer that cannot store a value crashes, and\nrestarts without the channel. fabkube cannot see or change the settings of your own CouchDB."
     FK0801 Error "invalid chaincode name or version"
-        "The name of a chaincode consists of letters and digits, with single `-` and `_` between them. Its\nversion can also contain `.` and `+`."
+        "The name of a chaincode consists of letters and digits, with single `-` and `_` between them. Its\nversion can also contain `.` and `+`. Names of plugins consist of letters, digits, `-`, `_` and `.`."
     FK0802 Error "duplicate chaincode"
         "You can list several versions of a chaincode, each with its own server, until its channels have the\nnew definition. You cannot list the same version twice."
     FK0803 Error "an org that cannot have this chaincode"

@@ -15,8 +15,8 @@ pub struct Cli {
     pub roots: Vec<OrgRoot>,
     /// Variables that do not depend on the nodes of the network.
     pub env: Vec<EnvVar>,
-    /// The addresses of all nodes, for a file that users source. Thus the pod does not restart when nodes are added.
-    pub endpoints: Vec<EnvVar>,
+    /// The addresses of all nodes, as a script that users source. Thus the pod does not restart when nodes are added.
+    pub endpoints: String,
     pub paths: CliPaths,
 }
 

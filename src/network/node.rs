@@ -268,8 +268,20 @@ pub struct EnvVar {
 }
 
 impl EnvVar {
-    /// A variable with a plain value. Kubernetes stores no empty ones.
+    /// A variable whose value reaches the program unchanged.
     pub fn plain(name: &str, value: impl Into<String>) -> Self {
+        Self::expanded(name, Self::literal(&value.into()))
+    }
+
+    /// Escapes text for `env`, `command` and `args`, where Kubernetes replaces `$(NAME)` and `$$`
+    /// (kubernetes `third_party/forked/golang/expansion/expand.go`).
+    pub fn literal(text: &str) -> String {
+        text.replace('$', "$$")
+    }
+
+    /// A variable whose value can refer to earlier ones: `$(NAME)`. Kubernetes stores no empty
+    /// values.
+    pub fn expanded(name: &str, value: impl Into<String>) -> Self {
         Self {
             name: name.to_owned(),
             value: Some(value.into()).filter(|value| !value.is_empty()),

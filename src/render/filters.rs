@@ -63,8 +63,8 @@ pub(super) fn properties(map: &Value) -> Result<String, Error> {
                 '\t' => escaped.push_str("\\t"),
                 ' ' if i == 0 => escaped.push_str("\\ "),
                 c if special.contains(&c) => escaped.extend(['\\', c]),
-                // Java reads these files as Latin-1.
-                c if !c.is_ascii() => {
+                // Java reads these files as Latin-1, and skips a leading form feed.
+                c if !c.is_ascii() || c.is_control() => {
                     let mut units = [0; 2];
                     c.encode_utf16(&mut units)
                         .iter()

@@ -104,8 +104,8 @@ fn a_network_that_grows_tells_its_cli_pods_by_a_file_and_restarts_none() {
         &changes(&of_cli(before), &of_cli(after)),
         "
         ConfigMap/org1-cli
-        + export ADDRESS_ORG1_PEER2=\"org1-peer2.fabric.svc.cluster.local:7051\"
-        + export ADDRESS_ORG2_PEER2=\"org2-peer2.fabric.svc.cluster.local:7051\"
+        + export ADDRESS_ORG1_PEER2='org1-peer2.fabric.svc.cluster.local:7051'
+        + export ADDRESS_ORG2_PEER2='org2-peer2.fabric.svc.cluster.local:7051'
         ",
     );
 }
@@ -131,12 +131,12 @@ fn orgs_of_one_name_in_two_namespaces_are_told_apart() {
     assert_eq!(
         lines,
         [
-            "export MSPID_ONE__ORG1=\"Org1MSP\"",
-            "export CA_ONE__ORG1=\"/etc/hyperledger/roots/org1.one.pem\"",
-            "export ADDRESS_ONE__ORG1_PEER0=\"org1-peer0.one.svc.cluster.local:7051\"",
-            "export MSPID_TWO__ORG1=\"Org2MSP\"",
-            "export CA_TWO__ORG1=\"/etc/hyperledger/roots/org1.two.pem\"",
-            "export ADDRESS_TWO__ORG1_PEER0=\"org1-peer0.two.svc.cluster.local:7051\"",
+            "export MSPID_ONE__ORG1='Org1MSP'",
+            "export CA_ONE__ORG1='/etc/hyperledger/roots/org1.one.pem'",
+            "export ADDRESS_ONE__ORG1_PEER0='org1-peer0.one.svc.cluster.local:7051'",
+            "export MSPID_TWO__ORG1='Org2MSP'",
+            "export CA_TWO__ORG1='/etc/hyperledger/roots/org1.two.pem'",
+            "export ADDRESS_TWO__ORG1_PEER0='org1-peer0.two.svc.cluster.local:7051'",
         ]
     );
 }

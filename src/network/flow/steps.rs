@@ -320,24 +320,8 @@ pub(super) fn unknown(option: &str, message: String, known: &[&str]) -> Problem 
         ))
 }
 
-/// Escapes JSON so that Argo finds no parameter, `{{…}}`, and Kubernetes no variable, `$(…)`. Both can only occur in its strings.
+/// Escapes JSON so that Argo finds no parameter, `{{…}}`, which can only occur in its strings.
+/// Argo itself has no way to escape them.
 pub(super) fn unexpanded(json: &str) -> String {
-    json.replace("{{", r"{\u007b").replace("$(", r"\u0024(")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::unexpanded;
-
-    #[test]
-    fn arguments_arrive_as_they_were_written() {
-        let arguments = r#"{"Args":["put","{{{a}}","$(HOME) $$(b)"]}"#;
-        let escaped = unexpanded(arguments);
-        assert!(
-            !escaped.contains("{{") && !escaped.contains("$("),
-            "{escaped}"
-        );
-        let read = |text: &str| serde_json::from_str::<serde_json::Value>(text).unwrap();
-        assert_eq!(read(&escaped), read(arguments));
-    }
+    json.replace("{{", r"{\u007b")
 }

@@ -9,6 +9,7 @@ use super::layout::{Draft, Layout};
 use super::{Object, Scope, Template, Templates, openshift, place};
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::memo::Memo;
+use crate::network::EnvVar;
 use crate::yaml;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -51,6 +52,7 @@ impl<'a> Engine<'a> {
             let result = known.get(&format!("{over}\n{text}"), || compute().ok());
             result.map_or_else(compute, Ok)
         });
+        environment.add_filter("literal", EnvVar::literal);
         environment.add_filter("properties", properties);
         environment.add_filter("sha256", |text: &str| hex::encode(Sha256::digest(text)));
         environment.add_filter("b64encode", |text: &str| BASE64_STANDARD.encode(text));

@@ -2,6 +2,7 @@
 
 mod backup;
 mod script;
+mod text;
 
 use crate::roll::is_clean;
 use crate::schemas;

@@ -2,6 +2,7 @@
 
 use super::case::Case;
 use crate::cluster::{container_port, environment, services_of_monitor};
+use fabkube::network::EnvVar;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -36,10 +37,15 @@ pub fn every_address_is_answered(case: &Case) {
         }
     }
     for cli in made.network.orgs.iter().filter_map(|org| org.cli.as_ref()) {
+        let exported = |line: &str| {
+            let (name, value) = line["export ".len()..].split_once('=').unwrap();
+            EnvVar::plain(name, value.trim_matches('\''))
+        };
+        let endpoints: Vec<EnvVar> = cli.endpoints.lines().map(exported).collect();
         for variable in cli
             .env
             .iter()
-            .chain(&cli.endpoints)
+            .chain(&endpoints)
             .filter(|variable| variable.name.contains("ADDRESS"))
         {
             let address = variable.value.as_deref().unwrap();
@@ -51,18 +57,18 @@ pub fn every_address_is_answered(case: &Case) {
         let names: BTreeSet<&str> = cli
             .env
             .iter()
-            .chain(&cli.endpoints)
+            .chain(&endpoints)
             .map(|variable| variable.name.as_str())
             .collect();
         assert_eq!(
             names.len(),
-            cli.env.len() + cli.endpoints.len(),
+            cli.env.len() + endpoints.len(),
             "{name}: {names:?}"
         );
         let roots = cluster
             .find_in(&cli.namespace, "Secret", &cli.roots_secret)
             .unwrap();
-        for variable in cli.env.iter().chain(&cli.endpoints) {
+        for variable in cli.env.iter().chain(&endpoints) {
             let Some(file) = variable
                 .value
                 .as_deref()

@@ -206,8 +206,8 @@ impl Reading<'_> {
             collections: collections::collections(self.cx, collections, &members),
             channels,
             plugins: ChaincodePlugins {
-                endorsement: given_text(endorsement_plugin).map(|plugin| plugin.value.clone()),
-                validation: given_text(validation_plugin).map(|plugin| plugin.value.clone()),
+                endorsement: given_text(endorsement_plugin).map(|name| self.plugin(name)),
+                validation: given_text(validation_plugin).map(|name| self.plugin(name)),
             },
             installs,
             place: name.place.clone(),

@@ -40,6 +40,24 @@ impl Reading<'_> {
         checks.iter().all(|(_, _, checked, _)| checked.is_ok())
     }
 
+    /// The name of a plugin. Flows pass it in a line of fields, and look for it in JSON.
+    pub(super) fn plugin(&self, name: &Spanned<String>) -> String {
+        if !name
+            .chars()
+            .all(|c| c.is_alphanumeric() || "-_.".contains(c))
+        {
+            let message = format!("invalid plugin name `{}`", name.escape_debug());
+            let help =
+                "use letters, digits, `-`, `_` and `.`, here and in `peer.handlers` of core.yaml";
+            self.cx.report(
+                Problem::new(Code::FK0801, message)
+                    .at(&name.place)
+                    .help(help),
+            );
+        }
+        name.value.clone()
+    }
+
     /// Reports another entry with the same name and version, or with the same name in Kubernetes.
     pub(super) fn is_duplicate(&self, name: &str, version: &str, known: &[Chaincode]) -> bool {
         let slug = |name: &str, version: &str| names::chaincode_server("", name, version);

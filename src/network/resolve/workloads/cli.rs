@@ -136,7 +136,7 @@ fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> 
 
 /// The address of every node of every org, and the root of its certificate. The kind comes before the name, so that no name leads
 /// to another variable of the pod.
-fn endpoints(plan: &Plan<'_>, own: &OrgDraft) -> Vec<EnvVar> {
+fn endpoints(plan: &Plan<'_>, own: &OrgDraft) -> String {
     let orgs = &plan.roster.orgs;
     let of_orgs = Words::of(orgs.iter().map(|org| org.name.as_str()));
     let of_nodes = Words::of(
@@ -147,21 +147,25 @@ fn endpoints(plan: &Plan<'_>, own: &OrgDraft) -> Vec<EnvVar> {
     let mut endpoints = Vec::new();
     for org in orgs {
         let word = of_orgs.word(&org.name, &org.namespace);
-        endpoints.push(EnvVar::plain(&format!("MSPID_{word}"), org.msp_id.as_str()));
-        endpoints.push(EnvVar::plain(&format!("CA_{word}"), root_path(org)));
+        endpoints.push(export(&format!("MSPID_{word}"), org.msp_id.as_str()));
+        endpoints.push(export(&format!("CA_{word}"), &root_path(org)));
         for node in &org.nodes {
             let word = of_nodes.word(&node.name, &node.namespace);
             let endpoint = plan.endpoints.of(node.id);
-            endpoints.push(EnvVar::plain(
+            endpoints.push(export(
                 &format!("ADDRESS_{word}"),
                 endpoint.address.as_str(),
             ));
             let admin = admin_address(endpoint).filter(|_| org.id == own.id);
-            endpoints
-                .extend(admin.map(|admin| EnvVar::plain(&format!("ADMIN_ADDRESS_{word}"), admin)));
+            endpoints.extend(admin.map(|admin| export(&format!("ADMIN_ADDRESS_{word}"), &admin)));
         }
     }
-    endpoints
+    endpoints.concat()
+}
+
+/// A line of a shell script that sets a variable to exactly this value.
+fn export(name: &str, value: &str) -> String {
+    format!("export {name}='{}'\n", value.replace('\'', r"'\''"))
 }
 
 /// Turns names into parts of variable names. A name that exists in several namespaces gets its namespace as prefix.

@@ -76,7 +76,12 @@ pub fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
             "CORE_PEER_LISTENADDRESS",
             format!("0.0.0.0:{}", port::PEER_GRPC),
         ),
-        ("CORE_PEER_CHAINCODEADDRESS", chaincode_address),
+    ]));
+    all.push(EnvVar::expanded(
+        "CORE_PEER_CHAINCODEADDRESS",
+        chaincode_address,
+    ));
+    all.extend(env([
         (
             "CORE_PEER_CHAINCODELISTENADDRESS",
             format!("0.0.0.0:{}", port::PEER_CHAINCODE),

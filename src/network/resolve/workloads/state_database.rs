@@ -71,11 +71,20 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
             check_listener(cx, keys);
         }
         ini += &format!("[{section}]\n");
-        let lines = keys.iter().filter_map(|(key, value)| {
-            let value = value.single()?.replace('\n', " ");
-            Some(format!("{key} = {value}\n"))
-        });
-        ini.extend(lines);
+        check_ini_text(cx, section, section, &["]", ";"]);
+        for (key, value) in keys.iter() {
+            check_ini_text(cx, key, key, &[" [", ";", " = "]);
+            if let Some(text) = value.single() {
+                // A block of YAML ends with a line break.
+                let text = text.trim_end_matches('\n');
+                check_ini_text(cx, key, text, &[" ;"]);
+                ini += &format!("{key} = {text}\n");
+            } else if !matches!(value.value, Free::Null) {
+                let message = format!("`couchdb.config.{section}.{key}` must be a single value");
+                let problem = Problem::new(Code::FK0103, message).at(&key.place);
+                cx.report(problem.help("write it as in CouchDB's ini files, in quotes"));
+            }
+        }
     }
     ini
 }
@@ -109,6 +118,29 @@ fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
     }
 }
 
+/// Reports text that CouchDB would misread: its ini files have no escapes (`parse_ini` in couchdb
+/// `src/config/src/config.erl`).
+fn check_ini_text(cx: &Context<'_>, key: &Spanned<String>, text: &str, special: &[&str]) {
+    // What is special after a space is also special at the start.
+    let written = format!(" {text}");
+    let wrong = match special.iter().find(|part| written.contains(**part)) {
+        Some(part) => format!("`{}`", part.trim()),
+        None if text.contains(char::is_control) => "line breaks and control characters".to_owned(),
+        None if text.trim() != text => "leading and trailing spaces".to_owned(),
+        None => return,
+    };
+    let message = format!(
+        "CouchDB would misread `{}` in `couchdb.config`",
+        key.escape_debug()
+    );
+    let help = format!("remove {wrong}, which its ini files cannot escape");
+    cx.report(
+        Problem::new(Code::FK0103, message)
+            .at(&key.place)
+            .help(help),
+    );
+}
+
 /// The variables of CouchDB's container.
 fn env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec<EnvVar> {
     const FLAGS: &str = "ERL_FLAGS";
@@ -128,8 +160,8 @@ fn env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec<EnvVar>
 /// The administrator of CouchDB. The name must be valid in the section `[admins]` of an ini file, where the image writes it
 /// (`docker-entrypoint.sh` of apache/couchdb-docker), and for basic authentication.
 fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
-    let is_wrong = |c: char| c.is_control() || c == ':' || c == '=';
-    if given.contains(is_wrong) || given.starts_with([';', '[']) || given.trim() != given.value {
+    let is_wrong = |c: char| c.is_control() || matches!(c, ':' | '=' | ';');
+    if given.contains(is_wrong) || given.starts_with('[') || given.trim() != given.value {
         let problem = Problem::new(
             Code::FK0228,
             format!(
