@@ -1,6 +1,6 @@
 //! Prometheus' opinion of alarms, where `FABKUBE_PROMTOOL` names its `promtool`: they are read, and say what they should in made-up minutes.
 
-use crate::support::{Project, read, root};
+use crate::support::{Project, path_from, read, root};
 use crate::variants::parsed;
 use serde_json::{Value, json};
 use std::process::Command;
@@ -9,11 +9,13 @@ const WATCHED: &str =
     "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}";
 
 #[test]
+#[ignore = "needs FABKUBE_PROMTOOL"]
 fn alarms_say_what_is_wrong_and_nothing_else() {
     judge("minutes.yaml", |rules| rules);
 }
 
 #[test]
+#[ignore = "needs FABKUBE_PROMTOOL"]
 fn certificates_are_alarms_a_month_before_they_end() {
     judge("certificates.yaml", |rules| {
         ending_at(rules, 30 * 86400 + 600)
@@ -21,15 +23,14 @@ fn certificates_are_alarms_a_month_before_they_end() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_PROMTOOL"]
 fn certificates_that_have_ended_are_alarms() {
     judge("ended.yaml", |rules| ending_at(rules, -1));
 }
 
 /// Has promtool try the sample's rules with a file of tests.
 fn judge(tests: &str, change: impl Fn(Value) -> Value) {
-    let Some(promtool) = std::env::var_os("FABKUBE_PROMTOOL") else {
-        return eprintln!("skipped: FABKUBE_PROMTOOL is not set");
-    };
+    let promtool = path_from("FABKUBE_PROMTOOL");
     let project = Project::sample_with_stores();
     project.write("own.yaml", WATCHED);
     let stream = project

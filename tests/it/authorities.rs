@@ -1,4 +1,4 @@
-//! CAs of other kinds than cryptogen's usual: what they issue, held against openssl where that is there.
+//! CAs of other kinds than cryptogen's usual: what they issue, held against openssl.
 
 use crate::support::Project;
 use std::path::Path;
@@ -7,36 +7,24 @@ use std::process::Command;
 const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
 const PEER: &str = "peers/peer0.org1.example.com";
 
-/// False where there is no openssl.
-fn openssl_verifies(leaf: &Path, ca: &Path) -> bool {
-    let Ok(output) = Command::new("openssl")
-        .args(["verify", "-CAfile"])
-        .args([ca, leaf])
-        .output()
-    else {
-        return false;
-    };
-    assert!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    true
+fn openssl_verifies(leaf: &Path, ca: &Path) {
+    let [leaf, ca] = [leaf, ca].map(|path| path.to_str().unwrap());
+    openssl(Path::new("."), &["verify", "-CAfile", ca, leaf]);
 }
 
-/// Runs openssl in a folder; `None` where there is none.
-fn openssl(dir: &Path, args: &[&str]) -> Option<String> {
+/// Runs openssl in a folder.
+fn openssl(dir: &Path, args: &[&str]) -> String {
     let output = Command::new("openssl")
         .args(args)
         .current_dir(dir)
         .output()
-        .ok()?;
+        .expect("`openssl` is installed");
     assert!(
         output.status.success(),
         "{args:?} {}",
         String::from_utf8_lossy(&output.stderr)
     );
-    Some(String::from_utf8(output.stdout).unwrap())
+    String::from_utf8(output.stdout).unwrap()
 }
 
 /// How openssl makes a key of a kind.
@@ -46,14 +34,14 @@ const P256: Key<'_> = &["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"];
 const RSA: Key<'_> = &["-newkey", "rsa:2048"];
 const ED25519: Key<'_> = &["-newkey", "ed25519"];
 
-/// A company's root CA and one below it, as `root.pem`, `ca.pem` and `ca.key` in a folder. False where there is no openssl.
-pub fn company_ca(dir: &Path, key: Key<'_>) -> bool {
+/// A company's root CA and one below it, as `root.pem`, `ca.pem` and `ca.key` in a folder.
+pub fn company_ca(dir: &Path, key: Key<'_>) {
     // An RSA key takes long to make.
-    company_ca_below(dir, if key == RSA { RSA } else { P256 }, key)
+    company_ca_below(dir, if key == RSA { RSA } else { P256 }, key);
 }
 
 /// Likewise, with a root of a kind.
-fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) -> bool {
+fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) {
     std::fs::create_dir_all(dir).unwrap();
     let ca = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\n";
     std::fs::write(dir.join("extensions"), ca).unwrap();
@@ -67,9 +55,7 @@ fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) -> bool {
         &["-keyout", "root.key", "-out", "root.csr", "-subj", root],
     ]
     .concat();
-    if openssl(dir, &of_root).is_none() {
-        return false;
-    }
+    openssl(dir, &of_root);
     let of_ca = [
         &request[..],
         key,
@@ -93,7 +79,6 @@ fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) -> bool {
         dir,
         &[&sign[..], &["-in", "ca.csr", "-out", "ca.pem"], &issuer].concat(),
     );
-    true
 }
 
 const COMPANY_ORG: &str = "PeerOrgs:\n- {Name: Org1, Domain: org1.example.com, EnableNodeOUs: true, Template: {Count: 1}, Users: {Count: 1}}\n";
@@ -155,8 +140,7 @@ fn is_right(project: &Project, chain: &str) {
                 "-in",
                 at(&leaf).to_str().unwrap(),
             ],
-        )
-        .unwrap();
+        );
         let of_ca = openssl(
             &at(""),
             &[
@@ -166,8 +150,7 @@ fn is_right(project: &Project, chain: &str) {
                 "-in",
                 between.to_str().unwrap(),
             ],
-        )
-        .unwrap();
+        );
         assert_eq!(text, of_ca, "it does not outlive its CA");
     }
     let before = project.tree("crypto-config");
@@ -182,7 +165,8 @@ fn is_right(project: &Project, chain: &str) {
 }
 
 #[test]
-fn a_company_ca_issues_with_what_lies_beside_it() {
+#[ignore = "needs openssl"]
+fn a_company_ca_issues_with_what_lies_beside_it_with_openssl() {
     for key in [P384, P256, RSA, ED25519] {
         let project = Project::empty();
         project.write("crypto-config.yaml", COMPANY_ORG);
@@ -191,9 +175,7 @@ fn a_company_ca_issues_with_what_lies_beside_it() {
             ("tlsca", "tlsca.org1.example.com-cert.pem"),
         ] {
             let company = project.path().join(format!("company-{ca}"));
-            if !company_ca(&company, key) {
-                return eprintln!("skipped: there is no openssl on this machine");
-            }
+            company_ca(&company, key);
             copy(
                 &project,
                 &company.join("ca.pem"),
@@ -237,14 +219,13 @@ fn a_company_ca_issues_with_what_lies_beside_it() {
 }
 
 #[test]
-fn a_company_ca_issues_into_an_msp_that_was_filled_by_hand() {
+#[ignore = "needs openssl"]
+fn a_company_ca_issues_into_an_msp_that_was_filled_by_hand_with_openssl() {
     let project = Project::empty();
     project.write("crypto-config.yaml", COMPANY_ORG);
     for (ca, tls) in [("ca", ""), ("tlsca", "tls")] {
         let company = project.path().join(format!("company-{ca}"));
-        if !company_ca(&company, P384) {
-            return eprintln!("skipped: there is no openssl on this machine");
-        }
+        company_ca(&company, P384);
         // A file with the chain, as CAs hand it out; a key as older tools write it.
         let chain = ["ca.pem", "root.pem"]
             .map(|name| std::fs::read_to_string(company.join(name)).unwrap())
@@ -280,13 +261,12 @@ fn a_company_ca_issues_into_an_msp_that_was_filled_by_hand() {
 }
 
 #[test]
-fn a_ca_without_its_root_is_refused_before_anything_is_made() {
+#[ignore = "needs openssl"]
+fn a_ca_without_its_root_is_refused_before_anything_is_made_with_openssl() {
     let project = Project::empty();
     project.write("crypto-config.yaml", COMPANY_ORG);
     let company = project.path().join("company");
-    if !company_ca_below(&company, P256, P256) {
-        return eprintln!("skipped: there is no openssl on this machine");
-    }
+    company_ca_below(&company, P256, P256);
     copy(&project, &company.join("ca.pem"), "ca/ca.pem");
     copy(&project, &company.join("ca.key"), "ca/priv_sk");
     let before = project.tree(".");
@@ -308,7 +288,8 @@ fn a_ca_without_its_root_is_refused_before_anything_is_made() {
 }
 
 #[test]
-fn fabric_3_has_ed25519() {
+#[ignore = "needs openssl"]
+fn fabric_3_has_ed25519_with_openssl() {
     let project = Project::empty();
     let org = |more: &str| {
         let algorithm = "PublicKeyAlgorithm: ed25519";

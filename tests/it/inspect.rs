@@ -1,9 +1,9 @@
 //! Files of channels as JSON, as Fabric's own configtxlator and configtxgen print them: of fixtures, and, where it is present, of the
-//! folder of references beside the project (or `FABKUBE_REFERENCE`).
+//! folder that `FABKUBE_REFERENCE` names.
 
-use crate::support::{Project, compare_with_file, copy_tree, files, read, root};
+use crate::support::{Project, compare_with_file, copy_tree, files, path_from, read, root};
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 const FIXTURES: &str = "tests/fixtures/inspect";
 
@@ -39,8 +39,9 @@ fn every_file_is_printed_byte_for_byte_as_configtxlator_does() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_REFERENCE"]
 fn references_say_the_same() {
-    let Some(reference) = reference() else { return };
+    let reference = path_from("FABKUBE_REFERENCE");
     let mut compared = 0;
     for name in files(&reference).into_keys() {
         let folder = name
@@ -164,13 +165,6 @@ fn summaries_are_as_their_goldens() {
             &page,
         );
     }
-}
-
-/// The folder of references, if it is here.
-fn reference() -> Option<PathBuf> {
-    let folder = std::env::var_os("FABKUBE_REFERENCE")
-        .map_or(root().join("../shared/reference"), PathBuf::from);
-    folder.is_dir().then_some(folder)
 }
 
 /// The script of `flow update` signs as the organizations that a summary names.

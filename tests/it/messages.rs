@@ -109,16 +109,14 @@ fn completions_and_man_pages_know_every_command() {
 }
 
 #[test]
-fn private_keys_are_not_written_into_git_without_a_warning() {
+#[ignore = "needs git"]
+fn private_keys_in_manifests_cause_a_warning_with_git() {
     let project = Project::sample_with_stores();
     let git = Command::new("git")
         .arg("init")
         .current_dir(project.path())
         .output();
-    if git.is_err() {
-        eprintln!("skipped: git is not installed");
-        return;
-    }
+    git.expect("`git` is installed");
     let render = ["render", "--output-dir", "manifests"];
     assert!(project.run(&render).ok().stderr.contains("warning[FK0604]"));
     let redacted = project.run(&["render", "--output-dir", "review", "--secrets", "redact"]);

@@ -3,7 +3,6 @@
 use crate::schemas;
 use crate::support::{Project, root};
 use crate::variants::{Objects, expect, parsed};
-use std::process::Command;
 
 const BOTH: &str = "Organizations: [*Harbor, *Mill]";
 
@@ -298,39 +297,7 @@ fn node_ports_are_told_and_stay() {
 #[test]
 fn a_ca_that_has_ended_is_nobodys() {
     let project = party("mill");
-    let subject = "/O=old.example.com/CN=ca.old.example.com";
-    let args = [
-        "req",
-        "-x509",
-        "-newkey",
-        "ec",
-        "-pkeyopt",
-        "ec_paramgen_curve:P-256",
-        "-nodes",
-        "-keyout",
-        "old.key",
-        "-out",
-        "old.pem",
-    ];
-    let made = Command::new("openssl")
-        .args(args)
-        .args([
-            "-subj",
-            subject,
-            "-days",
-            "1",
-            "-not_before",
-            "20200101000000Z",
-        ])
-        .args(["-not_after", "20200102000000Z"])
-        .current_dir(project.path())
-        .output();
-    // Older programs cannot set the dates.
-    if !made.is_ok_and(|output| output.status.success()) {
-        return;
-    }
-    let certificate = project
-        .read("old.pem")
+    let certificate = include_str!("../fixtures/expired-ca.pem")
         .lines()
         .map(|line| format!("        {line}\n"))
         .collect::<String>();

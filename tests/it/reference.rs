@@ -2,16 +2,16 @@
 //! Of these and of some that are here, no host of a channel is unknown to the cluster.
 
 use crate::objects::{Service, StatefulSet};
-use crate::support::{Project, files, root};
+use crate::support::{Project, files, path_from, root};
 use fabkube::diag::{Problems, Severity};
 use fabkube::network::{Consensus, Network, Purpose, Role};
 use fabkube::pipeline;
 use serde::Deserialize;
 use std::collections::BTreeSet;
-use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 #[test]
+#[ignore = "needs FABKUBE_REFERENCE"]
 fn a_reference_network_renders_and_every_host_of_its_channels_is_known_to_the_cluster() {
     let networks = [
         ("pivt-simple", "1.4.12"),
@@ -20,9 +20,8 @@ fn a_reference_network_renders_and_every_host_of_its_channels_is_known_to_the_cl
         ("bft-four-orgs", "3.1.5"),
     ];
     for (name, version) in networks {
-        let Some(project) = reference(name) else {
-            continue;
-        };
+        let project = Project::empty();
+        inputs(&path_from("FABKUBE_REFERENCE").join(name), &project);
         let network = network(&project);
         assert_eq!(network.fabric_version.to_string(), version, "{name}");
         every_host_is_known(name, &project, &network);
@@ -80,25 +79,6 @@ fn every_host_is_known(name: &str, project: &Project, network: &Network) {
             "{name}: {broker} is neither a Service nor a pod, for an orderer in {namespace}"
         );
     }
-}
-
-/// The inputs of a reference network in a folder of their own.
-fn reference(name: &str) -> Option<Project> {
-    let folder = std::env::var_os("FABKUBE_REFERENCE")
-        .map_or(root().join("../shared/reference"), PathBuf::from)
-        .join(name);
-    let project = Project::empty();
-    inputs(&folder, &project);
-    if !project.path().join("crypto-config.yaml").exists() {
-        // Past the capture of the tests' output.
-        drop(writeln!(
-            std::io::stderr(),
-            "skipped: there is no network in {}",
-            folder.display()
-        ));
-        return None;
-    }
-    Some(project)
 }
 
 /// Puts the inputs that lie in a folder into a project.

@@ -236,3 +236,12 @@ pub fn compare_with_file(path: &Path, actual: &str) {
 
 /// The arguments that give `flow update` an image of fabkube.
 pub const OWN_IMAGE: &[&str] = &["--set", "flow.fabkube.image.repository=fabkube"];
+
+/// The path in an environment variable. Tests that call this have `#[ignore]`.
+pub fn path_from(variable: &str) -> PathBuf {
+    let path = std::env::var_os(variable)
+        .unwrap_or_else(|| panic!("{variable} is not set: see CONTRIBUTING.md"));
+    let path = std::path::absolute(path).unwrap();
+    assert!(path.exists(), "{variable}: {} not found", path.display());
+    path
+}

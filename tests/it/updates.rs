@@ -109,7 +109,8 @@ fn updates_of_several_consenters_are_numbered() {
 }
 
 #[test]
-fn every_kind_of_key_signs_as_openssl_verifies() {
+#[ignore = "needs openssl"]
+fn signatures_of_every_kind_of_key_verify_with_openssl() {
     let project = changed();
     project
         .run(&[&UPDATE[..], &["-o", "update.pb"]].concat())
@@ -143,9 +144,10 @@ fn every_kind_of_key_signs_as_openssl_verifies() {
     ];
     for (kind, generate) in kinds {
         let msp = format!("{kind}/msp");
-        if !identity(&project, &msp, generate) {
-            return;
-        }
+        assert!(
+            identity(&project, &msp, generate),
+            "`openssl` is missing, or cannot generate {kind}"
+        );
         for round in 0..8 {
             let file = format!("{kind}-{round}.pb");
             std::fs::copy(project.path().join("update.pb"), project.path().join(&file)).unwrap();
@@ -246,7 +248,7 @@ fn every_kind_of_key_signs_as_openssl_verifies() {
     assert!(again.stderr.contains("FK0435"), "{}", again.stderr);
 }
 
-/// An MSP folder with a new key and its certificate, where there is openssl.
+/// An MSP folder with a new key and its certificate.
 fn identity(project: &Project, msp: &str, generate: &[&str]) -> bool {
     for folder in ["signcerts", "keystore"] {
         std::fs::create_dir_all(project.path().join(msp).join(folder)).unwrap();

@@ -9,7 +9,7 @@ use super::net;
 use super::network::no_secret_is_logged;
 use super::pod::Pod;
 use super::process::{PATIENCE, PAUSE};
-use super::programs::{programs_from, say};
+use super::programs::{ccaas_builder, programs_from, say};
 use crate::support::{Project, read, write_program};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -201,20 +201,16 @@ fn questions(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_network_comes_back_from_its_backup() {
     let case = "a backup";
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    let builder = bin.join("ccaas_builder");
-    if !builder.join("bin/detect").is_file() {
-        return say(&format!("skipped: there is no {}", builder.display()));
-    }
+    let builder = ccaas_builder(&bin);
     let begun = Instant::now();
     let project = lifecycle::project("peer: {stateDatabase: leveldb}\n");
-    let Some((mut cluster, program)) = lifecycle::lay_out(&project, bin, Peers::All) else {
-        return;
-    };
+    let (mut cluster, program) = lifecycle::lay_out(&project, bin, Peers::All);
     lifecycle::serve(&mut cluster, &program, &builder);
     for component in ["orderer", "peer", "chaincode"] {
         cluster.start(component);

@@ -3,7 +3,7 @@
 
 use super::net;
 use super::process::{Access, FABRIC_PATIENCE, Invocation, Processes, Sandbox};
-use super::programs::{programs, say, version};
+use super::programs::{programs, version};
 use crate::support::Project;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -49,22 +49,18 @@ pub enum Start<'a> {
     From(&'a str),
 }
 
-/// The version of Fabric's programs, if there are some, with their own configuration files beside them.
-pub fn fabric() -> Option<String> {
-    let bin = programs()?;
-    configuration(&bin).is_some().then(|| version(&bin)).or_else(|| {
-        say("skipped: there are no core.yaml and orderer.yaml beside Fabric's programs, in `sampleconfig` or `../config`");
-        None
-    })
+/// The version of Fabric's programs.
+pub fn fabric() -> String {
+    version(&programs())
 }
 
-fn configuration(bin: &Path) -> Option<PathBuf> {
+fn configuration(bin: &Path) -> PathBuf {
     let folders = [bin.join("sampleconfig"), bin.with_file_name("config")];
     folders.into_iter().find(|folder| {
         ["core.yaml", "orderer.yaml"]
             .iter()
             .all(|name| folder.join(name).is_file())
-    })
+    }).expect("core.yaml and orderer.yaml are beside Fabric's programs, in `sampleconfig` or `../config`")
 }
 
 impl Org {
@@ -79,10 +75,10 @@ impl Org {
 }
 
 impl ByHand {
-    /// Nothing runs yet. `None` where this machine cannot have it.
-    pub fn new(project: Project, hosts: &[&str]) -> Option<Self> {
-        let bin = programs()?;
-        let config = configuration(&bin)?;
+    /// Nothing runs yet.
+    pub fn new(project: Project, hosts: &[&str]) -> Self {
+        let bin = programs();
+        let config = configuration(&bin);
         let folder = tempfile::Builder::new()
             .prefix("by-hand-")
             .tempdir()
@@ -95,18 +91,12 @@ impl ByHand {
             .iter()
             .map(|(host, ip)| format!("{ip} {host}\n"))
             .collect();
-        let sandbox = match Sandbox::new(
+        let sandbox = Sandbox::new(
             bin,
             folder.path().join("etc"),
             &format!("127.0.0.1 localhost\n{lines}"),
-        ) {
-            Ok(sandbox) => sandbox,
-            Err(lacking) => {
-                say(&format!("skipped: {lacking}"));
-                return None;
-            }
-        };
-        Some(Self {
+        );
+        Self {
             processes: Processes::default(),
             sandbox,
             addresses,
@@ -114,7 +104,7 @@ impl ByHand {
             folder,
             runs: Cell::new(0),
             project,
-        })
+        }
     }
 
     /// Starts an orderer.

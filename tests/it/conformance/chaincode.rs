@@ -4,15 +4,17 @@
 use super::cluster::Peers;
 use super::lifecycle;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
-use super::programs::{programs_from, say};
+use super::programs::{ccaas_builder, programs_from, say};
 use std::time::Instant;
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_chaincode_as_a_service_answers() {
     answers("a chaincode as a service", "");
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_chaincode_as_a_service_answers_by_tls() {
     answers(
         "a chaincode as a service, by TLS",
@@ -21,6 +23,7 @@ fn a_chaincode_as_a_service_answers_by_tls() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_chaincode_as_a_service_of_each_peer_answers() {
     answers(
         "a chaincode as a service of each peer",
@@ -32,15 +35,10 @@ fn answers(case: &str, values: &str) {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    let builder = bin.join("ccaas_builder");
-    if !builder.join("bin/detect").is_file() {
-        return say(&format!("skipped: there is no {}", builder.display()));
-    }
+    let builder = ccaas_builder(&bin);
     let begun = Instant::now();
     let project = lifecycle::project(values);
-    let Some((mut cluster, server)) = lifecycle::lay_out(&project, bin, Peers::OneOfEach) else {
-        return;
-    };
+    let (mut cluster, server) = lifecycle::lay_out(&project, bin, Peers::OneOfEach);
     leave_couchdb_out(&mut cluster, case);
     lifecycle::serve(&mut cluster, &server, &builder);
     cluster.start("chaincode");

@@ -107,8 +107,9 @@ fn update(
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_orders_by_bft() {
-    let Some(version) = fabric() else { return };
+    let version = fabric();
     if !version.starts_with("3.") {
         return say(&format!("skipped: Fabric {version} knows no BFT"));
     }
@@ -153,9 +154,7 @@ fn fabric_3_orders_by_bft() {
         "0.block",
     ];
     project.run(&genesis).ok();
-    let Some(network) = ByHand::new(project, &hosts) else {
-        return;
-    };
+    let network = ByHand::new(project, &hosts);
     for orderer in orderers {
         network.start(orderer, Start::Empty);
     }
@@ -272,8 +271,9 @@ fn fabric_3_orders_by_bft() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_orders_by_raft() {
-    let Some(version) = fabric() else { return };
+    let version = fabric();
     if !parsed(&version).features().channel_participation {
         return say(&format!(
             "skipped: orderers of Fabric {version} join no channel"
@@ -300,9 +300,7 @@ fn fabric_orders_by_raft() {
             "0.block",
         ])
         .ok();
-    let Some(network) = ByHand::new(project, &ORDERERS.map(|orderer| orderer.host)) else {
-        return;
-    };
+    let network = ByHand::new(project, &ORDERERS.map(|orderer| orderer.host));
     for orderer in ORDERERS {
         network.start(orderer, Start::Empty);
     }
@@ -396,8 +394,9 @@ fn with_system_channel(version: &str, orderer_type: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_starts_from_a_system_channel_of_solo() {
-    let Some(version) = fabric() else { return };
+    let version = fabric();
     if version.starts_with("3.") {
         return say(&format!("skipped: Fabric {version} has no system channel"));
     }
@@ -429,9 +428,7 @@ fn fabric_starts_from_a_system_channel_of_solo() {
             .ok();
     }
     let orderer = ORDERERS[0];
-    let Some(network) = ByHand::new(project, &[orderer.host]) else {
-        return;
-    };
+    let network = ByHand::new(project, &[orderer.host]);
     network.start(orderer, Start::From("genesis.block"));
     network.listens(orderer);
     let path = |name: &str| {
@@ -530,8 +527,9 @@ fn fabric_starts_from_a_system_channel_of_solo() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_starts_from_a_system_channel_of_kafka_and_dials_its_brokers() {
-    let Some(version) = fabric() else { return };
+    let version = fabric();
     if version.starts_with("3.") {
         return say(&format!("skipped: Fabric {version} has no Kafka"));
     }
@@ -540,9 +538,7 @@ fn fabric_starts_from_a_system_channel_of_kafka_and_dials_its_brokers() {
     let project = with_system_channel(&version, brokers);
     let orderer = ORDERERS[0];
     let hosts = [orderer.host, "kafka0.brokers.test", "kafka1.brokers.test"];
-    let Some(network) = ByHand::new(project, &hosts) else {
-        return;
-    };
+    let network = ByHand::new(project, &hosts);
     network.start(orderer, Start::From("genesis.block"));
     for broker in ["kafka0.brokers.test:9092", "kafka1.brokers.test:9092"] {
         network.logs(&format!("Failed to connect to broker {broker}"));

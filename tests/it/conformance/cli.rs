@@ -12,11 +12,13 @@ use crate::support::Project;
 use std::time::Instant;
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn cli_pods_bring_a_channel_up() {
     brings_a_channel_up("CLI pods", "cli: {enabled: true}\n");
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn cli_pods_reach_orgs_in_other_namespaces() {
     brings_a_channel_up(
         "CLI pods in namespaces",
@@ -32,10 +34,7 @@ fn brings_a_channel_up(case: &str, values: &str) {
     let project = Project::sample();
     project.write("own.yaml", values);
     let manifests = Manifests::read(&project.run(&["render", "-f", "own.yaml"]).ok().stdout);
-    let mut cluster = match Cluster::new(manifests, bin, &[]) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let mut cluster = Cluster::new(manifests, bin, &[]);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("orderer");
     cluster.start("peer");

@@ -28,17 +28,12 @@ impl Cluster {
     /// A cluster of these objects and no pod that runs yet: those of all orderers, and of one peer and the Fabric CA of each
     /// org. `dns` is what
     /// its DNS knows beside Services: a name, and the Service that it means. The error is what this machine lacks.
-    pub fn new(manifests: Manifests, bin: PathBuf, dns: &[(&str, &str)]) -> Result<Self, String> {
+    pub fn new(manifests: Manifests, bin: PathBuf, dns: &[(&str, &str)]) -> Self {
         Self::with(manifests, bin, dns, Peers::OneOfEach)
     }
 
     /// The same with as many peers.
-    pub fn with(
-        manifests: Manifests,
-        bin: PathBuf,
-        dns: &[(&str, &str)],
-        peers: Peers,
-    ) -> Result<Self, String> {
+    pub fn with(manifests: Manifests, bin: PathBuf, dns: &[(&str, &str)], peers: Peers) -> Self {
         Self::beside_others(manifests, bin, dns, (peers, &World::default()))
     }
 
@@ -48,7 +43,7 @@ impl Cluster {
         bin: PathBuf,
         dns: &[(&str, &str)],
         (peers, world): (Peers, &World),
-    ) -> Result<Self, String> {
+    ) -> Self {
         let folder = tempfile::Builder::new()
             .prefix("conformance-")
             .tempdir()
@@ -97,7 +92,7 @@ impl Cluster {
             )
             .unwrap();
         }
-        let sandbox = Sandbox::new(bin, folder.path().join("etc"), &hosts)?;
+        let sandbox = Sandbox::new(bin, folder.path().join("etc"), &hosts);
         let mut pods: Vec<Pod> = Vec::new();
         let chaincodes = manifests
             .deployments
@@ -167,7 +162,7 @@ impl Cluster {
                 }
             }
         }
-        Ok(Self {
+        Self {
             processes: Processes::default(),
             services,
             sandbox,
@@ -175,7 +170,7 @@ impl Cluster {
             pods,
             brokers,
             folder: Some(folder),
-        })
+        }
     }
 
     /// A folder for what is no pod's.

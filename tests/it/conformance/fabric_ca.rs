@@ -18,18 +18,20 @@ use std::time::Instant;
 const CHANNEL_BLOCK: &str = "channel-artifacts/mychannel.block";
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_FABRIC_CA_BIN"]
 fn a_fabric_ca_enrols_users_whom_a_peer_accepts() {
     enrols("the sample", Project::sample);
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_FABRIC_CA_BIN"]
 fn a_fabric_ca_below_a_company_ca_enrols_users_whom_a_peer_accepts() {
     enrols("a company's CA on P-384", || {
         let project = Project::sample();
         let dir = project
             .path()
             .join("crypto-config/peerOrganizations/org1.example.com/ca");
-        assert!(company_ca(&dir, P384), "openssl is needed for this");
+        company_ca(&dir, P384);
         for name in ["extensions", "root.key", "root.csr", "ca.csr"] {
             std::fs::remove_file(dir.join(name)).unwrap();
         }
@@ -41,17 +43,15 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    if programs_of_fabric_ca().is_none() {
-        return say("skipped: FABKUBE_FABRIC_CA_BIN is not set");
-    }
+    assert!(
+        programs_of_fabric_ca().is_some(),
+        "FABKUBE_FABRIC_CA_BIN is not set"
+    );
     let begun = Instant::now();
     let project = project();
     project.write("own.yaml", "ca: {enabled: true, logLevel: debug}\n");
     let manifests = Manifests::read(&project.run(&["render", "-f", "own.yaml"]).ok().stdout);
-    let mut cluster = match Cluster::new(manifests, bin, &[]) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let mut cluster = Cluster::new(manifests, bin, &[]);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("ca");
     cluster.start("orderer");

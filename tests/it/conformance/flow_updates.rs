@@ -10,6 +10,7 @@ use super::updates::{change, project_before, section};
 use std::time::Instant;
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn flows_update_a_running_channel() {
     let case = "updates by flows";
     let Some(bin) = programs_from(2, 5) else {
@@ -18,10 +19,7 @@ fn flows_update_a_running_channel() {
     let begun = Instant::now();
     let project = project_before();
     let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
-    let mut cluster = match Cluster::with(manifests, bin, &[], Peers::All) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let mut cluster = Cluster::with(manifests, bin, &[], Peers::All);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("orderer");
     cluster.start("peer");
@@ -132,6 +130,7 @@ fn flows_update_a_running_channel() {
 
 /// Up to Fabric 2.5: the consortium of the system channel, and a channel that began with a transaction.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn flows_let_an_org_into_a_consortium_and_its_channel() {
     let case = "an org let into a consortium by a flow";
     let (begun, project) = (Instant::now(), system_channel::raft());

@@ -6,7 +6,7 @@ use super::net;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
 use super::pod::Pod;
 use super::process::{Invocation, PATIENCE, PAUSE, Process};
-use super::programs::{programs, programs_from, say, version};
+use super::programs::{ccaas_builder, programs, programs_from, say, version};
 use super::{lifecycle, system_channel};
 use crate::support::{Project, read, write_program};
 use fabkube::network::FabricVersion;
@@ -144,15 +144,13 @@ impl Flows<'_> {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn flows_bring_channels_and_chaincodes_up() {
     let case = "flows";
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    let builder = bin.join("ccaas_builder");
-    if !builder.join("bin/detect").is_file() {
-        return say(&format!("skipped: there is no {}", builder.display()));
-    }
+    let builder = ccaas_builder(&bin);
     let begun = Instant::now();
     let project = lifecycle::project("");
     // One that a single org runs, which all have to agree to; it begins with its second definition, and by its `Init`.
@@ -161,9 +159,7 @@ fn flows_bring_channels_and_chaincodes_up() {
         lifecycle::IMAGE
     );
     project.write("network.yaml", &(project.read("network.yaml") + &audit));
-    let Some((mut cluster, program)) = lifecycle::lay_out(&project, bin, Peers::All) else {
-        return;
-    };
+    let (mut cluster, program) = lifecycle::lay_out(&project, bin, Peers::All);
     leave_couchdb_out(&mut cluster, case);
     lifecycle::serve(&mut cluster, &program, &builder);
     cluster.start("orderer");
@@ -258,7 +254,7 @@ pub const WITHOUT_CHAINCODES: &str = "chaincode.runtime=none";
 
 /// A network whose orderers begin with a system channel, and the setting that says its version; `None` where it cannot be run.
 pub fn with_system_channel(case: &str, project: &Project) -> Option<(Cluster, String)> {
-    let bin = programs()?;
+    let bin = programs();
     let of_version = version(&bin);
     if !of_version
         .parse()
@@ -272,9 +268,6 @@ pub fn with_system_channel(case: &str, project: &Project) -> Option<(Cluster, St
         .run(&["render", "--set", &of_version, "--set", WITHOUT_CHAINCODES])
         .ok();
     let cluster = Cluster::with(Manifests::read(&rendered.stdout), bin, &[], Peers::All);
-    let cluster = cluster
-        .map_err(|lacking| say(&format!("skipped: {lacking}")))
-        .ok()?;
     cluster.start("orderer");
     cluster.start("peer");
     Some((cluster, of_version))
@@ -282,6 +275,7 @@ pub fn with_system_channel(case: &str, project: &Project) -> Option<(Cluster, St
 
 /// Up to Fabric 2.5, orderers make channels by themselves, and are asked to by a transaction.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn flows_have_a_system_channel_make_a_channel() {
     let case = "flows with a system channel";
     let (begun, project) = (Instant::now(), system_channel::raft());
@@ -316,9 +310,10 @@ fn flows_have_a_system_channel_make_a_channel() {
 
 /// Fabric 1.4 has Docker run chaincodes, and there is none here: peers take what was started for them, as they do for developers.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn flows_have_fabric_1_4_run_a_chaincode() {
     let case = "flows with a chaincode of Fabric 1.4";
-    let Some(bin) = programs() else { return };
+    let bin = programs();
     let of_version = version(&bin);
     if of_version
         .parse()
@@ -340,13 +335,8 @@ fn flows_have_fabric_1_4_run_a_chaincode() {
     let of_version = format!("fabric.version={of_version}");
     let set = ["--set", &of_version];
     let manifests = Manifests::read(&project.run(&[&["render"], &set[..]].concat()).ok().stdout);
-    let mut cluster = match Cluster::with(manifests, bin, &[], Peers::All) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
-    let Some(program) = lifecycle::build(&cluster) else {
-        return;
-    };
+    let mut cluster = Cluster::with(manifests, bin, &[], Peers::All);
+    let program = lifecycle::build(&cluster);
     for pod in &mut cluster.pods {
         pod.env
             .insert("CORE_CHAINCODE_MODE".to_owned(), "dev".to_owned());

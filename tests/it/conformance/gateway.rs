@@ -16,6 +16,7 @@ const GATEWAY: &str = "org1-peer-gateway-svc";
 const STRANGE: &str = "peers.elsewhere.example.com";
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_user_lists_channels_at_the_gateway_whichever_peer_is_there() {
     lists_channels(
         "a user at the gateway",
@@ -25,6 +26,7 @@ fn a_user_lists_channels_at_the_gateway_whichever_peer_is_there() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_user_lists_channels_at_the_gateway_of_a_namespace() {
     let set = ["--set", "namespaces.mode=per-org"];
     lists_channels(
@@ -41,10 +43,7 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     let begun = Instant::now();
     let project = Project::sample();
     let manifests = Manifests::read(&project.run(&[&["render"], set].concat()).ok().stdout);
-    let mut cluster = match Cluster::with(manifests, bin, &[(STRANGE, GATEWAY)], Peers::All) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let mut cluster = Cluster::with(manifests, bin, &[(STRANGE, GATEWAY)], Peers::All);
     leave_couchdb_out(&mut cluster, case);
     let service = cluster.manifests.service(GATEWAY);
     assert!(at.starts_with(&host(service)));

@@ -23,13 +23,12 @@ orgs:
 ";
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_PKCS11_LIBRARY"]
 fn fabric_signs_with_keys_in_an_hsm() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    let Ok(library) = std::env::var("FABKUBE_PKCS11_LIBRARY") else {
-        return say("skipped: FABKUBE_PKCS11_LIBRARY is not set");
-    };
+    let library = std::env::var("FABKUBE_PKCS11_LIBRARY").expect("FABKUBE_PKCS11_LIBRARY is set");
     let project = Project::sample();
     project.run(&["render"]).ok();
     let tokens = project.path().join("tokens");
@@ -73,10 +72,7 @@ fn fabric_signs_with_keys_in_an_hsm() {
         format!("---\nkind: Secret\nmetadata: {{name: hsm}}\ndata: {{pin: {BASE64_OF_PIN}}}\n");
     let manifests = Manifests::read(&(stream + &secret));
     assert!(!manifests.secret("org1-peer0-msp").contains_key("key.pem"));
-    let mut cluster = match Cluster::new(manifests, bin, &[]) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let mut cluster = Cluster::new(manifests, bin, &[]);
     let claim = cluster.folder("claims/tokens");
     copy_tree(&tokens, &claim);
     configure(&claim);

@@ -23,29 +23,29 @@ pub struct Journey {
 }
 
 impl Journey {
-    /// Builds the application; `None` where this machine cannot.
-    pub fn new(project: Project, cluster: Cluster, channel: &'static str) -> Option<Self> {
+    /// Builds the application.
+    pub fn new(project: Project, cluster: Cluster, channel: &'static str) -> Self {
         let client = cluster.folder("program").join("client");
-        let client = lifecycle::build_at(&client, "samples/app/client")?;
-        Some(Self {
+        let client = lifecycle::build_at(&client, "samples/app/client");
+        Self {
             project,
             cluster,
             channel,
             client,
-        })
+        }
     }
 
     /// A network with the chaincode of `lifecycle`, in which nothing runs yet. `grow` adds all nodes that there will be to a copy.
-    pub fn with_chaincode(project: Project, bin: PathBuf, grow: impl Fn(&Project)) -> Option<Self> {
+    pub fn with_chaincode(project: Project, bin: PathBuf, grow: impl Fn(&Project)) -> Self {
         project.run(&["render"]).ok();
         let later = Project::copy_of(project.path());
         grow(&later);
-        let builder = bin.join("ccaas_builder");
-        let (mut cluster, chaincode) = lifecycle::lay_out(&later, bin, Peers::All)?;
+        let builder = super::programs::ccaas_builder(&bin);
+        let (mut cluster, chaincode) = lifecycle::lay_out(&later, bin, Peers::All);
         lifecycle::serve(&mut cluster, &chaincode, &builder);
-        let mut journey = Self::new(project, cluster, CHANNEL)?;
+        let mut journey = Self::new(project, cluster, CHANNEL);
         journey.apply();
-        Some(journey)
+        journey
     }
 
     /// Starts what is applied, and a client.

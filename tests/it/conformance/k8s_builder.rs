@@ -18,18 +18,15 @@ use std::time::Instant;
 const NAMESPACE: &str = "fabric-chaincode";
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_K8S_BUILDER_BIN"]
 fn a_chaincode_that_kubernetes_runs_answers() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    let Some(builder) = programs_of_k8s_builder() else {
-        return;
-    };
+    let builder = programs_of_k8s_builder();
     let (case, begun) = ("a chaincode that Kubernetes runs", Instant::now());
     let project = lifecycle::project("chaincode: {runtime: k8s}");
-    let Some((mut cluster, program)) = lifecycle::lay_out(&project, bin, Peers::OneOfEach) else {
-        return;
-    };
+    let (mut cluster, program) = lifecycle::lay_out(&project, bin, Peers::OneOfEach);
     let (sandbox, jobs) = (cluster.sandbox.clone(), cluster.folder("jobs"));
     // One for each peer, so that it is known who asked.
     let mut apis = Vec::new();

@@ -3,21 +3,11 @@
 use super::cluster::{Cluster, World};
 use super::net;
 use super::process::{Access, Invocation, Process};
-use super::programs::say;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// What configtx.yaml calls it.
 pub const BROKER: &str = "kafka.example.net";
-
-/// The programs of Kafka 3, if they are here.
-pub fn programs() -> Option<PathBuf> {
-    let folder = std::env::var_os("FABKUBE_KAFKA").map(PathBuf::from);
-    if folder.is_none() {
-        say("skipped: Kafka, because FABKUBE_KAFKA is not set");
-    }
-    folder.map(|folder| std::path::absolute(folder).unwrap())
-}
 
 /// A world that knows its name.
 pub fn world() -> World {

@@ -7,7 +7,6 @@ use super::manifests::Manifests;
 use super::network::join_orderers;
 use super::pod::Pod;
 use super::process::FABRIC_PATIENCE;
-use super::programs::say;
 use crate::support::{Project, root};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -46,34 +45,34 @@ pub fn with_chaincode(project: Project, values: &str) -> Project {
     project
 }
 
-/// A cluster of it in which nothing runs yet, and the chaincode's program, built here; `None` where this machine cannot have them.
-pub fn lay_out(project: &Project, bin: PathBuf, peers: Peers) -> Option<(Cluster, PathBuf)> {
+/// A cluster of it in which nothing runs yet, and the chaincode's program, built here.
+pub fn lay_out(project: &Project, bin: PathBuf, peers: Peers) -> (Cluster, PathBuf) {
     let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
-    let cluster = Cluster::with(manifests, bin, &[], peers)
-        .map_err(|lacking| say(&format!("skipped: {lacking}")))
-        .ok()?;
-    let program = build(&cluster)?;
-    Some((cluster, program))
+    let cluster = Cluster::with(manifests, bin, &[], peers);
+    let program = build(&cluster);
+    (cluster, program)
 }
 
-/// The program of `tests/chaincode`, built here; `None` where this machine cannot.
-pub fn build(cluster: &Cluster) -> Option<PathBuf> {
+/// The program of `tests/chaincode`, built here.
+pub fn build(cluster: &Cluster) -> PathBuf {
     build_at(&cluster.folder("program").join("store"), "tests/chaincode")
 }
 
 /// A program of ours in Go, built into a file.
-pub fn build_at(program: &Path, sources: &str) -> Option<PathBuf> {
+pub fn build_at(program: &Path, sources: &str) -> PathBuf {
     let build = Command::new("go")
         .args(["build", "-o"])
         .arg(program)
         .arg(".")
         .current_dir(root().join(sources))
-        .output();
-    if !build.is_ok_and(|output| output.status.success()) {
-        say(&format!("skipped: `go` does not build {sources} here"));
-        return None;
-    }
-    Some(program.to_owned())
+        .output()
+        .expect("`go` is installed");
+    assert!(
+        build.status.success(),
+        "{}",
+        String::from_utf8_lossy(&build.stderr)
+    );
+    program.to_owned()
 }
 
 /// Has servers of the chaincode run its program, and peers find Fabric's builder of services where it is here.

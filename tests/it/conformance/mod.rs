@@ -60,11 +60,13 @@ const AS_WRITTEN: [(&str, &str); 5] = [
 ];
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_the_sample() {
     conforms("the sample", &[], Project::sample);
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_2_3_and_2_4_run_the_sample() {
     for line in ["2.3", "2.4"] {
         let case = format!("the sample in Fabric {line}");
@@ -83,6 +85,7 @@ fn fabric_2_3_and_2_4_run_the_sample() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_starts_the_sample_of_namespaces() {
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -90,10 +93,7 @@ fn fabric_starts_the_sample_of_namespaces() {
     let begun = Instant::now();
     let project = Project::copy_of(&root().join("samples/namespaces"));
     let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
-    let cluster = match Cluster::new(manifests, bin, &[]) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let cluster = Cluster::new(manifests, bin, &[]);
     // It has one org of peers, and `transact` takes two: how orgs in namespaces reach each other is shown by others.
     cluster.start("orderer");
     join_orderers(
@@ -114,6 +114,7 @@ fn fabric_starts_the_sample_of_namespaces() {
 
 /// Operations by TLS, limits, settings of its own, and nodes that dial each other by what they are called outside.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_the_sample_with_everything() {
     if programs_from(2, 5).is_none() {
         return;
@@ -152,6 +153,7 @@ fn fabric_runs_the_sample_with_everything() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_the_sample_of_bft() {
     conforms_in("3.", "the sample of BFT", || {
         Project::copy_of(&root().join("samples/bft"))
@@ -159,6 +161,7 @@ fn fabric_3_runs_the_sample_of_bft() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_a_network_of_raft() {
     conforms_in("3.", "Raft in Fabric 3", || {
         let project = Project::sample();
@@ -172,6 +175,7 @@ fn fabric_3_runs_a_network_of_raft() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_network_with_settings_of_its_own() {
     conforms(
         "own settings of core.yaml and orderer.yaml, LevelDB",
@@ -195,6 +199,7 @@ fn fabric_runs_a_network_with_settings_of_its_own() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_network_of_two_orgs_with_fresh_keys() {
     conforms("two orgs, fresh keys", &[], || {
         let project = Project::empty();
@@ -209,6 +214,7 @@ fn fabric_runs_a_network_of_two_orgs_with_fresh_keys() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_network_with_a_namespace_for_each_org() {
     conforms("a namespace for each org", &[], || {
         let project = Project::sample();
@@ -222,6 +228,7 @@ fn fabric_runs_a_network_with_a_namespace_for_each_org() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_network_that_moved_to_a_namespace_for_each_org() {
     conforms("renewed certificates in other namespaces", &[], || {
         let project = Project::sample();
@@ -240,21 +247,24 @@ fn fabric_runs_a_network_that_moved_to_a_namespace_for_each_org() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_REFERENCE"]
 fn fabric_runs_a_network_with_the_keys_of_cryptogen() {
-    let Some(keys) = keys_of_cryptogen() else {
-        return;
-    };
+    let keys = keys_of_cryptogen();
     conforms("keys of cryptogen", &AS_WRITTEN, || with_keys(&keys));
 }
 
 /// A folder as people have it: made by Fabric's own tools for containers on one machine, each with a port of its own.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_folder_of_cryptogen_and_configtxgen_as_it_is() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    if !bin.join("cryptogen").exists() || !bin.join("configtxgen").exists() {
-        return say("skipped: FABKUBE_FABRIC_BIN has no `cryptogen` and `configtxgen`");
+    for name in ["cryptogen", "configtxgen"] {
+        assert!(
+            bin.join(name).is_file(),
+            "FABKUBE_FABRIC_BIN has no `{name}`"
+        );
     }
     let project = Project::copy_of(&root().join("tests/fixtures/raft-two-orgs"));
     project.remove("crypto-config");
@@ -301,10 +311,9 @@ fn fabric_runs_a_folder_of_cryptogen_and_configtxgen_as_it_is() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_REFERENCE"]
 fn fabric_runs_a_network_with_renewed_certificates_on_the_keys_of_cryptogen() {
-    let Some(keys) = keys_of_cryptogen() else {
-        return;
-    };
+    let keys = keys_of_cryptogen();
     conforms("renewed certificates on the keys of cryptogen", &[], || {
         let project = with_keys(&keys);
         project.write("values.yaml", "addressing: service\n");
@@ -314,19 +323,9 @@ fn fabric_runs_a_network_with_renewed_certificates_on_the_keys_of_cryptogen() {
     });
 }
 
-/// The tree that the real cryptogen made, private keys included, if it is here.
-fn keys_of_cryptogen() -> Option<PathBuf> {
-    let reference = std::env::var_os("FABKUBE_REFERENCE")
-        .map_or(root().join("../shared/reference"), PathBuf::from);
-    let keys = reference.join("raft-two-orgs/crypto-config");
-    if programs().is_some() && !keys.is_dir() {
-        say(&format!(
-            "skipped: there are no keys of cryptogen in {}",
-            keys.display()
-        ));
-        return None;
-    }
-    Some(keys)
+/// The tree that the real cryptogen made, private keys included.
+fn keys_of_cryptogen() -> PathBuf {
+    crate::support::path_from("FABKUBE_REFERENCE").join("raft-two-orgs/crypto-config")
 }
 
 /// The fixture's network with those keys.
@@ -338,6 +337,7 @@ fn with_keys(keys: &Path) -> Project {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_network_whose_certificates_are_newer_than_its_block() {
     conforms("renewed certificates", &[], || {
         let project = Project::sample();
@@ -366,6 +366,7 @@ fn fabric_runs_a_network_whose_certificates_are_newer_than_its_block() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_network_under_a_company_ca() {
     conforms("a company's CAs", &[], || {
         let project = Project::sample();
@@ -376,7 +377,7 @@ fn fabric_runs_a_network_under_a_company_ca() {
         ] {
             for ca in ["ca", "tlsca"] {
                 let dir = project.path().join("crypto-config").join(org).join(ca);
-                assert!(company_ca(&dir, P384), "openssl is needed for this");
+                company_ca(&dir, P384);
                 for name in ["extensions", "root.key", "root.csr", "ca.csr"] {
                     std::fs::remove_file(dir.join(name)).unwrap();
                 }
@@ -387,6 +388,7 @@ fn fabric_runs_a_network_under_a_company_ca() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_a_network_that_was_written_for_one_machine() {
     conforms("loopback addresses", &[], || {
         let project = Project::sample();
@@ -416,6 +418,7 @@ fn fabric_runs_a_network_that_was_written_for_one_machine() {
 
 /// As with cryptogen, the pairs for TLS and the CAs have such keys too, and an `Admin` has an ECDSA key.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_a_network_with_ed25519_keys() {
     conforms_in("3.", "Ed25519 keys", || {
         let project = Project::sample();
@@ -476,7 +479,7 @@ fn brings_up(case: &str, dns: &[(&str, &str)], project: &Project) {
 
 /// The same for what only some versions of Fabric run.
 fn conforms_in(line: &str, case: &str, project: impl Fn() -> Project) {
-    let Some(bin) = programs() else { return };
+    let bin = programs();
     let version = version(&bin);
     if version.starts_with(line) {
         brings_up(case, &[], &project());
@@ -490,17 +493,11 @@ fn runs(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) {
     drop(up(case, dns, manifests, block));
 }
 
-/// A network that is up, with transactions in its channel; `None` where this machine cannot have it.
-fn up(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) -> Option<Cluster> {
-    let bin = programs()?;
+/// A network that is up, with transactions in its channel.
+fn up(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) -> Cluster {
+    let bin = programs();
     let begun = Instant::now();
-    let mut cluster = match Cluster::new(manifests, bin, dns) {
-        Ok(cluster) => cluster,
-        Err(lacking) => {
-            say(&format!("skipped: {lacking}"));
-            return None;
-        }
-    };
+    let mut cluster = Cluster::new(manifests, bin, dns);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("orderer");
     join_orderers(&cluster, dns, block.to_str().unwrap());
@@ -511,5 +508,5 @@ fn up(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) -> O
         "conformance: {case}: passed in {:.0?}",
         begun.elapsed()
     ));
-    Some(cluster)
+    cluster
 }

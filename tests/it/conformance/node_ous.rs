@@ -22,6 +22,7 @@ fn policies(project: &Project, roles: [&str; 2]) -> String {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_running_network_gets_node_ous() {
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -35,9 +36,7 @@ fn a_running_network_gets_node_ous() {
     project.write("configtx.yaml", &policies(&project, ["member"; 2]));
     let chaincodes = project.read("network.yaml").replace(".peer'", ".member'");
     project.write("network.yaml", &chaincodes);
-    let Some(mut journey) = Journey::with_chaincode(project, bin, |_| {}) else {
-        return;
-    };
+    let mut journey = Journey::with_chaincode(project, bin, |_| {});
     let mut calls = journey.begin();
     let updated = |said: String| {
         assert!(said.contains("mychannel: the update is applied"), "{said}");

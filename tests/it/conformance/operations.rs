@@ -26,6 +26,7 @@ monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, d
 ";
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn prometheus_gets_what_alarms_and_the_dashboard_are_made_of_by_tls() {
     if programs_from(2, 5).is_some() {
         watched("the sample, watched by TLS", Project::sample());
@@ -33,6 +34,7 @@ fn prometheus_gets_what_alarms_and_the_dashboard_are_made_of_by_tls() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn prometheus_gets_what_alarms_of_bft_are_made_of() {
     if programs_from(3, 0).is_some() {
         watched(
@@ -44,6 +46,7 @@ fn prometheus_gets_what_alarms_of_bft_are_made_of() {
 
 /// A Secret of the user's: what it has for a CA is all that counts. Here it is the other org's.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn prometheus_has_a_certificate_of_its_own() {
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -62,10 +65,7 @@ fn prometheus_has_a_certificate_of_its_own() {
         .stdout;
     let mut manifests = Manifests::read(&stream);
     manifests.copy_secret("org2-admin-tls", "prometheus");
-    let cluster = match Cluster::new(manifests, bin, &[]) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let cluster = Cluster::new(manifests, bin, &[]);
     cluster.start("orderer");
     for pod in cluster.nodes("orderer") {
         scrape(&cluster, pod).unwrap_or_else(|e| panic!("{e}"));
@@ -86,9 +86,7 @@ fn watched(case: &str, project: Project) {
     let block = project
         .path()
         .join(format!("channel-artifacts/{CHANNEL}.block"));
-    let Some(cluster) = up(case, &[], Manifests::read(&stream), &block) else {
-        return;
-    };
+    let cluster = up(case, &[], Manifests::read(&stream), &block);
     told(&cluster, case);
 }
 

@@ -7,7 +7,7 @@ use super::lifecycle;
 use super::manifests::Manifests;
 use super::net;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
-use super::programs::{programs_from, say};
+use super::programs::{ccaas_builder, programs_from, say};
 use crate::parties::by_common_names;
 use crate::support::{Project, root};
 use std::collections::BTreeMap;
@@ -74,21 +74,19 @@ fn start(
     dns: &[(&str, &str)],
     (bin, world): (&Path, &World),
     case: &str,
-) -> Option<Cluster> {
+) -> Cluster {
     let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
-    let cluster = Cluster::beside_others(manifests, bin.to_path_buf(), dns, (Peers::All, world));
-    let mut cluster = cluster
-        .map_err(|lacking| say(&format!("skipped: {lacking}")))
-        .ok()?;
+    let mut cluster =
+        Cluster::beside_others(manifests, bin.to_path_buf(), dns, (Peers::All, world));
     leave_couchdb_out(&mut cluster, case);
     if !cluster.nodes("chaincode").is_empty() {
-        let program = lifecycle::build(&cluster)?;
-        lifecycle::serve(&mut cluster, &program, &bin.join("ccaas_builder"));
+        let program = lifecycle::build(&cluster);
+        lifecycle::serve(&mut cluster, &program, &ccaas_builder(bin));
     }
     ["orderer", "peer", "chaincode"]
         .into_iter()
         .for_each(|component| cluster.start(component));
-    Some(cluster)
+    cluster
 }
 
 /// The same with the hosts that others dial, and the Services behind them.
@@ -97,7 +95,7 @@ pub fn start_at(
     hosts: &[(String, String)],
     around: (&Path, &World),
     case: &str,
-) -> Option<Cluster> {
+) -> Cluster {
     let dns: Vec<(&str, &str)> = hosts
         .iter()
         .map(|(host, service)| (host.as_str(), service.as_str()))
@@ -116,6 +114,7 @@ struct Company<'a> {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_company_joins_the_channel_of_another() {
     let names = addresses(HARBOR.iter().chain(&MILL).map(|(host, _)| *host));
     let company = |name, dns| {
@@ -139,6 +138,7 @@ fn a_company_joins_the_channel_of_another() {
 
 /// Harbor began with nothing declared, so that its channel has names that mean nothing at Mill: each says where its node ports are.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn companies_join_whose_nodes_have_no_names_outside() {
     let ips = ["192.0.2.1", "192.0.2.2"];
     let machines = ips.map(|ip| (ip.parse().unwrap(), net::loopback()));
@@ -180,16 +180,10 @@ fn join(case: &str, first: &Company, second: &Company) {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    let builder = bin.join("ccaas_builder");
-    if !builder.join("bin/detect").is_file() {
-        return say(&format!("skipped: there is no {}", builder.display()));
-    }
     let begun = std::time::Instant::now();
     // Harbor begins alone.
     harbor.replace("network.yaml", ", 'MillMSP.peer'", "");
-    let Some(of_harbor) = start(harbor, first.dns, (&bin, &first.world), case) else {
-        return;
-    };
+    let of_harbor = start(harbor, first.dns, (&bin, &first.world), case);
     let at_harbor = Flows {
         project: harbor,
         cluster: &of_harbor,
@@ -200,9 +194,7 @@ fn join(case: &str, first: &Company, second: &Company) {
 
     // Mill gets what it needs, tells who it is, and is let in.
     pass_with(harbor, mill, "harbor.yaml", first.told);
-    let Some(of_mill) = start(mill, second.dns, (&bin, &second.world), case) else {
-        return;
-    };
+    let of_mill = start(mill, second.dns, (&bin, &second.world), case);
     let at_mill = Flows {
         project: mill,
         cluster: &of_mill,
@@ -244,6 +236,7 @@ fn join(case: &str, first: &Company, second: &Company) {
 
 /// Each has one orderer, and none could order alone.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn companies_begin_a_channel_together() {
     let case = "three companies";
     let Some(bin) = programs_from(2, 5) else {
@@ -284,9 +277,7 @@ fn companies_begin_a_channel_together() {
             .iter()
             .map(|(host, service)| (host.as_str(), service.as_str()))
             .collect();
-        let Some(cluster) = start(party, &dns, (&bin, &world), case) else {
-            return;
-        };
+        let cluster = start(party, &dns, (&bin, &world), case);
         clusters.push(cluster);
     }
     let flows = |index: usize| Flows {
@@ -359,6 +350,7 @@ pub fn only(project: &Project, parties: &[&str]) {
 
 /// The second brings an orderer, which becomes a consenter of the first one's channel.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_company_joins_with_an_orderer() {
     let case = "an orderer joins";
     let Some(bin) = programs_from(2, 5) else {
@@ -376,9 +368,7 @@ fn a_company_joins_with_an_orderer() {
         names.map(|name| Project::copy_of(&root().join("samples/founders").join(name)));
     only(&harbor, &["Harbor"]);
     only(&mill, &["Harbor"]);
-    let Some(of_harbor) = start(&harbor, &hosts[0]) else {
-        return;
-    };
+    let of_harbor = start(&harbor, &hosts[0]);
     let at_harbor = Flows {
         project: &harbor,
         cluster: &of_harbor,
@@ -390,9 +380,7 @@ fn a_company_joins_with_an_orderer() {
     pass(&harbor, &mill, "harbor.yaml");
     mill.run(&["crypto", "generate"]).ok();
     only(&mill, &["Harbor", "Mill"]);
-    let Some(of_mill) = start(&mill, &hosts[1]) else {
-        return;
-    };
+    let of_mill = start(&mill, &hosts[1]);
     let at_mill = Flows {
         project: &mill,
         cluster: &of_mill,

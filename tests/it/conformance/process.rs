@@ -63,7 +63,7 @@ pub struct Invocation<'a> {
 
 impl Sandbox {
     /// A sandbox whose names are those of a hosts file; if this machine cannot have one, why.
-    pub fn new(bin: PathBuf, etc: PathBuf, hosts: &str) -> Result<Self, String> {
+    pub fn new(bin: PathBuf, etc: PathBuf, hosts: &str) -> Self {
         std::fs::create_dir_all(&etc).unwrap();
         for (name, text) in [
             ("hosts", hosts),
@@ -87,18 +87,14 @@ impl Sandbox {
                 working_dir: &sandbox.etc,
             };
             match sandbox.command(&invocation).output() {
-                Ok(output) if output.status.success() => return Ok(sandbox),
+                Ok(output) if output.status.success() => return sandbox,
                 Ok(output) => last = String::from_utf8_lossy(&output.stderr).trim().to_owned(),
                 Err(e) => {
-                    return Err(format!(
-                        "`unshare` of util-linux is needed for a private hosts file: {e}"
-                    ));
+                    panic!("`unshare` of util-linux is needed for a private hosts file: {e}");
                 }
             }
         }
-        Err(format!(
-            "no mount namespace can be had for a private hosts file: {last}"
-        ))
+        panic!("no mount namespace can be had for a private hosts file: {last}")
     }
 
     fn command(&self, invocation: &Invocation) -> Command {

@@ -1,18 +1,14 @@
-//! Fabric's programs, where they are, and what is said where they are not.
+//! Finds Fabric's programs. A test fails if they are missing.
 
+use crate::support::path_from;
 use fabkube::network::FabricVersion;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Once;
 
-/// The folder of Fabric's programs of whatever version, if there is one.
-pub fn programs() -> Option<PathBuf> {
-    static ONCE: Once = Once::new();
-    let Some(bin) = std::env::var_os("FABKUBE_FABRIC_BIN").map(PathBuf::from) else {
-        ONCE.call_once(|| say("skipped: FABKUBE_FABRIC_BIN is not set"));
-        return None;
-    };
+/// The folder of Fabric's programs of whatever version.
+pub fn programs() -> PathBuf {
+    let bin = path_from("FABKUBE_FABRIC_BIN");
     for name in ["orderer", "peer"] {
         assert!(
             bin.join(name).is_file(),
@@ -20,7 +16,7 @@ pub fn programs() -> Option<PathBuf> {
             bin.display()
         );
     }
-    Some(std::path::absolute(bin).unwrap())
+    bin
 }
 
 /// What Fabric's `peer` says that it is: `3.1.5`.
@@ -42,7 +38,7 @@ pub fn version(bin: &Path) -> String {
 
 /// The programs, unless they are older than what was rendered.
 pub fn programs_from(major: u32, minor: u32) -> Option<PathBuf> {
-    let bin = programs()?;
+    let bin = programs();
     let version = version(&bin);
     if version
         .parse()
@@ -57,17 +53,13 @@ pub fn programs_from(major: u32, minor: u32) -> Option<PathBuf> {
 }
 
 /// The programs of several versions, which `FABKUBE_FABRIC_VERSIONS` has in `VERSION/bin`.
-pub fn programs_of<const N: usize>(versions: [&str; N]) -> Option<[PathBuf; N]> {
-    let Some(folder) = std::env::var_os("FABKUBE_FABRIC_VERSIONS") else {
-        say("skipped: FABKUBE_FABRIC_VERSIONS is not set");
-        return None;
-    };
-    let folder = std::path::absolute(folder).unwrap();
-    Some(versions.map(|version| {
+pub fn programs_of<const N: usize>(versions: [&str; N]) -> [PathBuf; N] {
+    let folder = path_from("FABKUBE_FABRIC_VERSIONS");
+    versions.map(|version| {
         let bin = folder.join(version).join("bin");
         assert!(bin.is_dir(), "FABKUBE_FABRIC_VERSIONS has no {version}/bin");
         bin
-    }))
+    })
 }
 
 /// The folder of `fabric-ca-server` and `fabric-ca-client`, if there is one.
@@ -76,12 +68,9 @@ pub fn programs_of_fabric_ca() -> Option<PathBuf> {
         .map(|bin| std::path::absolute(PathBuf::from(bin)).unwrap())
 }
 
-/// The folder `bin` of fabric-builder-k8s, if there is one.
-pub fn programs_of_k8s_builder() -> Option<PathBuf> {
-    let Some(bin) = std::env::var_os("FABKUBE_K8S_BUILDER_BIN").map(PathBuf::from) else {
-        say("skipped: FABKUBE_K8S_BUILDER_BIN is not set");
-        return None;
-    };
+/// The folder `bin` of fabric-builder-k8s.
+pub fn programs_of_k8s_builder() -> PathBuf {
+    let bin = path_from("FABKUBE_K8S_BUILDER_BIN");
     let has = |name: &&str| bin.join(name).is_file();
     let is_it = bin.ends_with("bin") && ["detect", "build", "release", "run"].iter().all(has);
     assert!(
@@ -89,7 +78,17 @@ pub fn programs_of_k8s_builder() -> Option<PathBuf> {
         "FABKUBE_K8S_BUILDER_BIN is no folder `bin` with the builder's programs: {}",
         bin.display()
     );
-    Some(std::path::absolute(bin).unwrap())
+    bin
+}
+
+/// Fabric's builder for chaincodes that run as services.
+pub fn ccaas_builder(bin: &Path) -> PathBuf {
+    let builder = bin.join("ccaas_builder");
+    assert!(
+        builder.join("bin/detect").is_file(),
+        "FABKUBE_FABRIC_BIN has no `ccaas_builder/bin`"
+    );
+    builder
 }
 
 /// Says something to whoever runs the tests, past the capture of their output.

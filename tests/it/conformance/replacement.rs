@@ -7,12 +7,13 @@ use super::manifests::Manifests;
 use super::network::no_secret_is_logged;
 use super::pod::Pod;
 use super::process::Process;
-use super::programs::{programs, programs_from, say, version};
+use super::programs::{programs_from, say};
 use crate::support::{Project, root};
 use std::path::PathBuf;
 use std::time::Instant;
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn an_orderer_of_raft_that_lost_its_volume_is_replaced() {
     if let Some(bin) = programs_from(2, 5) {
         is_replaced("a lost orderer of Raft", Project::sample(), bin);
@@ -20,10 +21,9 @@ fn an_orderer_of_raft_that_lost_its_volume_is_replaced() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn an_orderer_of_bft_that_lost_its_volume_is_replaced() {
-    if let Some(bin) = programs()
-        && version(&bin).starts_with("3.")
-    {
+    if let Some(bin) = programs_from(3, 0) {
         let project = Project::copy_of(&root().join("samples/bft"));
         is_replaced("a lost orderer of BFT", project, bin);
     }
@@ -38,16 +38,13 @@ done"#;
 
 const SET: [&str; 2] = ["--set", "peer.stateDatabase=leveldb"];
 
-fn started(project: &Project, bin: PathBuf) -> Option<Cluster> {
+fn started(project: &Project, bin: PathBuf) -> Cluster {
     let rendered = project.run(&[&["render"], &SET[..]].concat()).ok().stdout;
     let cluster = Cluster::with(Manifests::read(&rendered), bin, &[], Peers::All);
-    let cluster = cluster
-        .map_err(|lacking| say(&format!("skipped: {lacking}")))
-        .ok()?;
     cluster.start("orderer");
     cluster.start("peer");
     flows(project, &cluster).run(&["channels"]);
-    Some(cluster)
+    cluster
 }
 
 fn flows<'a>(project: &'a Project, cluster: &'a Cluster) -> Flows<'a> {
@@ -68,6 +65,7 @@ fn lose_volume(cluster: &Cluster, orderer: &Pod) {
 
 /// The other one cannot order without it, not even an update that removes it.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn one_of_two_orderers_of_raft_that_lost_its_volume_is_replaced() {
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -79,9 +77,7 @@ fn one_of_two_orderers_of_raft_that_lost_its_volume_is_replaced() {
     let after = &consenter[consenter.find("  Organizations:").unwrap()..];
     project.write("configtx.yaml", &[before, after].concat());
     project.replace("configtx.yaml", "      - orderer2.example.com:7050\n", "");
-    let Some(cluster) = started(&project, bin) else {
-        return;
-    };
+    let cluster = started(&project, bin);
     let [lost, kept] = cluster.nodes("orderer")[..] else {
         panic!("there are not two orderers")
     };
@@ -97,9 +93,7 @@ fn one_of_two_orderers_of_raft_that_lost_its_volume_is_replaced() {
 
 fn is_replaced(case: &str, project: Project, bin: PathBuf) {
     let begun = Instant::now();
-    let Some(cluster) = started(&project, bin) else {
-        return;
-    };
+    let cluster = started(&project, bin);
     let flows = flows(&project, &cluster);
     let orderers = cluster.nodes("orderer");
     let [lost, asked, kept, ..] = orderers[..] else {

@@ -76,16 +76,19 @@ const OF_SYSTEM: Case<'static> = Case {
 };
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn orderers_of_raft_are_restarted_one_by_one() {
     rolls(&OF_RAFT, Project::sample);
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn orderers_of_bft_are_restarted_one_by_one() {
     rolls(&OF_BFT, || Project::copy_of(&root().join("samples/bft")));
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn orderers_of_raft_with_a_system_channel_are_restarted_one_by_one() {
     rolls(
         &Case {
@@ -97,6 +100,7 @@ fn orderers_of_raft_with_a_system_channel_are_restarted_one_by_one() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn an_orderer_of_solo_is_restarted() {
     rolls(
         &Case {
@@ -109,6 +113,7 @@ fn an_orderer_of_solo_is_restarted() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn orderers_whose_operations_port_speaks_tls_are_restarted_one_by_one() {
     rolls(
         &Case {
@@ -121,6 +126,7 @@ fn orderers_whose_operations_port_speaks_tls_are_restarted_one_by_one() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn orderers_are_restarted_one_by_one_into_an_operations_port_that_speaks_tls() {
     rolls(
         &Case {
@@ -133,6 +139,7 @@ fn orderers_are_restarted_one_by_one_into_an_operations_port_that_speaks_tls() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn orderers_of_fabric_1_4_whose_operations_port_speaks_tls_are_restarted_one_by_one() {
     let set = [OF_SYSTEM.set, BY_TLS].concat();
     rolls(
@@ -147,10 +154,9 @@ fn orderers_of_fabric_1_4_whose_operations_port_speaks_tls_are_restarted_one_by_
 
 /// Their certificates do not name their Services.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_REFERENCE"]
 fn orderers_with_the_keys_of_cryptogen_whose_operations_port_speaks_tls_are_restarted_one_by_one() {
-    let Some(keys) = keys_of_cryptogen() else {
-        return;
-    };
+    let keys = keys_of_cryptogen();
     let set = [&["--set", "addressing=domain"][..], BY_TLS].concat();
     let case = Case {
         name: "Raft with the keys of cryptogen, watched by TLS",
@@ -163,6 +169,7 @@ fn orderers_with_the_keys_of_cryptogen_whose_operations_port_speaks_tls_are_rest
 
 /// A certificate of one CA for all, and a root for each.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn orderers_of_orgs_in_namespaces_whose_operations_port_speaks_tls_are_restarted_one_by_one() {
     let own = [
         "--set",
@@ -194,7 +201,7 @@ fn rolls(case: &Case<'_>, project: impl Fn() -> Project) {
         dns,
         copied,
     } = *case;
-    let Some(bin) = programs() else { return };
+    let bin = programs();
     let version = version(&bin);
     if !lines.iter().any(|line| version.starts_with(line)) {
         return say(&format!(
@@ -210,10 +217,7 @@ fn rolls(case: &Case<'_>, project: impl Fn() -> Project) {
     if let Some((secret, copy)) = copied {
         manifests.copy_secret(secret, copy);
     }
-    let mut cluster = match Cluster::new(manifests, bin, dns) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let mut cluster = Cluster::new(manifests, bin, dns);
     if let Some((_, copy)) = copied {
         let folder = cluster.folder("metrics-client");
         write_files(&cluster.manifests.secret(copy), None, None, &folder);

@@ -22,6 +22,7 @@ fn change_peers(project: &Project, template: &str) {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_peer_from_a_snapshot_replaces_another() {
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -30,9 +31,7 @@ fn a_peer_from_a_snapshot_replaces_another() {
     let project = lifecycle::project("peer: {stateDatabase: leveldb}\n");
     change_peers(&project, "{Count: 1}");
     let two = |later: &Project| change_peers(later, "{Count: 2}");
-    let Some(mut journey) = Journey::with_chaincode(project, bin, two) else {
-        return;
-    };
+    let mut journey = Journey::with_chaincode(project, bin, two);
     let old = journey.nodes("peer")[0];
     let admin = Admin::new(&journey.cluster, old);
     let snapshots = old

@@ -46,6 +46,7 @@ const INDEXES: [&str; 3] = [
 const MAIN: &str = "package main\n\nfunc main() {}\n";
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_go_module_is_packed_as_fabric_packs_it() {
     let files = [
         (
@@ -62,6 +63,7 @@ fn a_go_module_is_packed_as_fabric_packs_it() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_vendored_go_module_is_packed_as_fabric_packs_it() {
     let files = [
         (
@@ -83,6 +85,7 @@ fn a_vendored_go_module_is_packed_as_fabric_packs_it() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_package_of_a_go_module_is_packed_as_fabric_packs_it() {
     let files = [
         ("../go.mod", "module \"example.com/contracts\"\n\ngo 1.20\n"),
@@ -94,6 +97,7 @@ fn a_package_of_a_go_module_is_packed_as_fabric_packs_it() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_chaincode_for_node_is_packed_as_fabric_packs_it() {
     is_packed_alike(
         "node",
@@ -103,6 +107,7 @@ fn a_chaincode_for_node_is_packed_as_fabric_packs_it() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_chaincode_in_java_is_packed_as_fabric_packs_it() {
     is_packed_alike(
         "java",
@@ -117,17 +122,16 @@ fn a_chaincode_in_java_is_packed_as_fabric_packs_it() {
 
 /// Fabric 1.4 has one message of everything, and Go's sources by their import path, from a folder `src` on.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_1_4_packs_the_same_files() {
-    let Some(bin) = programs() else { return };
+    let bin = programs();
     if version(&bin)
         .parse()
         .is_ok_and(|version: FabricVersion| version.features().lifecycle)
     {
         return say("skipped: `peer chaincode package` is not for Fabric from 2.0 on");
     }
-    if !has_go() {
-        return;
-    }
+    require_go();
     let project = system_channel::solo();
     let (go, node) = ("gopath/src/example.com/store", "node");
     for (path, text) in [
@@ -218,9 +222,7 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
-    if !has_go() {
-        return;
-    }
+    require_go();
     let project = Project::sample_with_stores();
     let chaincode = format!(
         "  - {{name: store, language: {language}, path: {folder}, channels: [{{name: mychannel}}]}}\n"
@@ -301,12 +303,9 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     );
 }
 
-fn has_go() -> bool {
-    let has = Command::new("go").arg("version").output().is_ok();
-    if !has {
-        say("skipped: there is no `go`, which Fabric's packager asks about sources");
-    }
-    has
+fn require_go() {
+    let go = Command::new("go").arg("version").output();
+    go.expect("`go` is installed, which Fabric's packager needs");
 }
 
 /// Runs `peer` in the project's folder; what it prints.

@@ -15,16 +15,19 @@ use std::path::Path;
 use std::time::Instant;
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_the_sample_of_solo() {
     conforms("the sample of Solo", solo());
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_raft_with_a_system_channel() {
     conforms("Raft with a system channel", raft());
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_raft_without_tls_for_clients() {
     conforms(
         "Raft with a system channel, clients without TLS",
@@ -33,6 +36,7 @@ fn fabric_runs_raft_without_tls_for_clients() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_tells_what_alarms_and_the_dashboard_are_made_of_with_a_system_channel() {
     let project = raft();
     project.write(
@@ -43,6 +47,7 @@ fn fabric_tells_what_alarms_and_the_dashboard_are_made_of_with_a_system_channel(
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_starts_the_sample_of_kafka_and_dials_its_brokers() {
     let case = "the sample of Kafka";
     let project = Project::copy_of(&root().join("samples/kafka"));
@@ -86,6 +91,7 @@ fn fabric_starts_the_sample_of_kafka_and_dials_its_brokers() {
 /// Docker is no program of Fabric: what the peer is told of it is not there, and that is all that its health lacks. Those of Fabric
 /// 2.0 do not ask for it.
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_peer_starts_without_the_docker_beside_it() {
     let Some((mut cluster, set, begun)) = cluster(
         "the sample of Solo with Docker",
@@ -195,7 +201,7 @@ pub fn without_tls(project: Project) -> Project {
 /// A cluster of a project that is rendered for the version of the programs here, and the arguments that say so, where that knows
 /// system channels.
 fn cluster(case: &str, set: &[&str], project: &Project) -> Option<(Cluster, Vec<String>, Instant)> {
-    let bin = programs()?;
+    let bin = programs();
     let version = version(&bin);
     let known: FabricVersion = version.parse().unwrap_or_else(|e| panic!("{e}"));
     if !known.features().system_channel {
@@ -216,13 +222,7 @@ fn cluster(case: &str, set: &[&str], project: &Project) -> Option<(Cluster, Vec<
         &["channel", "tx", "--channel", CHANNEL, "-o", "my.tx"],
         &set,
     );
-    match Cluster::new(manifests, bin, &[]) {
-        Ok(cluster) => Some((cluster, set, begun)),
-        Err(lacking) => {
-            say(&format!("skipped: {lacking}"));
-            None
-        }
-    }
+    Some((Cluster::new(manifests, bin, &[]), set, begun))
 }
 
 fn made(project: &Project, command: &[&str], set: &[String]) -> String {
@@ -241,7 +241,7 @@ fn conforms(case: &str, project: Project) {
             .parse()
             .is_ok_and(|version: FabricVersion| !version.features().ccaas_builder)
     };
-    let without: &[&str] = if programs().is_some_and(|bin| has_docker(&bin)) {
+    let without: &[&str] = if has_docker(&programs()) {
         &["chaincode.runtime=none"]
     } else {
         &[]

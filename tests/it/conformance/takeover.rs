@@ -11,6 +11,7 @@ const OLD: [&str; 3] = ["harbororderer-orderer", "harbor-peer0", "harbor-peer1"]
 const NEW: [&str; 3] = ["harbororderer-orderer2", "harbor-peer2", "harbor-peer3"];
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_running_network_moves_into_the_cluster() {
     let case = "a network moves";
     let Some(bin) = programs_from(2, 5) else {
@@ -23,7 +24,7 @@ fn a_running_network_moves_into_the_cluster() {
         ..Default::default()
     };
     let start = |project: Project, hosts: &[(String, String)]| {
-        let cluster = start_at(&project, hosts, (&bin, &world), case)?;
+        let cluster = start_at(&project, hosts, (&bin, &world), case);
         Journey::new(project, cluster, "trade")
     };
     let old = Project::copy_of(&root().join("samples/founders/harbor"));
@@ -34,9 +35,7 @@ fn a_running_network_moves_into_the_cluster() {
         lifecycle::IMAGE
     );
     old.write("network.yaml", &(old.read("network.yaml") + &chaincode));
-    let Some(old) = start(old, &hosts[0]) else {
-        return;
-    };
+    let old = start(old, &hosts[0]);
     let mut calls = old.populate();
 
     // What its owner has: keys, the first block, and files that name the new nodes, and the old ones only in the channel.
@@ -63,9 +62,7 @@ fn a_running_network_moves_into_the_cluster() {
         endpoint,
         &format!("{endpoint}{new_endpoint}"),
     );
-    let Some(new) = start(new, &hosts[1]) else {
-        return;
-    };
+    let new = start(new, &hosts[1]);
     new.flow(&["channels"]);
     new.flow(&["chaincodes"]);
     let applied = |said: String| assert!(said.contains("trade: the update is applied"), "{said}");

@@ -75,6 +75,7 @@ pub fn section(text: &str, from: &str, to: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_takes_updates_of_a_running_channel() {
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -85,10 +86,7 @@ fn fabric_takes_updates_of_a_running_channel() {
     let block = project
         .path()
         .join(format!("channel-artifacts/{CHANNEL}.block"));
-    let mut cluster = match Cluster::new(manifests, bin, &[]) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
+    let mut cluster = Cluster::new(manifests, bin, &[]);
     leave_couchdb_out(&mut cluster, "updates");
     cluster.start("orderer");
     join_orderers(&cluster, &[], block.to_str().unwrap());
@@ -439,7 +437,7 @@ impl Running<'_> {
 
 /// `configtxlator compute_update` makes of the same two configurations what fabkube does.
 fn computed_alike(cluster: &Cluster, project: &Project) {
-    let bin = programs().unwrap();
+    let bin = programs();
     if !bin.join("configtxlator").is_file() {
         return say("conformance: updates: not compared with configtxlator, which is not here");
     }

@@ -174,10 +174,20 @@ fn change_to_bft(project: &Project) {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_VERSIONS"]
 fn a_network_goes_from_fabric_1_4_to_bft() {
-    let Some([first, second, third]) = programs_of(["1.4.12", "2.5.16", "3.1.5"]) else {
-        return;
-    };
+    goes_to_bft(None);
+}
+
+#[test]
+#[ignore = "needs FABKUBE_FABRIC_VERSIONS and FABKUBE_KAFKA"]
+fn a_network_goes_from_kafka_to_bft() {
+    goes_to_bft(Some(crate::support::path_from("FABKUBE_KAFKA")));
+}
+
+/// Begins with Kafka if `broker` names its programs, and otherwise with Raft.
+fn goes_to_bft(broker: Option<std::path::PathBuf>) {
+    let [first, second, third] = programs_of(["1.4.12", "2.5.16", "3.1.5"]);
     let begun = Instant::now();
     let project = system_channel::raft();
     let two = "    Template:\n      Count: 2\n";
@@ -189,7 +199,7 @@ fn a_network_goes_from_fabric_1_4_to_bft() {
     project.write("store/main.go", "package main\n");
     project.write("values.yaml", &values("1.4.12"));
     let raft = orderer_type(&project);
-    let (broker, world) = (kafka::programs(), kafka::world());
+    let world = kafka::world();
     if broker.is_some() {
         let brokers = format!(
             "  OrdererType: kafka\n  Kafka: {{Brokers: ['{}:9092']}}\n",
@@ -205,19 +215,12 @@ fn a_network_goes_from_fabric_1_4_to_bft() {
     raise_to_2(&later);
     change_chaincode(&later);
     let later = Manifests::read(&later.run(&["render"]).ok().stdout);
-    let mut cluster = match Cluster::beside_others(later, first, &[], (Peers::All, &world)) {
-        Ok(cluster) => cluster,
-        Err(lacking) => return say(&format!("skipped: {lacking}")),
-    };
-    let Some(chaincode) = lifecycle::build(&cluster) else {
-        return;
-    };
+    let mut cluster = Cluster::beside_others(later, first, &[], (Peers::All, &world));
+    let chaincode = lifecycle::build(&cluster);
     lifecycle::serve(&mut cluster, &chaincode, &second.join("ccaas_builder"));
     std::fs::remove_dir_all(cluster.folder("orderer-fourth")).unwrap();
     cluster.apply(Manifests::read(&rendered));
-    let Some(mut journey) = Journey::new(project, cluster, CHANNEL) else {
-        return;
-    };
+    let mut journey = Journey::new(project, cluster, CHANNEL);
     let has_kafka = broker.is_some();
     let broker = broker.map(|programs| kafka::start(&journey.cluster, &world, &programs));
     for peer in journey.nodes("peer") {
@@ -295,10 +298,9 @@ fn a_network_goes_from_fabric_1_4_to_bft() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_FABRIC_VERSIONS"]
 fn a_network_of_solo_gets_three_orderers_of_raft() {
-    let Some([bin]) = programs_of(["2.5.16"]) else {
-        return;
-    };
+    let [bin] = programs_of(["2.5.16"]);
     let begun = Instant::now();
     let project = lifecycle::with_chaincode(system_channel::solo(), &values("2.5.16"));
     raise_to_2(&project);
@@ -309,13 +311,10 @@ fn a_network_of_solo_gets_three_orderers_of_raft() {
         let hosts = hosts.map(|host| format!("      - Hostname: {host}\n"));
         project.replace("crypto-config.yaml", &hosts[0], &hosts.concat());
     };
-    let journey = Journey::with_chaincode(project, bin, |later| {
+    let mut journey = Journey::with_chaincode(project, bin, |later| {
         later.replace(CONFIGTX, &solo, &raft);
         add_hosts(later);
     });
-    let Some(mut journey) = journey else {
-        return;
-    };
     let mut calls = journey.begin();
     change_to_raft(&journey, &raft);
     calls.paused(&journey, "from Solo to Raft");

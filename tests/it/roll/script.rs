@@ -591,6 +591,6 @@ pub fn is_clean(script: &str) {
 }
 
 #[test]
-fn the_script_is_clean_where_somebody_can_tell() {
+fn the_script_is_clean() {
     is_clean(&Script::of(&Project::sample(), &[]).text);
 }
