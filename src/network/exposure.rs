@@ -59,9 +59,9 @@ pub enum ExposedBy {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Behind {
-    /// All, ready or not: the Service represents a single node.
+    /// All, ready or not: a peer becomes ready only after it has joined a channel.
     All,
-    /// Only ready ones: the Service balances connections.
+    /// Only ready ones.
     Ready,
 }
 

@@ -116,7 +116,6 @@ fn node_ports_of_orderers_are_what_the_channel_says() {
           namespace: fabric
         spec:
           type: NodePort
-          publishNotReadyAddresses: true
           selector:
             app: orderer-orderer1
           ports:

@@ -382,3 +382,20 @@ fn every_name_that_a_pod_has_is_taken() {
         );
     });
 }
+
+#[test]
+fn a_stopping_orderer_leaves_its_service_before_its_pod_disappears() {
+    let object = |name: &str| -> serde_yaml::Value {
+        let mut objects = crate::variants::sample().iter();
+        serde_yaml::from_str(&objects.find(|it| it.0 == name).unwrap().1).unwrap()
+    };
+    assert!(object("Service/orderer-orderer0")["spec"]["publishNotReadyAddresses"].is_null());
+
+    let set = object("StatefulSet/orderer-orderer0");
+    let orderer = &set["spec"]["template"]["spec"]["containers"][0];
+    let probe = |key: &str| orderer["readinessProbe"][key].as_u64().unwrap();
+    let script = orderer["command"][2].as_str().unwrap();
+    let seconds = script.split("; ").find_map(|it| it.strip_prefix("sleep "));
+    let seconds: u64 = seconds.unwrap().parse().unwrap();
+    assert!(probe("periodSeconds") * probe("failureThreshold") < seconds);
+}

@@ -103,14 +103,20 @@ impl Pod {
                 outer.path
             );
         }
-        let mut pod = Self {
-            command: container
+        let mut command = Vec::from_iter(
+            container
                 .command
                 .iter()
                 .chain(&container.args)
                 .flatten()
-                .cloned()
-                .collect(),
+                .cloned(),
+        );
+        // Outside a container, killing the shell around an orderer would leave the orderer running.
+        if container.name == "orderer" {
+            command = vec!["orderer".to_owned()];
+        }
+        let mut pod = Self {
+            command,
             left_out: template
                 .init_containers
                 .iter()

@@ -15,7 +15,6 @@ metadata:
     org: east
 spec:
   type: ClusterIP
-  publishNotReadyAddresses: true
   selector:
     app: east-orderer
   ports:

@@ -15,7 +15,6 @@ metadata:
     org: north
 spec:
   type: ClusterIP
-  publishNotReadyAddresses: true
   selector:
     app: north-orderer
   ports:

@@ -15,7 +15,6 @@ metadata:
     org: south
 spec:
   type: ClusterIP
-  publishNotReadyAddresses: true
   selector:
     app: south-orderer
   ports:

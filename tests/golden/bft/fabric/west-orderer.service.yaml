@@ -15,7 +15,6 @@ metadata:
     org: west
 spec:
   type: ClusterIP
-  publishNotReadyAddresses: true
   selector:
     app: west-orderer
   ports:

@@ -136,7 +136,9 @@ spec:
           image: docker.io/hyperledger/fabric-orderer:2.5.16
           imagePullPolicy: IfNotPresent
           command:
-            - orderer
+            - sh
+            - -c
+            - trap 'kill $!; wait; sleep 8; exit 0' TERM; orderer & wait $!
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
@@ -209,8 +211,9 @@ spec:
             httpGet:
               path: /healthz
               port: operations
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
+            failureThreshold: 2
           livenessProbe:
             httpGet:
               path: /version

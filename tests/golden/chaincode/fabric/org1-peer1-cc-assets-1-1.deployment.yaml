@@ -95,7 +95,6 @@ spec:
             - name: CORE_CHAINCODE_TLS_CERT_FILE
               value: /etc/hyperledger/tls/tls.crt
             - name: CORE_PEER_TLS_ROOTCERT_FILE
-              value: /etc/hyperledger/tls/ca.crt
             - name: CORE_PEER_LOCALMSPID
               value: Org1MSP
             - name: CORE_CHAINCODE_LOGGING_LEVEL

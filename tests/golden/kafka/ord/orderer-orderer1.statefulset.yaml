@@ -159,7 +159,9 @@ spec:
           image: docker.io/hyperledger/fabric-orderer:1.4.12
           imagePullPolicy: IfNotPresent
           command:
-            - orderer
+            - sh
+            - -c
+            - trap 'kill $!; wait; sleep 8; exit 0' TERM; orderer & wait $!
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
@@ -216,8 +218,9 @@ spec:
           readinessProbe:
             tcpSocket:
               port: grpc
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
+            failureThreshold: 2
           livenessProbe:
             httpGet:
               path: /version

@@ -15,7 +15,6 @@ metadata:
     org: orderer
 spec:
   type: NodePort
-  publishNotReadyAddresses: true
   selector:
     app: orderer-orderer0
   ports:

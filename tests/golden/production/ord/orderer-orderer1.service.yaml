@@ -15,7 +15,6 @@ metadata:
     org: orderer
 spec:
   type: ClusterIP
-  publishNotReadyAddresses: true
   selector:
     app: orderer-orderer1
   ports:

@@ -158,7 +158,9 @@ spec:
           image: registry.example.com/hyperledger/fabric-orderer:2.5.16
           imagePullPolicy: IfNotPresent
           command:
-            - orderer
+            - sh
+            - -c
+            - trap 'kill $!; wait; sleep 8; exit 0' TERM; orderer & wait $!
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
@@ -246,8 +248,9 @@ spec:
               path: /healthz
               port: operations
               scheme: HTTPS
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
+            failureThreshold: 2
           livenessProbe:
             httpGet:
               path: /version

@@ -125,7 +125,9 @@ spec:
           image: docker.io/hyperledger/fabric-orderer:1.4.12
           imagePullPolicy: IfNotPresent
           command:
-            - orderer
+            - sh
+            - -c
+            - trap 'kill $!; wait; sleep 8; exit 0' TERM; orderer & wait $!
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
@@ -183,8 +185,9 @@ spec:
             httpGet:
               path: /healthz
               port: operations
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
+            failureThreshold: 2
           livenessProbe:
             httpGet:
               path: /version

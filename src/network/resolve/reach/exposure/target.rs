@@ -71,7 +71,10 @@ impl Target {
                 .into_iter()
                 .filter(|(name, _)| matches!(name, Listener::Grpc | Listener::Cluster))
                 .collect(),
-            behind: Behind::All,
+            behind: match node.role {
+                Role::Peer => Behind::All,
+                Role::Orderer => Behind::Ready,
+            },
             session_affinity: None,
             place: node.place.clone(),
         }

@@ -15,7 +15,6 @@ metadata:
     org: millorderer
 spec:
   type: LoadBalancer
-  publishNotReadyAddresses: true
   selector:
     app: millorderer-orderer
   ports:

@@ -15,7 +15,6 @@ metadata:
     org: quayorderer
 spec:
   type: LoadBalancer
-  publishNotReadyAddresses: true
   selector:
     app: quayorderer-orderer
   ports:

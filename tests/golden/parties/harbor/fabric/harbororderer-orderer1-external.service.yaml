@@ -15,7 +15,6 @@ metadata:
     org: harbororderer
 spec:
   type: LoadBalancer
-  publishNotReadyAddresses: true
   selector:
     app: harbororderer-orderer1
   ports:

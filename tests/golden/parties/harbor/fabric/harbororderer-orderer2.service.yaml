@@ -15,7 +15,6 @@ metadata:
     org: harbororderer
 spec:
   type: ClusterIP
-  publishNotReadyAddresses: true
   selector:
     app: harbororderer-orderer2
   ports:
