@@ -1,10 +1,10 @@
 //! Extracts node addresses from a channel configuration. `network` finds out which node an address means.
 
 use super::consensus::consenters;
-use super::proto::configtx::ConfigGroup;
-use super::proto::configuration::OrdererAddresses;
-use super::proto::peer::AnchorPeers;
 use crate::network::HostPort;
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::configuration::OrdererAddresses;
+use fabric_client::proto::peer::AnchorPeers;
 
 /// All addresses. Skips entries that are not `host:port`.
 pub(super) fn addresses(group: &ConfigGroup) -> Vec<HostPort> {

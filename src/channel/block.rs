@@ -1,14 +1,14 @@
 //! Creates and reads genesis blocks: envelope, hashes, nonce and time (fabric `common/genesis`). `encoder` creates the
 //! configuration inside.
 
-use super::proto::common::{
+use crate::diag::Stop;
+use crate::network::FabricVersion;
+use fabric_client::proto::common::{
     Block, BlockData, BlockHeader, BlockMetadata, ChannelHeader, Envelope, HEADER_TYPE_CONFIG,
     HEADER_TYPE_CONFIG_UPDATE, Header, LastConfig, Metadata, OrdererBlockMetadata, Payload,
     SignatureHeader, Timestamp,
 };
-use super::proto::configtx::{Config, ConfigEnvelope, ConfigGroup, ConfigUpdateEnvelope};
-use crate::diag::Stop;
-use crate::network::FabricVersion;
+use fabric_client::proto::configtx::{Config, ConfigEnvelope, ConfigGroup, ConfigUpdateEnvelope};
 use prost::Message;
 use rand_core::{OsRng, RngCore};
 use sha2::{Digest, Sha256};

@@ -5,9 +5,9 @@
 
 use super::consensus::{self, KAFKA};
 use super::history::Stored;
-use super::proto::orderer::KafkaBrokers;
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::network::{Channel, Consensus, Kafka, Network, Org, OrgKind, addresses};
+use fabric_client::proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
 
 /// Reports brokers in a block that the network's Kafka does not have (FK0414). If the network runs no Kafka, the brokers are
@@ -88,9 +88,9 @@ fn names(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::proto::configtx::{ConfigGroup, ConfigValue};
-    use crate::channel::proto::orderer::ConsensusType;
     use crate::network::sample::by_kafka;
+    use fabric_client::proto::configtx::{ConfigGroup, ConfigValue};
+    use fabric_client::proto::orderer::ConsensusType;
     use prost::Message;
 
     /// The genesis block of a network with Kafka.

@@ -6,13 +6,13 @@ use super::addresses::of_orderers;
 use super::difference::both;
 use super::founding::shared_with;
 use super::history::Stored;
-use super::proto::configtx::ConfigGroup;
-use super::proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};
 use super::settle::settle;
 use crate::crypto::{MspFolder, PemFile, key_fingerprint};
 use crate::diag::{Code, Place, Problem, Problems, first};
 use crate::network::addresses::is_loopback;
 use crate::network::{Channel, MemberOrg, MspSource, Network};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};
 use prost::Message;
 use std::collections::BTreeSet;
 

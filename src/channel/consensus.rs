@@ -2,12 +2,12 @@
 //! supports.
 
 use super::policy::bft_block_validation;
-use super::proto::configtx::ConfigGroup;
-use super::proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
-use super::proto::smartbft::{self, Orderers};
 use super::{Encoding, external};
 use crate::diag::{Place, Problems, Stop};
 use crate::network::{self, BftConsenter, BftOptions, CertificateSource, Consensus, Consenter};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
+use fabric_client::proto::smartbft::{self, Orderers};
 use prost::Message;
 
 /// `OrdererType` of Raft.

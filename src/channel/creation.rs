@@ -3,15 +3,15 @@
 
 use super::block::{now, transaction};
 use super::delta::config_update;
-use super::proto::common::{ChannelHeader, Envelope, Payload, Timestamp};
-use super::proto::configtx::{
-    ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,
-};
-use super::proto::configuration::Consortium;
-use super::proto::msp::MspConfig;
 use super::{Hosts, encoder};
 use crate::diag::{Code, Problem, Problems, Severity, Stop};
 use crate::network::{Channel, MemberOrg, Network};
+use fabric_client::proto::common::{ChannelHeader, Envelope, Payload, Timestamp};
+use fabric_client::proto::configtx::{
+    ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,
+};
+use fabric_client::proto::configuration::Consortium;
+use fabric_client::proto::msp::MspConfig;
 use prost::Message;
 use std::collections::BTreeMap;
 

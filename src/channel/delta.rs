@@ -1,7 +1,7 @@
 //! Computes the config update from one configuration tree to another (fabric `internal/configtxlator/update/update.go`): its read
 //! set, its write set and their versions.
 
-use super::proto::configtx::{ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigValue};
+use fabric_client::proto::configtx::{ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigValue};
 use std::collections::BTreeMap;
 
 /// The update of `channel_id` from `original` to `updated`, or `None` if nothing differs. Versions come from `original`: changed
@@ -156,7 +156,7 @@ fn partition<T: Element>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::proto::policies::Policy;
+    use fabric_client::proto::policies::Policy;
 
     fn value(version: u64, text: &str) -> (String, ConfigValue) {
         let (key, value) = text.split_once(' ').unwrap();

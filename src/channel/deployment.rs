@@ -1,8 +1,10 @@
 //! The install package of Fabric 1.4: the sources of a chaincode and their description in one message (fabric
 //! `protos/peer/chaincode.proto`). `chaincode` collects the sources.
 
-use super::proto::peer::{ChaincodeDeploymentSpec, ChaincodeId, ChaincodeInput, ChaincodeSpec};
 use crate::network::{Chaincode, Language};
+use fabric_client::proto::peer::{
+    ChaincodeDeploymentSpec, ChaincodeId, ChaincodeInput, ChaincodeSpec,
+};
 use prost::Message;
 
 /// Encodes the message. `code` is a gzipped tar file; Go sources also need their import path.

@@ -2,10 +2,10 @@
 //! `delta` computes the update.
 
 use super::json;
-use super::proto::configtx::ConfigGroup;
-use super::proto::policies::Policy;
-use super::proto::schema::{Declared, Major};
 use super::summary::{self, Facts, digest};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::policies::Policy;
+use fabric_client::proto::schema::{Declared, Major};
 use prost::Message;
 use std::collections::BTreeSet;
 

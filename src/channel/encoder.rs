@@ -1,20 +1,20 @@
 //! Builds the configuration tree of a channel, group by group, with the order and names of Fabric's own encoder
 //! (`internal/configtxgen/encoder/encoder.go`). `consensus`, `msp` and `policy` encode the longer values.
 
-use super::proto::configtx::{ConfigGroup, ConfigPolicy};
-use super::proto::configuration::{
-    BlockDataHashingStructure, Capabilities, Capability, Consortium, HashingAlgorithm,
-    OrdererAddresses,
-};
-use super::proto::msp::MspConfig;
-use super::proto::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, KafkaBrokers};
-use super::proto::peer::{self, Acls, AnchorPeers, ApiResource};
 use super::{Encoding, Hosts, consensus, msp, policy};
 use crate::diag::{Problems, Stop};
 use crate::network::{
     self, Address, AnchorPeer, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule,
     MemberOrg, OrdererConfig, Policy,
 };
+use fabric_client::proto::configtx::{ConfigGroup, ConfigPolicy};
+use fabric_client::proto::configuration::{
+    BlockDataHashingStructure, Capabilities, Capability, Consortium, HashingAlgorithm,
+    OrdererAddresses,
+};
+use fabric_client::proto::msp::MspConfig;
+use fabric_client::proto::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, KafkaBrokers};
+use fabric_client::proto::peer::{self, Acls, AnchorPeers, ApiResource};
 
 /// The policy that controls nearly all changes.
 pub(super) const ADMINS: &str = "Admins";

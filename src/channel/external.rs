@@ -2,12 +2,12 @@
 //! Never writes them.
 
 use super::msp::Verifying;
-use super::proto::msp::{IdemixMspConfig, MSP_IDEMIX, MspConfig};
 use super::{Hosts, read_if_exists, suits};
 use crate::crypto::{MspFolder, key_fingerprint};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::{CertificateSource, Channel, Consensus, MemberOrg, MspSource, Network, Org};
 use crate::store::{Making, Store};
+use fabric_client::proto::msp::{IdemixMspConfig, MSP_IDEMIX, MspConfig};
 use prost::Message;
 use rayon::prelude::*;
 use std::path::Path;

@@ -3,14 +3,14 @@
 
 use super::compare::msp_id_of;
 use super::consensus::{consenters, replace_consenters};
-use super::proto::configtx::ConfigGroup;
-use super::proto::smartbft;
 use super::update::Current;
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::fs;
 use crate::network::{
     BftConsenter, CertificateSource, Channel, Consensus, Consenter, MemberOrg, MspSource,
 };
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::smartbft;
 use prost::Message;
 use std::path::Path;
 

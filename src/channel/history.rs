@@ -4,13 +4,13 @@
 use super::block;
 use super::brokers;
 use super::consensus::consenters;
-use super::proto::configtx::ConfigGroup;
 use super::{compare, sha256};
 use crate::crypto::{Pinned, PinnedKey, Rooted, key_fingerprint};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::lock::{ChannelLock, Lock};
 use crate::network::{Beginning, Channel, HostPort, Network, Role, SYSTEM_BLOCK};
 use crate::store::{Making, Store};
+use fabric_client::proto::configtx::ConfigGroup;
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network, and what they contain.

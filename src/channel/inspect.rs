@@ -1,10 +1,10 @@
 //! Decodes channel files: detects their type and prints the content as JSON. `summary` writes the page for people.
 
 use super::json::{self, Decoded, Remark, RemarkKind};
-use super::proto::schema::{Major, Schema};
 use super::{file_bytes, signing, summary};
 use crate::diag::{Code, Place, Problem, Problems, Stop, near};
 use crate::network::FabricVersion;
+use fabric_client::proto::schema::{Major, Schema};
 use std::path::Path;
 
 /// How many omitted fields and parts are reported individually.
@@ -39,7 +39,7 @@ pub fn inspect(
         None => json::recognize(&bytes).ok_or_else(|| unrecognized(&bytes)),
     };
     let read = read.and_then(|message| {
-        match json::decode_as_needed(&bytes, message, version.map(Major::of)) {
+        match json::decode_as_needed(&bytes, message, version.map(|it| Major::of(it.major))) {
             Ok(decoded) => Ok(Inspection { message, decoded }),
             Err(reason) => Err(unreadable(message, &reason)),
         }

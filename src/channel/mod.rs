@@ -21,7 +21,6 @@ mod msp;
 mod objections;
 mod organization;
 mod policy;
-mod proto;
 mod settle;
 mod signing;
 mod steps;

@@ -1,13 +1,13 @@
 //! Encodes the `MSP` value of an org: the public part of its MSP folder (fabric `msp/configbuilder.go`). `external` reads folders
 //! outside the store.
 
-use super::proto::msp::{
-    FabricCryptoConfig, FabricMspConfig, FabricNodeOus, FabricOuIdentifier, MSP_FABRIC, MspConfig,
-};
 use super::{Encoding, external, read_if_exists};
 use crate::crypto::{MspFolder, NodeOus, OuConfig, OuIdentifier, PemFile};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::{MemberOrg, MspSource};
+use fabric_client::proto::msp::{
+    FabricCryptoConfig, FabricMspConfig, FabricNodeOus, FabricOuIdentifier, MSP_FABRIC, MspConfig,
+};
 use prost::Message;
 use std::path::{Path, PathBuf};
 

@@ -5,10 +5,10 @@ use super::compare::{msp_id_of, sections};
 use super::consensus::of_channel;
 use super::difference;
 use super::policy::read_policy;
-use super::proto::configtx::ConfigGroup;
-use super::proto::orderer::ConsensusType;
 use super::update::{Current, Target};
 use crate::diag::{Code, Place, Problem, Problems};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::orderer::ConsensusType;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Reports changes that Fabric refuses, whatever the steps.

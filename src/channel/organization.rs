@@ -3,12 +3,12 @@
 use super::encoder;
 use super::external::no_msp_folder;
 use super::json;
-use super::proto::configtx::ConfigGroup;
-use super::proto::schema::Major;
 use super::{Encoding, Hosts};
 use crate::crypto::PublicMaterial;
 use crate::diag::{Problems, Stop};
 use crate::network::{LoneOrg, MemberOrg, MspSource, Network};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::schema::Major;
 use prost::Message;
 use std::path::Path;
 
@@ -54,7 +54,7 @@ pub fn organization(
     let decoded = json::decode_org(
         &group.encode_to_vec(),
         section,
-        Major::of(network.fabric_version),
+        Major::of(network.fabric_version.major),
     );
     decoded
         .map(|decoded| json::text(&decoded.value))

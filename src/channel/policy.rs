@@ -1,16 +1,16 @@
 //! Encodes and decodes policies (fabric `common/policydsl`, `common/policies`). `network` parses and prints the policies of
 //! configtx.yaml.
 
-use super::proto::msp::{
+use crate::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabric_client::proto::msp::{
     MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
 };
-use super::proto::peer::ApplicationPolicy;
-use super::proto::policies::{
+use fabric_client::proto::peer::ApplicationPolicy;
+use fabric_client::proto::policies::{
     ImplicitMetaPolicy, NOutOf, POLICY_IMPLICIT_META, POLICY_SIGNATURE, Policy, SignaturePolicy,
     SignaturePolicyEnvelope,
 };
-use super::proto::smartbft::Consenter;
-use crate::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabric_client::proto::smartbft::Consenter;
 use prost::Message;
 
 pub(super) fn new_policy(policy: &network::Policy) -> Policy {

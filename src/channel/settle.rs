@@ -6,11 +6,11 @@ use super::compare::key_of;
 use super::consensus::{consenters, of_channel, replace_consenters, validate_by_consenters};
 use super::json;
 use super::policy::read_policy;
-use super::proto::configtx::{ConfigGroup, ConfigPolicy};
-use super::proto::msp::MspConfig;
-use super::proto::orderer::ConsensusType;
-use super::proto::smartbft::Consenter;
 use crate::crypto::Certificate;
+use fabric_client::proto::configtx::{ConfigGroup, ConfigPolicy};
+use fabric_client::proto::msp::MspConfig;
+use fabric_client::proto::orderer::ConsensusType;
+use fabric_client::proto::smartbft::Consenter;
 use prost::Message;
 use std::collections::BTreeSet;
 

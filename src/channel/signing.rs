@@ -4,14 +4,14 @@
 use super::block::{Stamp, now, payload, transaction};
 use super::compare::{msp_of, sections};
 use super::file_bytes;
-use super::proto::common::{
-    ChannelHeader, Envelope, HEADER_TYPE_CONFIG_UPDATE, Payload, SignatureHeader,
-};
-use super::proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
-use super::proto::msp::SerializedIdentity;
 use crate::crypto::{Certificate, SigningIdentity};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::Network;
+use fabric_client::proto::common::{
+    ChannelHeader, Envelope, HEADER_TYPE_CONFIG_UPDATE, Payload, SignatureHeader,
+};
+use fabric_client::proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
+use fabric_client::proto::msp::SerializedIdentity;
 use prost::Message;
 use std::collections::BTreeMap;
 use std::path::Path;

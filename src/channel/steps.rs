@@ -3,8 +3,8 @@
 //! if too many of them do not run yet, so they are also added one by one.
 
 use super::consensus::{consenters, of_channel, replace_consenters};
-use super::proto::configtx::ConfigGroup;
-use super::proto::smartbft::Consenter;
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::smartbft::Consenter;
 
 /// The configurations from `current` to `target`, which is the last. The first step contains all changes that do not concern
 /// consenters. Only the removal of ordering orgs comes later, because their consenters must leave first.

@@ -1,7 +1,6 @@
 //! Checks whether a configuration works in a running channel: whether its capabilities support the MSPs, and whether external
 //! consenters can be reached. `network` checks policies and numbers.
 
-use super::proto::msp::MspConfig;
 use crate::crypto::{Certificate, MspFolder, OuConfig};
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::network::{
@@ -9,6 +8,7 @@ use crate::network::{
     PrincipalRole, Rule, take_definitions,
 };
 use crate::store::Store;
+use fabric_client::proto::msp::MspConfig;
 use std::path::Path;
 
 /// What a channel reads from an MSP about roles.

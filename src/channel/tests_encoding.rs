@@ -1,14 +1,14 @@
 //! Tests the encoding of channels. `tests_reference` compares it with that of Fabric's own tools.
 
-use super::proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
-use super::proto::configtx::ConfigGroup;
-use super::proto::configuration::Capabilities;
-use super::proto::peer::Acls;
 use super::testing::{application, fixture, group, orderer, public, raft_consenters};
 use super::*;
 use crate::network::sample::{org_id, raft_two_orgs};
 use crate::network::{CertificateSource, MspSource};
 use crate::store::{Making, Store};
+use fabric_client::proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::configuration::Capabilities;
+use fabric_client::proto::peer::Acls;
 use prost::Message;
 
 /// Encodes maps in one order. Go writes them in random order, within values too.

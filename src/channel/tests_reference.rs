@@ -1,8 +1,6 @@
 //! Creates every block and transaction of the configtxgen fixtures again. Only time and nonce may differ. `FABKUBE_REFERENCE`
 //! names a folder with more networks in the same layout.
 
-use super::proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
-use super::proto::configtx::{ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope};
 use super::testing::public_in;
 use super::tests_encoding::with_sorted_maps;
 use super::*;
@@ -10,6 +8,10 @@ use crate::input;
 use crate::network::{Purpose, resolve};
 use crate::project::{ChannelChoice, Project};
 use crate::store::{Making, Store};
+use fabric_client::proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
+use fabric_client::proto::configtx::{
+    ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope,
+};
 use prost::Message;
 use std::path::PathBuf;
 

@@ -1,14 +1,16 @@
 //! Config updates: what counts as a change, and its steps. In `tests/it`, Fabric itself checks them.
 
-use super::proto::configtx::{ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue};
-use super::proto::configuration::Consortium;
-use super::proto::orderer::{BatchTimeout, ConsensusType};
 use super::testing::{
     application, block_of, codes, edit_consenters, group, orderer, public, reference_block,
 };
 use super::*;
 use crate::diag::Code;
 use crate::network::sample::raft_two_orgs;
+use fabric_client::proto::configtx::{
+    ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,
+};
+use fabric_client::proto::configuration::Consortium;
+use fabric_client::proto::orderer::{BatchTimeout, ConsensusType};
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -284,7 +286,7 @@ fn a_configuration_from_a_file_is_used_unchanged() {
     let known = group(&raft_two_orgs(), Hosts::AsWritten);
     let current = running(known.clone());
     let target = |group: ConfigGroup| {
-        let config = super::proto::configtx::Config {
+        let config = fabric_client::proto::configtx::Config {
             sequence: 9,
             channel_group: Some(group),
         };
@@ -338,7 +340,7 @@ fn no_bytes_cause_a_panic() {
     let mut other = known.clone();
     other.groups.remove("Application");
     let update = delta::config_update("mychannel", &known, &other).unwrap();
-    let config = super::proto::configtx::Config {
+    let config = fabric_client::proto::configtx::Config {
         sequence: 1,
         channel_group: Some(known),
     };

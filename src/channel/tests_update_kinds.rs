@@ -1,9 +1,6 @@
 //! Config updates of all but Raft application channels: system channels, channels created through them, Kafka, BFT, and Idemix
 //! orgs.
 
-use super::proto::configtx::ConfigGroup;
-use super::proto::policies::Policy;
-use super::proto::smartbft::{Consenter, Orderers};
 use super::testing::{
     application, codes, edit_consenters, fixture_of, group, group_of, orderer, public_in,
 };
@@ -12,6 +9,9 @@ use super::*;
 use crate::diag::{Code, Place};
 use crate::network::sample::{channel_of, raft_two_orgs};
 use crate::network::{Beginning, CertificateSource, Consensus, Consortium, MspSource};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::policies::Policy;
+use fabric_client::proto::smartbft::{Consenter, Orderers};
 use prost::Message;
 use std::path::PathBuf;
 

@@ -3,12 +3,12 @@
 
 use super::block;
 use super::compare::sections;
-use super::proto::configtx::{Config, ConfigGroup, ConfigUpdateEnvelope};
-use super::proto::configuration::Capabilities;
-use super::proto::orderer::ConsensusType;
 use super::wanted::Wanted;
 use super::{delta, difference, file_bytes, objections, settle, steps};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
+use fabric_client::proto::configtx::{Config, ConfigGroup, ConfigUpdateEnvelope};
+use fabric_client::proto::configuration::Capabilities;
+use fabric_client::proto::orderer::ConsensusType;
 use prost::Message;
 use std::path::Path;
 

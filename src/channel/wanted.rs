@@ -5,12 +5,12 @@
 use super::compare::{msp_id_of, sections};
 use super::consensus::{consenters, replace_consenters};
 use super::foreign::{Elsewhere, key_in};
-use super::proto::configtx::ConfigGroup;
-use super::proto::smartbft::Consenter;
 use super::update::{ConsensusState, Current, Target};
 use super::{Encoding, encoder, settle};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::{self, Beginning, Channel, Consensus, Network, NodeId};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::smartbft::Consenter;
 use prost::Message;
 
 /// The first field of the file. A change of the format needs a new number.
@@ -280,7 +280,7 @@ mod tests {
         change(
             &mut known,
             "HashingAlgorithm",
-            |algorithm: &mut super::super::proto::configuration::HashingAlgorithm| {
+            |algorithm: &mut fabric_client::proto::configuration::HashingAlgorithm| {
                 algorithm.name = "SHA512".to_owned();
             },
         );

@@ -8,9 +8,9 @@ pub(super) use read::{Decoded, Remark, RemarkKind};
 pub(super) use recognize::recognize;
 pub(super) use text::text;
 
-use super::proto::configtx::{ConfigGroup, value_schema};
-use super::proto::schema::{Declared, Major, Schema};
-use super::proto::{
+use fabric_client::proto::configtx::{ConfigGroup, value_schema};
+use fabric_client::proto::schema::{Declared, Major, Schema};
+use fabric_client::proto::{
     common, configtx, configuration, ledger, msp, orderer, peer, policies, smartbft,
 };
 use serde_json::Value;

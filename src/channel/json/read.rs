@@ -1,10 +1,10 @@
 //! Decodes a message into JSON by its schema, which knows the differences between releases. Errors contain the path.
 
-use crate::channel::proto::configtx::{ConfigGroup, is_known_group, value_schema};
-use crate::channel::proto::schema::{Declared, Field, Held, Kind, Label, Major, Schema};
-use crate::channel::proto::wire::{Fields, Raw};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use fabric_client::proto::configtx::{ConfigGroup, is_known_group, value_schema};
+use fabric_client::proto::schema::{Declared, Field, Held, Kind, Label, Major, Schema};
+use fabric_client::proto::wire::{Fields, Raw};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use time::OffsetDateTime;

@@ -1,9 +1,9 @@
 //! Detects the message type of a file. Protobuf does not store it, so this tries every type that channel files have.
 
 use super::decode;
-use crate::channel::proto::common::{Block, Envelope};
-use crate::channel::proto::configtx::{Config, ConfigEnvelope, ConfigUpdate, ConfigUpdateEnvelope};
-use crate::channel::proto::schema::{Declared, Major, Schema, SchemaOf};
+use fabric_client::proto::common::{Block, Envelope};
+use fabric_client::proto::configtx::{Config, ConfigEnvelope, ConfigUpdate, ConfigUpdateEnvelope};
+use fabric_client::proto::schema::{Declared, Major, Schema, SchemaOf};
 use serde_json::Value;
 
 /// The types of files, with the fields that are always set. If two types fit equally well, the first one wins.

@@ -3,7 +3,7 @@
 use super::page::{Page, bytes, identity};
 use super::{list, text};
 use crate::channel::json;
-use crate::channel::proto::schema::Major;
+use fabric_client::proto::schema::Major;
 use serde_json::Value;
 
 /// Places in a block's metadata (`common.BlockMetadataIndex`).

@@ -2,7 +2,6 @@
 //! to encode and the [`Schema`] for JSON.
 
 use super::wire::Fields;
-use crate::network::FabricVersion;
 use prost::bytes::{Buf, BufMut};
 use prost::encoding::{self, DecodeContext, WireType};
 use prost::{DecodeError, Message};
@@ -168,8 +167,9 @@ pub enum Major {
 }
 
 impl Major {
-    pub fn of(version: FabricVersion) -> Self {
-        match version.major {
+    /// From the first number of a version.
+    pub fn of(major: impl Into<u64>) -> Self {
+        match major.into() {
             0 | 1 => Major::V1,
             2 => Major::V2,
             _ => Major::V3,

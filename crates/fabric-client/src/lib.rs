@@ -1,0 +1,3 @@
+//! Hyperledger Fabric's messages.
+
+pub mod proto;
