@@ -20,6 +20,6 @@ pub mod profile;
 pub mod graph;
 pub mod render;
 pub mod output;
-pub mod cluster;
+pub mod cluster_config;
 pub mod pipeline;
 pub mod cli;

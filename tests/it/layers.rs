@@ -23,7 +23,7 @@ const LAYERS: &[&str] = &[
     "graph",
     "render",
     "output",
-    "cluster",
+    "cluster_config",
     "pipeline",
     "cli",
 ];

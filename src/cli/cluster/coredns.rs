@@ -2,7 +2,7 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use crate::cluster::{self, Hosts, Outside};
+use crate::cluster_config::{self, Hosts, Outside};
 use crate::diag::first;
 use crate::network::Purpose;
 use crate::pipeline;
@@ -26,7 +26,7 @@ impl Coredns {
             Outside::Left
         };
         let hosts = Hosts::new(&network, outside);
-        let lines = cluster::rewrites(&network, &hosts);
+        let lines = cluster_config::rewrites(&network, &hosts);
         if !lines.is_empty() {
             print(&format!("{}\n", lines.join("\n")))?;
         }

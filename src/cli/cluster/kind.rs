@@ -2,7 +2,7 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use crate::cluster::{self, Proxy};
+use crate::cluster_config::{self, Proxy};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::input;
 use crate::network;
@@ -102,7 +102,7 @@ impl Kind {
                     .help("remove `--scheduler`, or use `--proxy-mode ipvs`"),
             );
         }
-        let kind = cluster::Kind {
+        let kind = cluster_config::Kind {
             name: self.name.as_deref(),
             workers: usize::from(self.workers),
             proxy,

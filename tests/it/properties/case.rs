@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::generated;
 use crate::support::Project;
-use fabkube::cluster::{Hosts, Outside, rewrites};
+use fabkube::cluster_config::{Hosts, Outside, rewrites};
 use fabkube::crypto::Names;
 use fabkube::diag::{Problems, Silent};
 use fabkube::lock::Memory;
