@@ -1,6 +1,6 @@
 //! Endorsement in a channel's Application section: who has to endorse, and whether peers accept chaincode definitions.
 
-use super::policy::{ImplicitRule, at_least};
+use super::fabric::policy::{ImplicitRule, at_least};
 use super::{ApplicationConfig, Capabilities, Endorsement, MemberOrg, Policy};
 use std::borrow::Cow;
 

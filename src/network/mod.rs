@@ -1,7 +1,6 @@
 //! The network model: every name, address, port, label, image and setting, decided once. It contains no secrets and is always
 //! valid; only [`resolve`] creates it. `crypto` generates its keys, `channel` its blocks, and `render` its manifests.
 
-pub mod addresses;
 mod allotted_port;
 mod application;
 mod chaincode;
@@ -13,33 +12,25 @@ mod docker;
 mod exposure;
 mod external_node;
 mod external_secrets;
+mod fabric;
 mod fabric_ca;
-mod fabric_keys;
-mod features;
 pub mod flow;
 mod growth;
 mod host_port;
-mod image_reference;
 mod kafka;
-mod log_spec;
+mod kubernetes;
 pub mod monitoring;
-pub mod names;
 mod network_policy;
 mod node;
-mod node_ous;
 mod operations;
 mod org;
 mod overrides;
 pub mod pod;
-pub mod pod_security;
-mod policy;
 mod resolve;
 mod roots;
 #[cfg(test)]
 pub(crate) mod sample;
 mod state_database;
-mod units;
-mod versions;
 mod workload;
 
 pub use allotted_port::AllottedPort;
@@ -62,18 +53,21 @@ pub use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
 pub use exposure::{Backend, Behind, ExposedBy, ExposedPort, Exposure, RouteParent};
 pub use external_node::{ExternalNode, ExternalService, LeadsTo, Way, is_inner};
 pub use external_secrets::ExternalSecrets;
+pub use fabric::features::Features;
+pub use fabric::node_ous::{MspVersion, NodeOus};
+pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
+pub use fabric::versions::FabricVersion;
 pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
-pub use features::Features;
 pub use growth::{Growth, Removed};
 pub use host_port::HostPort;
 pub use kafka::{BrokerService, DataPaths, Kafka, PodSet, ZooKeeper, ZooKeeperPorts};
+pub use kubernetes::{addresses, names, pod_security};
 pub use monitoring::{Monitoring, OrgMonitoring};
 pub use network_policy::{Ingress, NetworkPolicy, PodSource, Sources};
 pub use node::{
     EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
     Role, Rollout, ServicePort, Storage, Toleration, VolumeClaim,
 };
-pub use node_ous::{MspVersion, NodeOus};
 pub use operations::{Metrics, Operations, OperationsTls};
 pub use org::{
     Budget, CertificateAuthority, KeyAlgorithm, Org, OrgId, OrgKind, OrgSecrets, Service,
@@ -81,11 +75,9 @@ pub use org::{
 };
 pub use overrides::Overrides;
 pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
-pub use policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
 pub use resolve::{Purpose, cluster_domain, named_version, organization, resolve};
 pub use roots::{OrgRoot, RootsSecret};
 pub use state_database::{CouchDb, ExternalCouchDb, StateDatabase};
-pub use versions::FabricVersion;
 pub use workload::{PodTemplate, Workload};
 
 use serde::Serialize;

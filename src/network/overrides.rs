@@ -1,6 +1,6 @@
 //! The Fabric settings of a node that differ from the defaults in its template.
 
-use super::units;
+use super::fabric::units;
 use crate::diag::Place;
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;

@@ -3,11 +3,12 @@
 use crate::diag::{Code, Problem};
 use crate::input::values::{ChaincodeSettings, is_default};
 use crate::input::{given, place_or};
+use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::resolve::roster::placement::is_of_cluster;
-use crate::network::{K8sBuilder, Org, Tls, names, versions};
+use crate::network::{K8sBuilder, Org, Tls, names};
 
 /// The builder of an org's peers.
 pub fn k8s_builder(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> K8sBuilder {

@@ -4,10 +4,11 @@ use super::{docker, k8s_builder};
 use crate::diag::{Code, Problem};
 use crate::input::given;
 use crate::input::values::words;
+use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ChaincodeRuntime, DockerHost, OrgId, OrgKind, PodSecurity, versions};
+use crate::network::{ChaincodeRuntime, DockerHost, OrgId, OrgKind, PodSecurity};
 
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
 pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {

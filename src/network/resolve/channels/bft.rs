@@ -6,8 +6,9 @@ use super::orderer::{duration, number};
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{self, SmartBft};
 use crate::input::{given, given_text};
+use crate::network::fabric::units;
 use crate::network::resolve::context::Context;
-use crate::network::{BftConsenter, BftOptions, Consensus, LeaderRotation, units};
+use crate::network::{BftConsenter, BftOptions, Consensus, LeaderRotation};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {

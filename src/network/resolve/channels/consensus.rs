@@ -7,9 +7,10 @@ use super::orderer::{duration, size};
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{self, EtcdRaftOptions};
 use crate::input::{given, given_text};
+use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::purpose::Purpose;
-use crate::network::{Consensus, Consenter, RaftOptions, versions};
+use crate::network::{Consensus, Consenter, RaftOptions};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {

@@ -18,6 +18,7 @@ mod unsure;
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::ConfigTxFile;
 use crate::input::configtx::ConfigTx;
+use crate::network::fabric::versions::{self, ConfigTxGen};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::reach::exposure::{self, Exposures};
@@ -26,7 +27,6 @@ use crate::network::resolve::roster::Roster;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::{Asked, keys_of_versions};
-use crate::network::versions::{self, ConfigTxGen};
 use crate::network::{
     Address, Addressing, Channel, HostPort, Listener, LoneOrg, NodeId, OrgKind, Role, addresses,
 };

@@ -6,10 +6,11 @@ use super::policies::Group;
 use super::{Purpose, Reader};
 use crate::diag::{Code, Problem};
 use crate::input::{configtx, given_text};
+use crate::network::fabric::units;
+use crate::network::fabric::versions::{EmptyLists, Level};
 use crate::network::resolve::context::Context;
-use crate::network::versions::{EmptyLists, Level};
 use crate::network::{
-    Address, BatchSize, Capabilities, Consensus, HostPort, MemberOrg, OrdererConfig, Role, units,
+    Address, BatchSize, Capabilities, Consensus, HostPort, MemberOrg, OrdererConfig, Role,
 };
 use crate::yaml::Spanned;
 

@@ -4,7 +4,7 @@ use super::Reader;
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::PolicySpec;
 use crate::input::place_or;
-use crate::network::versions::DefaultPolicies;
+use crate::network::fabric::versions::DefaultPolicies;
 use crate::network::{ImplicitRule, Policy, Principal, PrincipalRole, Rule};
 use crate::yaml::Ordered;
 

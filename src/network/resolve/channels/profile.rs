@@ -7,10 +7,10 @@ use super::{Purpose, Reader, keys};
 use crate::diag::{Code, Place, Problem, names_or};
 use crate::input::configtx::{self, Profile};
 use crate::input::given_text;
+use crate::network::fabric::versions::{self, Level};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::Wanted;
-use crate::network::versions::{self, Level};
 use crate::network::{
     Acl, ApplicationConfig, Beginning, Capabilities, Channel, ChannelConfig, Consortium, MemberOrg,
     OrgId, OrgKind, take_definitions,

@@ -1,12 +1,12 @@
 //! Warns of Fabric settings that are valid alone, but contradict the rest of the network.
 
 use crate::diag::{Code, Place, Problem, count};
+use crate::network::fabric::units::go_duration;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::workloads::counterparts::{
     BLOCK_GOSSIP, DIGEST, ELECTION, ENDORSEMENT, EXECUTION, LEADER, MAX_PEERS, PAIRS, PULL, Pair,
     REQUIRED_PEERS, RESPONSE, STATE_TRANSFER, Timer,
 };
-use crate::network::units::go_duration;
 use crate::network::{
     Chaincode, Content, Network, Node, Org, OrgKind, Overrides, Role, StateDatabase, Tls,
 };

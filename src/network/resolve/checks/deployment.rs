@@ -3,11 +3,12 @@
 use super::ordering;
 use crate::diag::{Code, Problem};
 use crate::input::given;
+use crate::network::fabric::versions;
 use crate::network::resolve::chaincodes::runtime;
 use crate::network::resolve::context::{Context, tls_setting};
 use crate::network::resolve::wanted;
 use crate::network::resolve::workloads::cli;
-use crate::network::{ChaincodeRuntime, Channel, Org, versions};
+use crate::network::{ChaincodeRuntime, Channel, Org};
 
 pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     if cx.version < versions::OLDEST_DEPLOYED {

@@ -1,8 +1,9 @@
 //! Checks that the orderers of a deployment start and serve their channels.
 
 use crate::diag::{Code, Problem};
+use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
-use crate::network::{Beginning, Channel, Consensus, Node, Org, Role, versions};
+use crate::network::{Beginning, Channel, Consensus, Node, Org, Role};
 
 /// Reports orderers that would not start, or would not serve their channels. The channels must have no other errors.
 pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {

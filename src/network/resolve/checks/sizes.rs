@@ -1,8 +1,9 @@
 //! Warns of limits that refuse a transaction which the channel allows. The defaults refuse none.
 
 use crate::diag::{Code, Place, Problem};
+use crate::network::fabric::units;
 use crate::network::resolve::context::Context;
-use crate::network::{Beginning, Channel, Network, Node, Org, Role, StateDatabase, units};
+use crate::network::{Beginning, Channel, Network, Node, Org, Role, StateDatabase};
 use crate::yaml::{Free, FreeMap};
 
 /// The default of `max_document_size` since CouchDB 3.0.

@@ -5,11 +5,12 @@ use crate::input::given;
 use crate::input::values::{
     ImageSettings, ResourceSettings, StorageSettings, TolerationSettings, words,
 };
+use crate::network::fabric::versions;
+use crate::network::kubernetes::image_reference;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::{
-    FabricVersion, Image, Resources, Rollout, Storage, Toleration, addresses, image_reference,
-    names, versions,
+    FabricVersion, Image, Resources, Rollout, Storage, Toleration, addresses, names,
 };
 use crate::yaml::{Ordered, Spanned};
 

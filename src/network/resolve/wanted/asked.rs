@@ -4,8 +4,8 @@ use super::Wanted;
 use crate::diag::Place;
 use crate::input::configtx::ConfigTx;
 use crate::network::Beginning;
+use crate::network::fabric::versions::{self, Span};
 use crate::network::resolve::purpose::Purpose;
-use crate::network::versions::{self, Span};
 
 /// The features that the files need, with the releases that support each.
 pub struct Asked(Vec<(String, Span)>);

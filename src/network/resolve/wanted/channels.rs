@@ -6,7 +6,7 @@ use crate::diag::{Code, Place, Problem, Problems, names_or};
 use crate::input::configtx::{ConfigTx, Profile};
 use crate::input::{Inputs, given_text, place_or};
 use crate::lock::Lock;
-use crate::network::versions::Level;
+use crate::network::fabric::versions::Level;
 use crate::network::{Beginning, MspVersion, check_channel_name};
 use crate::yaml::Spanned;
 use std::path::Path;

@@ -4,7 +4,7 @@ use super::{Wanted, WantedChannels};
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::input::configtx::ConfigTx;
 use crate::input::{Inputs, given};
-use crate::network::versions;
+use crate::network::fabric::versions;
 use crate::network::{Beginning, FabricVersion};
 use crate::yaml::Spanned;
 

@@ -2,7 +2,8 @@
 //! node follows it. `checks::counterparts` reports the contradictions that remain.
 
 use crate::input::values::NodeSettings;
-use crate::network::{Features, Overrides, Role, units};
+use crate::network::fabric::units;
+use crate::network::{Features, Overrides, Role};
 use crate::yaml::{self, Free, FreeMap, Spanned, Value};
 
 pub const ELECTION: &str = "peer.gossip.useLeaderElection";

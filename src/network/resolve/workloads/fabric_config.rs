@@ -2,7 +2,7 @@
 //! keys of the Fabric version (`fabric_keys`). Values are left to Fabric.
 
 use crate::diag::{Code, Place, Problem, near};
-use crate::network::fabric_keys::{Fit, Keys};
+use crate::network::fabric::config_keys::{Fit, Keys};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::own;
 use crate::network::{EnvVar, FabricVersion, Role};

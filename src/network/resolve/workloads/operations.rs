@@ -4,7 +4,7 @@ use crate::diag::{Code, Problem};
 use crate::input::given;
 use crate::input::values::{MetricsSettings, NodeSettings, words};
 use crate::network::addresses::port;
-use crate::network::log_spec;
+use crate::network::fabric::log_spec;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{

@@ -5,8 +5,9 @@
 mod tests;
 
 use crate::diag::{Code, Place, Problem};
+use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
-use crate::network::{HostPort, addresses, names, versions};
+use crate::network::{HostPort, addresses, names};
 use crate::yaml::Spanned;
 use std::collections::{BTreeMap, BTreeSet};
 

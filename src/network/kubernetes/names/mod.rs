@@ -7,9 +7,7 @@ pub use limits::{
     check_namespace, check_subdomain,
 };
 
-use super::fabric_ca::FabricCaSecrets;
-use super::node::NodeSecrets;
-use super::org::OrgSecrets;
+use crate::network::{FabricCaSecrets, Labels, NodeSecrets, OrgSecrets, PodSecurity, Role};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
@@ -63,7 +61,7 @@ pub fn genesis(network: &str) -> String {
 }
 
 /// Objects for all peers of an org, `<org>-peers`, or for all orderers of an org or network, `<org>-orderers`.
-pub fn nodes(whose: &str, role: super::Role) -> String {
+pub fn nodes(whose: &str, role: Role) -> String {
     format!("{whose}-{}s", role.word())
 }
 
@@ -78,12 +76,12 @@ pub fn default_deny(network: &str) -> String {
 }
 
 /// Selects all orderers of a network in their namespace.
-pub fn orderers_selector(network: &str) -> super::Labels {
+pub fn orderers_selector(network: &str) -> Labels {
     component_selector(network, "orderer")
 }
 
 /// Selects all pods of one component of a network in their namespace.
-pub fn component_selector(network: &str, component: &str) -> super::Labels {
+pub fn component_selector(network: &str, component: &str) -> Labels {
     selector([
         ("app.kubernetes.io/component", component),
         ("app.kubernetes.io/instance", network),
@@ -91,7 +89,7 @@ pub fn component_selector(network: &str, component: &str) -> super::Labels {
 }
 
 /// Selects all pods of a network in their namespace, but none that others created.
-pub fn pods_selector(network: &str) -> super::Labels {
+pub fn pods_selector(network: &str) -> Labels {
     selector([
         ("app.kubernetes.io/instance", network),
         ("app.kubernetes.io/managed-by", "fabkube"),
@@ -158,7 +156,7 @@ pub fn chaincodes_of_k8s(org: &str) -> String {
 }
 
 /// Selects the pods of chaincodes that run as Jobs (fabric-builder-k8s `internal/util/k8s.go`, getLabels).
-pub fn jobs_selector() -> super::Labels {
+pub fn jobs_selector() -> Labels {
     selector([
         ("app.kubernetes.io/component", CHAINCODE),
         ("app.kubernetes.io/created-by", "fabric-builder-k8s"),
@@ -231,7 +229,7 @@ pub fn job(network: &str, what: &str, mark: &str) -> String {
 }
 
 /// The labels of everything that belongs to the network.
-pub fn labels(network: &str, name: &str, component: &str, org: Option<&str>) -> super::Labels {
+pub fn labels(network: &str, name: &str, component: &str, org: Option<&str>) -> Labels {
     let mut labels = BTreeMap::from(
         [
             ("app.kubernetes.io/name", name),
@@ -249,16 +247,16 @@ pub fn labels(network: &str, name: &str, component: &str, org: Option<&str>) -> 
 }
 
 /// The labels of objects for nodes of a role.
-pub fn node_labels(network: &str, role: super::Role, org: Option<&str>) -> super::Labels {
+pub fn node_labels(network: &str, role: Role, org: Option<&str>) -> Labels {
     let name = match role {
-        super::Role::Orderer => "fabric-orderer",
-        super::Role::Peer => "fabric-peer",
+        Role::Orderer => "fabric-orderer",
+        Role::Peer => "fabric-peer",
     };
     labels(network, name, role.word(), org)
 }
 
 /// The labels of objects for chaincodes.
-pub fn chaincode_labels(network: &str, org: Option<&str>) -> super::Labels {
+pub fn chaincode_labels(network: &str, org: Option<&str>) -> Labels {
     labels(network, "fabric-chaincode", CHAINCODE, org)
 }
 
@@ -266,11 +264,7 @@ pub fn chaincode_labels(network: &str, org: Option<&str>) -> super::Labels {
 pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 
 /// The labels of a namespace, with its Pod Security level, and its org if it belongs to one.
-pub fn namespace_labels(
-    network: &str,
-    pod_security: super::PodSecurity,
-    org: Option<&str>,
-) -> super::Labels {
+pub fn namespace_labels(network: &str, pod_security: PodSecurity, org: Option<&str>) -> Labels {
     let mut labels = labels(network, "fabric", "network", org);
     for label in [
         POD_SECURITY,
@@ -287,16 +281,16 @@ pub fn namespace_labels(
 pub const NODE_LABEL: &str = "app";
 
 /// The selector of the pods of one node. It must never change.
-pub fn node_selector(node: &str) -> super::Labels {
+pub fn node_selector(node: &str) -> Labels {
     selector([(NODE_LABEL, node)])
 }
 
 /// The selector of all nodes of an org with one component. It must never change.
-pub fn org_selector(org: &str, component: &str) -> super::Labels {
+pub fn org_selector(org: &str, component: &str) -> Labels {
     selector([("org", org), ("app.kubernetes.io/component", component)])
 }
 
-fn selector<const N: usize>(labels: [(&str, &str); N]) -> super::Labels {
+fn selector<const N: usize>(labels: [(&str, &str); N]) -> Labels {
     labels
         .map(|(key, value)| (key.to_owned(), value.to_owned()))
         .into()

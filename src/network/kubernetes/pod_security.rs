@@ -1,7 +1,7 @@
 //! The rules of Kubernetes' Pod Security Standards (kubernetes.io/docs/concepts/security/pod-security-standards): finds what each
 //! level does not allow in a pod.
 
-use super::PodSecurity;
+use crate::network::PodSecurity;
 use crate::yaml::{Free, FreeMap};
 
 /// Volumes that `restricted` allows.
@@ -229,9 +229,9 @@ pub fn name(of: &FreeMap) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::PodSecurity::{Baseline, Privileged, Restricted};
     use super::*;
     use crate::diag::Problems;
+    use crate::network::PodSecurity::{Baseline, Privileged, Restricted};
     use crate::yaml;
     use std::path::Path;
 

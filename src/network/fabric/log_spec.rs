@@ -1,7 +1,7 @@
 //! Reads Fabric's logging specification, such as `info:gossip=debug`, to find out whether passwords are logged. Fabric's programs
 //! report an invalid specification themselves and stop.
 
-use super::FabricVersion;
+use crate::network::FabricVersion;
 
 /// Whether a logger prints messages of the level `debug`, by its own level or the default one (flogging's `loggerlevels.go`).
 pub fn prints_debug(spec: &str, logger: &str) -> bool {

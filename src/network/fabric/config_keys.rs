@@ -6,7 +6,7 @@
 //! name that no line before has.
 
 use super::versions::Span;
-use super::{FabricVersion, Role};
+use crate::network::{FabricVersion, Role};
 
 const CORE: &str = include_str!("core-keys.txt");
 const ORDERER: &str = include_str!("orderer-keys.txt");
