@@ -23,12 +23,6 @@ mod scalar;
 mod shape;
 mod spanned;
 mod text;
-#[cfg(test)]
-mod tests_read;
-#[cfg(test)]
-mod tests_parse;
-#[cfg(test)]
-mod tests_merge;
 
 pub use assign::{Assignment, SetKind, assignments};
 pub use documents::documents;

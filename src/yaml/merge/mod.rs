@@ -1,5 +1,8 @@
 //! Applies merges (`<<`) and duplicate keys in the same way as each of Go's YAML libraries.
 
+#[cfg(test)]
+mod tests;
+
 use super::node::{Content, Node, Style};
 use crate::diag::{Code, Place, Problem, Problems};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,5 +1,8 @@
 //! Reads a serde struct from the tree, according to rules. `de` is the deserializer.
 
+#[cfg(test)]
+mod tests;
+
 use super::de::De;
 use super::merge::Dialect;
 use super::node::Node;

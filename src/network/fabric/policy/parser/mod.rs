@@ -317,5 +317,4 @@ fn principal(text: &str) -> Result<Principal, String> {
 }
 
 #[cfg(test)]
-#[path = "parser_tests.rs"]
 mod tests;

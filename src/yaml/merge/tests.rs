@@ -1,9 +1,9 @@
 //! Tests of `merge`.
 
-use super::Node;
-use super::merge::*;
-use super::parse::parse;
+use super::*;
 use crate::diag::Problems;
+use crate::yaml::Node;
+use crate::yaml::parse::parse;
 use std::path::Path;
 
 const DIALECTS: [Dialect; 4] = [

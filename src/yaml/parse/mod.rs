@@ -1,5 +1,8 @@
 //! Parses the first document of a file into a tree. It expands aliases, and limits the size of the result.
 
+#[cfg(test)]
+mod tests;
+
 use super::node::{Content, Node, Scalar, Style};
 use crate::diag::{Code, Place, Problem, Problems};
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Tag};

@@ -1,9 +1,9 @@
 //! Tests of `read`.
 
-use super::Dialect;
-use super::read::*;
-use super::{Ordered, Spanned, Value, parse, to_text};
+use super::*;
 use crate::diag::{Problem, Problems};
+use crate::yaml::Dialect;
+use crate::yaml::{Ordered, Spanned, Value, parse, to_text};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;

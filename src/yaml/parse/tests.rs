@@ -1,8 +1,8 @@
 //! Tests of `parse`.
 
-use super::parse::*;
-use super::{Content, Node};
+use super::*;
 use crate::diag::Problems;
+use crate::yaml::{Content, Node};
 use std::path::Path;
 
 fn parsed(text: &str) -> (Option<Node>, Vec<String>) {
