@@ -11,10 +11,10 @@ use std::path::{Path, PathBuf};
 
 /// Whether the existing lock file is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Memory {
-    Counts,
+pub enum LockPolicy {
+    Use,
     /// A new network starts (`--new-network`), and the lock file is replaced.
-    BeginsAnew,
+    Replace,
 }
 
 /// Whether a run changed the lock file.
@@ -168,10 +168,14 @@ impl Lock {
     }
 
     /// Loads the lock file; the result is empty if there is none, or if a new network starts.
-    pub fn load(file: &Path, memory: Memory, problems: &mut Problems) -> Result<Self, Stop> {
+    pub fn load(
+        file: &Path,
+        lock_policy: LockPolicy,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
         let mut found = Problems::new();
         let lock = Self::read(file, &mut found);
-        if memory == Memory::BeginsAnew {
+        if lock_policy == LockPolicy::Replace {
             // External nodes stay, because they belong to other companies. An unreadable lock file is ignored.
             let before = lock.unwrap_or_default().unwrap_or_default();
             return Ok(Self {

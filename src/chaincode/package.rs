@@ -90,7 +90,7 @@ pub fn pack(
                     extension: "cds",
                 }));
             }
-            (language.word(), source.path)
+            (language.as_str(), source.path)
         }
     };
     if let Some(dir) = install.content.indexes() {

@@ -6,7 +6,7 @@ use super::{Hosts, read_if_exists, suits};
 use crate::crypto::{MspFolder, key_fingerprint};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::{CertificateSource, Channel, Consensus, MemberOrg, MspSource, Network, Org};
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 use fabric_client::proto::msp::{IdemixMspConfig, MSP_IDEMIX, MspConfig};
 use prost::Message;
 use rayon::prelude::*;
@@ -98,11 +98,11 @@ fn warn_of_another_folder(
         return Ok(());
     }
     // An unreadable folder is ignored.
-    let elsewhere = Store::open(dir, Making::Nothing);
-    let Ok(named) = MspFolder::read_unjudged(&elsewhere, Path::new("")) else {
+    let elsewhere = Store::open(dir, Generate::Never);
+    let Ok(named) = MspFolder::read_unchecked(&elsewhere, Path::new("")) else {
         return Ok(());
     };
-    let kept = MspFolder::read_unjudged(keys, &org.dir().join("msp"))?;
+    let kept = MspFolder::read_unchecked(keys, &org.dir().join("msp"))?;
     if named.cacerts.is_empty()
         || (named.cacerts == kept.cacerts && named.tlscacerts == kept.tlscacerts)
     {
@@ -177,7 +177,7 @@ pub(super) fn msp_config(
         ));
         return Ok(MspConfig::default());
     }
-    let folder = MspFolder::read(&Store::open(dir, Making::Nothing), Path::new(""), problems)?;
+    let folder = MspFolder::read(&Store::open(dir, Generate::Never), Path::new(""), problems)?;
     Verifying {
         org,
         dir: dir.to_path_buf(),

@@ -9,7 +9,7 @@ use crate::crypto::{Pinned, PinnedKey, Rooted, key_fingerprint};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::lock::{ChannelLock, Lock};
 use crate::network::{Beginning, Channel, HostPort, Network, Role, SYSTEM_BLOCK};
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 use fabric_client::proto::configtx::ConfigGroup;
 use std::path::{Path, PathBuf};
 
@@ -100,7 +100,7 @@ pub fn history<'a>(
         let stored = match store.read(Path::new(&file))? {
             Some(bytes) => stored(channel, path, bytes, known, problems),
             None => {
-                problems.extend(missing(channel, &path, known, store.making()));
+                problems.extend(missing(channel, &path, known, store.generate()));
                 None
             }
         };
@@ -127,7 +127,12 @@ pub fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
         .map(|block| block.channel_id))
 }
 
-fn missing(channel: &Channel, path: &Path, known: Option<&str>, making: Making) -> Option<Problem> {
+fn missing(
+    channel: &Channel,
+    path: &Path,
+    known: Option<&str>,
+    making: Generate,
+) -> Option<Problem> {
     let (name, path) = (&channel.name, path.display());
     if known.is_some() {
         let message = format!(
@@ -137,7 +142,7 @@ fn missing(channel: &Channel, path: &Path, known: Option<&str>, making: Making) 
             "restore this file from git or a backup; if it is in another folder, add `--artifacts-dir DIR`; to start a new network, run `fabkube render --new-network`",
         ));
     }
-    (making == Making::Nothing).then(|| {
+    (making == Generate::Never).then(|| {
         Problem::new(
             Code::FK0402,
             format!(

@@ -80,7 +80,7 @@ impl Verifying<'_> {
             node_ous,
         } = match self.elsewhere {
             Some(dir) => OuConfig::read(&dir.join("config.yaml"), config, problems),
-            None => OuConfig::of_judged(config),
+            None => OuConfig::read_unchecked(config),
         };
         let config = FabricMspConfig {
             name: self.org.msp_id.clone(),

@@ -47,7 +47,7 @@ impl Roles {
         }
         // `crypto` reports errors in the files themselves.
         let folder = MspFolder::read_administration(keys, &dir)?;
-        let node_ous = OuConfig::of_judged(folder.config.as_ref()).node_ous;
+        let node_ous = OuConfig::read_unchecked(folder.config.as_ref()).node_ous;
         let ous = node_ous.filter(|ous| ous.enable == Some(true));
         Ok(Roles {
             has_admins: !folder.admincerts.is_empty(),

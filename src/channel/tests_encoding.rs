@@ -4,7 +4,7 @@ use super::testing::{application, fixture, group, orderer, public, raft_consente
 use super::*;
 use crate::network::sample::{org_id, raft_two_orgs};
 use crate::network::{CertificateSource, MspSource};
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 use fabric_client::proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::configuration::Capabilities;
@@ -174,7 +174,7 @@ fn with_files(msp: &Path, certificate: &Path) -> Network {
 
 fn preflighted(network: &Network) -> Problems {
     let mut problems = Problems::new();
-    let keys = Store::open(&fixture().join("crypto-config"), Making::Nothing);
+    let keys = Store::open(&fixture().join("crypto-config"), Generate::Never);
     preflight(network, &keys, Hosts::AsWritten, &mut problems).unwrap();
     problems
 }

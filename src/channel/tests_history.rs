@@ -5,14 +5,14 @@ use super::*;
 use crate::diag::Code;
 use crate::network::CertificateSource;
 use crate::network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 
 /// The problems reported for a stored file.
 fn judged(network: &Network, block: &[u8]) -> Problems {
     let dir = tempfile::tempdir().unwrap();
     crate::fs::write(&dir.path().join("mychannel.block"), block, Mode::Public).unwrap();
     let mut problems = Problems::new();
-    let store = Store::open(dir.path(), Making::Missing);
+    let store = Store::open(dir.path(), Generate::Missing);
     let _ = history(network, &store, &Lock::default(), &mut problems)
         .and_then(|history| encode(network, &public(network), history, &mut problems));
     problems
@@ -49,7 +49,7 @@ fn the_keys_of_our_consenters_are_pinned() {
         Mode::Public,
     )
     .unwrap();
-    let store = Store::open(dir.path(), Making::Missing);
+    let store = Store::open(dir.path(), Generate::Missing);
     let pinned = |network: &Network| {
         history(network, &store, &Lock::default(), &mut Problems::new())
             .unwrap()

@@ -7,7 +7,7 @@ use super::*;
 use crate::input;
 use crate::network::{Purpose, resolve};
 use crate::project::{ChannelChoice, Project};
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 use fabric_client::proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
 use fabric_client::proto::configtx::{
     ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope,
@@ -49,7 +49,7 @@ fn references() -> Vec<Reference> {
 }
 
 fn entries(dir: &Path) -> Vec<PathBuf> {
-    let names = Store::open(dir, Making::Nothing)
+    let names = Store::open(dir, Generate::Never)
         .list(Path::new(""))
         .unwrap();
     names.into_iter().map(|name| dir.join(name)).collect()

@@ -34,7 +34,7 @@ impl Args {
                 ))?;
             }
             print(&of_nodes(&checked, &project.repeated()))?;
-            removed::say(&checked.network, &checked.growth.removed);
+            removed::say(&checked.network, &checked.node_changes.removed);
         }
         // The program ends here, and freeing a large network takes time.
         std::mem::forget(checked);
@@ -51,16 +51,20 @@ impl Args {
 
 /// Which nodes are new beside others, and the commands for them. `again` has the options that select the project.
 fn of_nodes(checked: &Checked, again: &str) -> String {
-    let growth = &checked.growth;
-    if growth.kept == 0 || growth.new.is_empty() {
+    let node_changes = &checked.node_changes;
+    if node_changes.kept == 0 || node_changes.new.is_empty() {
         return String::new();
     }
     let mut next = vec![format!("deploy them: {}", deploy::command(again))];
-    next.extend(deploy::channel_update(&checked.network, growth, again));
+    next.extend(deploy::channel_update(
+        &checked.network,
+        node_changes,
+        again,
+    ));
     format!(
         "new nodes: `{}` ({} exist already)\nnext: {}\n",
-        growth.new.join("`, `"),
-        growth.kept,
+        node_changes.new.join("`, `"),
+        node_changes.kept,
         next.join("; ")
     )
 }

@@ -17,7 +17,7 @@ pub struct Args {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let Imported { import, made } = project.reported(|problems| {
+        let Imported { import, generated } = project.reported(|problems| {
             let files = self.given(problems)?;
             pipeline::import(&project.project(None), &files, problems, &Bar::new())
         })?;
@@ -25,7 +25,7 @@ impl Args {
         import
             .external_addresses()
             .for_each(|(address, at)| report::line(&format!("`{address}` will resolve to {at}")));
-        report::made(Path::new(""), &made);
+        report::made(Path::new(""), &generated);
         print(&import.for_configtx())?;
         let mut next = vec![
             "add the printed entries to configtx.yaml, unless it has them already (`fabkube explain parties`)"

@@ -5,10 +5,10 @@ use super::project_args::ProjectArgs;
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use crate::network::flow::is_chosen;
 use crate::network::{Network, Org, OrgKind};
-use crate::pipeline::{self, KeyedNetwork, Walk};
+use crate::pipeline::{self, KeyedNetwork, RunOptions};
 use crate::profile::Profile;
 use crate::project::Project;
-use crate::store::Making;
+use crate::store::Generate;
 use clap::ValueEnum;
 
 #[derive(Debug, clap::Args)]
@@ -42,8 +42,8 @@ impl Args {
 
     /// Generates no keys: a profile with new root certificates would not match the running network.
     fn profile(&self, project: &Project, problems: &mut Problems) -> Result<Profile, Stop> {
-        let walk = Walk::new(project, Making::Nothing);
-        let KeyedNetwork { network, material } = pipeline::keys(walk, problems)?;
+        let options = RunOptions::new(project, Generate::Never);
+        let KeyedNetwork { network, material } = pipeline::keys(options, problems)?;
         let org = self.org(&network, problems)?;
         if self.outside {
             return Profile::outside(&network, org, material.public(), problems);

@@ -6,13 +6,13 @@ use super::template_args::TemplateArgs;
 use super::{deploy, print, removed, report};
 use crate::crypto::Names;
 use crate::diag::{Code, Problem, Problems, Stop};
-use crate::lock::{LockFile, Memory};
+use crate::lock::{LockFile, LockPolicy};
 use crate::network::{Beginning, Purpose};
 use crate::output;
-use crate::pipeline::{self, Founding, Walk};
+use crate::pipeline::{self, Founding, RunOptions};
 use crate::project::Project;
 use crate::render::{self, Object, Secrets};
-use crate::store::{Making, Policy};
+use crate::store::{Generate, Policy};
 use clap::ValueEnum;
 use glob::Pattern;
 use std::io;
@@ -164,13 +164,13 @@ impl Args {
 
     fn policy(&self) -> Policy {
         // `--check` writes nothing.
-        let making = if self.frozen || self.check {
-            Making::Nothing
+        let generate = if self.frozen || self.check {
+            Generate::Never
         } else {
-            Making::Missing
+            Generate::Missing
         };
         let keys = Secrets::from(self.secrets).keys();
-        Policy { making, keys }
+        Policy { generate, keys }
     }
 
     /// The manifests and the next steps. `again` has the options that select this project.
@@ -180,10 +180,10 @@ impl Args {
         again: &str,
         problems: &mut Problems,
     ) -> Result<Rendered, Stop> {
-        let memory = if self.new_network {
-            Memory::BeginsAnew
+        let lock_policy = if self.new_network {
+            LockPolicy::Replace
         } else {
-            Memory::Counts
+            LockPolicy::Use
         };
         // Templates first, to find a broken one before keys are generated.
         let templates = self.templates.load(problems)?;
@@ -194,27 +194,28 @@ impl Args {
         {
             // The user's templates can fail, a pattern can match nothing, and ExternalSecrets need a store. Try everything in memory
             // before keys are generated.
-            let mut objects = pipeline::rehearse(project, memory, secrets, &templates, problems)?;
+            let mut objects =
+                pipeline::rehearse(project, lock_policy, secrets, &templates, problems)?;
             self.choose(&mut objects, problems)?;
         }
-        let walk = Walk {
+        let options = RunOptions {
             project,
             policy: self.policy(),
-            memory,
+            lock_policy,
             purpose: Purpose::Deployment,
             names: Names::Checked,
             founding: Founding::Own,
             progress: &Bar::new(),
         };
-        let made = pipeline::make(walk, problems)?;
-        report::made(&project.crypto_store(), made.material.made());
-        report::made(Path::new(""), made.artifacts.made());
-        report::made(Path::new(""), &made.ports);
+        let generated = pipeline::generate(options, problems)?;
+        report::made(&project.crypto_store(), generated.material.made());
+        report::made(Path::new(""), generated.artifacts.made());
+        report::made(Path::new(""), &generated.ports);
         // Print it before anything else can fail: the lock file no longer lists these objects.
-        removed::say(&made.network, &made.growth.removed);
-        let mut objects = pipeline::objects(&made, &templates, secrets, problems)?;
+        removed::say(&generated.network, &generated.node_changes.removed);
+        let mut objects = pipeline::objects(&generated, &templates, secrets, problems)?;
         if self.populate && secrets != Secrets::Only {
-            let mut flows = pipeline::flows::populate(&made, &objects, &templates, problems)?;
+            let mut flows = pipeline::flows::populate(&generated, &objects, &templates, problems)?;
             if self.output_dir.is_some() {
                 // Argo CD and Flux create deleted objects again, and delete those that are no longer in the folder.
                 flows.iter_mut().for_each(Object::keep);
@@ -229,33 +230,37 @@ impl Args {
             warn_of_git(&objects, dir, problems)?;
         }
         let mut next = Vec::new();
-        if made.lock == LockFile::Renewed {
+        if generated.lock == LockFile::Renewed {
             next.push(format!(
                 "commit `{}` to git, but never the private keys",
                 project.lock_file().display()
             ));
         }
         // fabkube cannot see whether nodes have joined a channel, but nobody has joined one whose block is new.
-        let is_created = made
+        let is_created = generated
             .network
             .channels
             .iter()
             .any(|channel| channel.begins_with == Beginning::Transaction);
-        let grows = made.growth.kept > 0 && !made.growth.new.is_empty();
-        if !self.populate && (is_created || grows || !made.artifacts.made().is_empty()) {
+        let grows = generated.node_changes.kept > 0 && !generated.node_changes.new.is_empty();
+        if !self.populate && (is_created || grows || !generated.artifacts.made().is_empty()) {
             next.push(format!(
                 "join the channels: {} (`fabkube explain populate`)",
                 deploy::command(again)
             ));
         }
-        next.extend(deploy::channel_update(&made.network, &made.growth, again));
-        let of_store = |secret| render::entry(secret, &made.network.external_secrets);
+        next.extend(deploy::channel_update(
+            &generated.network,
+            &generated.node_changes,
+            again,
+        ));
+        let of_store = |secret| render::entry(secret, &generated.network.external_secrets);
         let entries = match self.secrets {
             SecretsArg::Store => objects.iter().map(of_store).collect(),
             _ => String::new(),
         };
         // The program ends soon, and freeing a large network takes time. The keys are still dropped, and so wiped.
-        std::mem::forget(made.network);
+        std::mem::forget(generated.network);
         Ok(Rendered {
             objects,
             entries,

@@ -8,10 +8,10 @@ use crate::network::{
     Addressing, Beginning, Channel, Consensus, ExposedBy, Exposure, HostPort, Kafka, Namespace,
     Network, Node, Org, OrgKind, Purpose, Role, Tls,
 };
-use crate::pipeline::{self, Walk};
+use crate::pipeline::{self, RunOptions};
 use crate::project::Project;
 use crate::render::{self, Shown};
-use crate::store::Making;
+use crate::store::Generate;
 use crate::yaml;
 use clap::ValueEnum;
 use serde_json::{Value, json};
@@ -54,19 +54,19 @@ impl Args {
 
 /// All scopes with their variables, by template folder and name.
 fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> {
-    let walk = Walk {
+    let options = RunOptions {
         progress: &Bar::new(),
-        ..Walk::new(project, Making::InMemory)
+        ..RunOptions::new(project, Generate::InMemory)
     };
-    let made = pipeline::make(walk, problems)?;
-    if !made.ports.is_empty() {
+    let generated = pipeline::generate(options, problems)?;
+    if !generated.ports.is_empty() {
         report::line(&format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",
-            first(NAMED, made.ports.iter())
+            first(NAMED, generated.ports.iter())
         ));
     }
-    let view = render::View::new(&made.network, &made.material, Shown::Placeholders);
-    let scopes = view.map_scopes(&made.artifacts, &made.package_ids, |scope| scope);
+    let view = render::View::new(&generated.network, &generated.material, Shown::Placeholders);
+    let scopes = view.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
     let mut all = json!({});
     for scope in &scopes {
         let namesakes = scopes
@@ -184,7 +184,7 @@ fn namespace_line(namespace: &Namespace, network: &Network) -> String {
                 network.nodes().filter(is_orderer).count()
             )
         });
-    let level = namespace.pod_security.word();
+    let level = namespace.pod_security.as_str();
     let security = if namespace.create {
         format!("Pod Security {level}")
     } else {
@@ -240,7 +240,7 @@ fn node_line(node: &Node, network: &Network) -> String {
     };
     let ports = node.service_ports.iter().filter(|port| !is_open(port.port));
     let ports: Vec<String> = ports
-        .map(|port| format!("{} {}", port.target.word(), port.port))
+        .map(|port| format!("{} {}", port.target.as_str(), port.port))
         .collect();
     let outside = outside(node.exposure.as_ref(), network);
     format!(
@@ -266,7 +266,7 @@ fn outside(exposure: Option<&Exposure>, network: &Network) -> String {
         ExposedBy::TlsRoute { .. } => "tlsRoute",
     };
     let ports = exposure.ports.iter().map(|port| {
-        let (word, follows) = (port.name.word(), port.node_port == Some(port.port));
+        let (word, follows) = (port.name.as_str(), port.node_port == Some(port.port));
         match (
             exposure.address(port.name),
             network.is_allotted_now(exposure, port),

@@ -140,14 +140,14 @@ impl Missing {
     }
 
     /// Checks that everything missing can be generated: names must be valid, and CAs must be able to issue.
-    pub fn judge(
+    pub fn check(
         &self,
         request: &Request<'_>,
         org: &Org,
         found: &FoundOrg,
         problems: &mut Problems,
     ) {
-        self.judge_names(org, problems);
+        self.check_names(org, problems);
         for authority in Usage::BOTH {
             let pair = found.authority(authority);
             let place = Place::file(&request.store.path(&pair.path));
@@ -215,7 +215,7 @@ impl Missing {
             .filter(move |missing| !missing.pairs.iter().any(|usage| stuck.contains(usage)))
     }
 
-    fn judge_names(&self, org: &Org, problems: &mut Problems) {
+    fn check_names(&self, org: &Org, problems: &mut Problems) {
         let members: Vec<Member<'_>> = Member::all(org).collect();
         let mut report = |reason: String, place: &Place| {
             problems.push(

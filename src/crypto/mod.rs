@@ -9,17 +9,17 @@ mod chains;
 mod check;
 mod der;
 mod found;
+mod generate;
 mod inventory;
 mod issue;
 mod key;
 mod missing;
 mod layout;
-mod make;
 mod material;
-mod memory;
 mod msp;
 mod ou_config;
 mod plan;
+mod recorded;
 mod reissue;
 mod renew;
 mod secret;
@@ -54,16 +54,16 @@ pub use verify::{Row, Subject, Verified, verify};
 
 use check::Check;
 use found::FoundOrg;
-use make::Completed;
+use generate::Completed;
 use missing::Missing;
 
 use crate::diag::{Place, Problems, Progress, Stop};
 use crate::lock::Lock;
 use crate::network::{Network, OrgId};
-use crate::store::{Keys, Making, Policy, Store};
+use crate::store::{Generate, Keys, Policy, Store};
 use rayon::prelude::*;
 
-/// The input of [`judge`].
+/// The input of [`check()`].
 #[derive(Clone, Copy)]
 pub struct Request<'a> {
     pub network: &'a Network,
@@ -86,7 +86,7 @@ impl<'a> Request<'a> {
             pinned: &[],
             rooted: &[],
             policy: Policy {
-                making: Making::Nothing,
+                generate: Generate::Never,
                 keys: Keys::NotNeeded,
             },
             names: Names::Checked,
@@ -146,17 +146,17 @@ pub struct Rooted {
 }
 
 /// The checked material, and what is missing.
-pub struct Judged<'a> {
+pub struct Checked<'a> {
     request: Request<'a>,
     found: Vec<FoundOrg>,
     missing: Vec<Missing>,
 }
 
 /// Checks the existing material, and whether everything missing can be generated. Writes nothing.
-pub fn judge<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Judged<'a>, Stop> {
+pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Checked<'a>, Stop> {
     let Request { network, store, .. } = *request;
     let found = found::read(network, store, problems)?;
-    let without_ca = memory::judge(request, &found, problems)?;
+    let without_ca = recorded::check(request, &found, problems)?;
     let missing = missing_of(network, &found);
     let orgs = network
         .orgs
@@ -167,10 +167,10 @@ pub fn judge<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Judge
     let of_orgs = orgs.filter(|(index, _)| !without_ca.contains(index)).map(
         |(_, ((org, found), missing))| {
             let mut problems = Problems::new();
-            match request.policy.making {
-                Making::Nothing => missing.report(request, org, &mut problems),
-                Making::Missing | Making::InMemory => {
-                    missing.judge(request, org, found, &mut problems)
+            match request.policy.generate {
+                Generate::Never => missing.report(request, org, &mut problems),
+                Generate::Missing | Generate::InMemory => {
+                    missing.check(request, org, found, &mut problems)
                 }
             }
             Check::new(request, org, found, missing).run(&mut problems);
@@ -181,30 +181,30 @@ pub fn judge<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Judge
         problems.append(of_org);
     }
     problems.stop_on_errors()?;
-    let judged = Judged {
+    let checked = Checked {
         request: *request,
         found,
         missing,
     };
-    if judged.lacks_keys() {
+    if checked.lacks_keys() {
         store.try_adding()?;
     }
-    Ok(judged)
+    Ok(checked)
 }
 
-impl Judged<'_> {
+impl Checked<'_> {
     /// Whether anything is missing.
     pub fn lacks_keys(&self) -> bool {
         !self.missing.iter().all(Missing::is_empty)
     }
 
     /// Generates what is missing. The new material is not checked.
-    pub fn provide(self, progress: &dyn Progress) -> Result<Material, Stop> {
+    pub fn generate(self, progress: &dyn Progress) -> Result<Material, Stop> {
         if !self.lacks_keys() {
             return assemble::assemble(self.request.network, self.found, Vec::new());
         }
         let network = self.request.network;
-        let make = || make::make(&self.request, self.found, &self.missing, progress);
+        let generate = || generate::generate(&self.request, self.found, &self.missing, progress);
         let assemble = |Completed { found, made }| {
             if !missing_of(network, &found).iter().all(Missing::is_empty) {
                 return Err(Stop::Internal(
@@ -213,7 +213,7 @@ impl Judged<'_> {
             }
             assemble::assemble(network, found, made)
         };
-        self.request.store.keeping(make, assemble)
+        self.request.store.keeping(generate, assemble)
     }
 }
 

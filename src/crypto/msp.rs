@@ -74,7 +74,7 @@ impl MspFolder {
     }
 
     /// The same, but without reporting problems.
-    pub fn read_unjudged(store: &Store, below: &Path) -> Result<Self, Stop> {
+    pub fn read_unchecked(store: &Store, below: &Path) -> Result<Self, Stop> {
         Reading::begin(store, below, None)?.folder(|_| true)
     }
 
@@ -245,7 +245,7 @@ impl<'a> Reading<'a> {
             let Some(problems) = self.problems.as_deref_mut() else {
                 return holds;
             };
-            judge_public(self.store, &dir.join(&file.name), &file.bytes, problems);
+            check_public(self.store, &dir.join(&file.name), &file.bytes, problems);
             if !holds && !file.name.starts_with('.') {
                 let place = Place::file(&self.store.path(&dir.join(&file.name)));
                 let is_certificate = [".pem", ".crt", ".cer", ".cert"]
@@ -344,7 +344,7 @@ fn files<B, F>(
 }
 
 /// Reports a private key in a certificate file, because such files are copied as a whole.
-pub(super) fn judge_public(store: &Store, path: &Path, bytes: &[u8], problems: &mut Problems) {
+pub(super) fn check_public(store: &Store, path: &Path, bytes: &[u8], problems: &mut Problems) {
     if armor::holds_private_key(bytes) {
         let message = "this certificate file also contains a private key, which would be published with the certificate";
         problems.push(Problem::new(Code::FK0362, message).at(&Place::file(&store.path(path))).help(

@@ -126,7 +126,7 @@ impl OuConfig {
     }
 
     /// The same for a file whose problems have been reported.
-    pub fn of_judged(bytes: Option<&Vec<u8>>) -> Self {
+    pub fn read_unchecked(bytes: Option<&Vec<u8>>) -> Self {
         // An org's file is read several times for each of its channels.
         static KNOWN: Memo<Option<Vec<u8>>, OuConfig> = Memo::new();
         KNOWN.get(&bytes.cloned(), || {

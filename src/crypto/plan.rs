@@ -126,7 +126,7 @@ impl<'a> Member<'a> {
     /// The OU of its role, if the org has NodeOUs.
     pub fn role(self, node_ous: NodeOus) -> &'static str {
         match self {
-            Member::Node(node) => node.role.word(),
+            Member::Node(node) => node.role.as_str(),
             Member::User(user) if user.admin && !node_ous.lists_admins() => "admin",
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => "client",
         }

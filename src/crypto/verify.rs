@@ -7,7 +7,7 @@ use super::layout;
 use super::missing::Missing;
 use super::plan::{Member, Usage};
 use super::unnamed::note_unnamed;
-use super::{Request, memory};
+use super::{Request, recorded};
 use crate::diag::{Code, Place, Problem, Problems, Severity, Stop, count};
 use crate::network::Org;
 use crate::store::Keys;
@@ -47,14 +47,14 @@ pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<Verified
     let Request { network, store, .. } = *request;
     let known = problems.iter().count();
     let found = found::read(network, store, problems)?;
-    let without_ca = memory::judge(request, &found, problems)?;
+    let without_ca = recorded::check(request, &found, problems)?;
     let mut rows = Vec::new();
     let mut absent = Vec::new();
     for (index, (org, found)) in network.orgs.iter().zip(&found).enumerate() {
         let all = entries(org, found, store);
         let missing = Missing::of(org, found);
         if !without_ca.contains(&index) {
-            missing.judge(request, org, found, problems);
+            missing.check(request, org, found, problems);
             Check::new(request, org, found, &missing).run(problems);
             absent.extend(incomplete_folders(request, org, found, &missing));
             let keys = request.policy.keys.of_org(found.has_keys());

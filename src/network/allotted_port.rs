@@ -3,7 +3,7 @@
 use super::{ExposedPort, Exposure, Listener, Network};
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::lock::{Lock, NodePorts};
-use crate::store::Making;
+use crate::store::Generate;
 use std::fmt;
 use std::path::Path;
 
@@ -26,7 +26,7 @@ impl fmt::Display for AllottedPort {
             "node port {} of {} ({})",
             self.port,
             self.name,
-            self.listener.word()
+            self.listener.as_str()
         )
     }
 }
@@ -34,7 +34,10 @@ impl fmt::Display for AllottedPort {
 impl AllottedPort {
     /// The port that a lock has for the same owner.
     fn known(&self, known: &NodePorts) -> Option<u16> {
-        known.get(&self.folder)?.get(self.listener.word()).copied()
+        known
+            .get(&self.folder)?
+            .get(self.listener.as_str())
+            .copied()
     }
 }
 
@@ -60,7 +63,7 @@ impl Network {
             lock.node_ports
                 .entry(new.folder.clone())
                 .or_default()
-                .insert(new.listener.word().to_owned(), new.port);
+                .insert(new.listener.as_str().to_owned(), new.port);
         }
     }
 
@@ -69,7 +72,7 @@ impl Network {
         &self,
         known: &NodePorts,
         lock: &Path,
-        making: Making,
+        generate: Generate,
         problems: &mut Problems,
     ) {
         for new in self.allotted_now(known) {
@@ -86,7 +89,7 @@ impl Network {
                     .at(&Place::file(lock))
                     .at(&new.place);
                 problems.push(problem.help("run the command again"));
-            } else if making == Making::Nothing {
+            } else if generate == Generate::Never {
                 let message = format!(
                     "`{}` has no node port yet, and this command does not assign one",
                     new.name
@@ -121,12 +124,12 @@ mod tests {
             place: Place::option(folder),
         };
         network.allotted_ports = vec![port("a", 30000), port("b", 30001)];
-        let codes = |known: &[(&str, u16)], making: Making| {
+        let codes = |known: &[(&str, u16)], generate: Generate| {
             let mut problems = Problems::new();
             network.check_ports(
                 &ports(known),
                 Path::new("fabkube.lock"),
-                making,
+                generate,
                 &mut problems,
             );
             problems
@@ -137,19 +140,19 @@ mod tests {
         assert_eq!(
             codes(
                 &[("a", 30000), ("b", 30001), ("gone", 30002)],
-                Making::Nothing
+                Generate::Never
             ),
             []
         );
-        assert_eq!(codes(&[("a", 30000)], Making::Missing), []);
-        assert_eq!(codes(&[("a", 30000)], Making::InMemory), []);
-        assert_eq!(codes(&[("a", 30000)], Making::Nothing), [Code::FK0700]);
+        assert_eq!(codes(&[("a", 30000)], Generate::Missing), []);
+        assert_eq!(codes(&[("a", 30000)], Generate::InMemory), []);
+        assert_eq!(codes(&[("a", 30000)], Generate::Never), [Code::FK0700]);
         assert_eq!(
-            codes(&[("a", 30000), ("other", 30001)], Making::Missing),
+            codes(&[("a", 30000), ("other", 30001)], Generate::Missing),
             [Code::FK0708]
         );
         assert_eq!(
-            codes(&[("a", 30007), ("b", 30001)], Making::Missing),
+            codes(&[("a", 30007), ("b", 30001)], Generate::Missing),
             [Code::FK0708]
         );
 

@@ -152,7 +152,7 @@ impl Language {
     pub const ALL: [Language; 3] = [Language::Golang, Language::Java, Language::Node];
 
     /// Fabric's word for it.
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Language::Golang => "golang",
             Language::Java => "java",

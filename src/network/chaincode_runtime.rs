@@ -20,7 +20,7 @@ pub enum ChaincodeRuntime {
 
 impl ChaincodeRuntime {
     /// Its name in values.yaml.
-    pub fn word(&self) -> &'static str {
+    pub fn as_str(&self) -> &'static str {
         match self {
             Self::Ccaas => "ccaas",
             Self::K8s(_) => "k8s",

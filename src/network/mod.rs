@@ -15,13 +15,13 @@ mod external_secrets;
 mod fabric;
 mod fabric_ca;
 pub mod flow;
-mod growth;
 mod host_port;
 mod kafka;
 mod kubernetes;
 pub mod monitoring;
 mod network_policy;
 mod node;
+mod node_changes;
 mod operations;
 mod org;
 mod overrides;
@@ -58,7 +58,6 @@ pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
 pub use fabric::versions::FabricVersion;
 pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
-pub use growth::{Growth, Removed};
 pub use host_port::HostPort;
 pub use kafka::{BrokerService, DataPaths, Kafka, PodSet, ZooKeeper, ZooKeeperPorts};
 pub use kubernetes::{addresses, names, pod_security};
@@ -68,6 +67,7 @@ pub use node::{
     EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
     Role, Rollout, ServicePort, Storage, Toleration, VolumeClaim,
 };
+pub use node_changes::{NodeChanges, Removed};
 pub use operations::{Metrics, Operations, OperationsTls};
 pub use org::{
     Budget, CertificateAuthority, KeyAlgorithm, Org, OrgId, OrgKind, OrgSecrets, Service,

@@ -41,7 +41,7 @@ pub enum Role {
 
 impl Role {
     /// `peer` or `orderer`.
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Role::Orderer => "orderer",
             Role::Peer => "peer",
@@ -213,7 +213,7 @@ pub enum Listener {
 
 impl Listener {
     /// The name of its container port.
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Listener::Grpc => "grpc",
             Listener::Chaincode => "chaincode",

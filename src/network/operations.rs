@@ -33,7 +33,7 @@ pub enum Metrics {
 
 impl Metrics {
     /// Fabric's word for it.
-    pub fn word(&self) -> &'static str {
+    pub fn as_str(&self) -> &'static str {
         match self {
             Metrics::Prometheus => "prometheus",
             Metrics::Statsd { .. } => "statsd",

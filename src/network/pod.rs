@@ -102,7 +102,7 @@ pub enum PodSecurity {
 
 impl PodSecurity {
     /// The value of the labels `pod-security.kubernetes.io/…`.
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             PodSecurity::Restricted => "restricted",
             PodSecurity::Baseline => "baseline",

@@ -120,7 +120,7 @@ impl Services {
             .spec
             .ports
             .iter()
-            .find(|port| port.name == Listener::Grpc.word())?;
+            .find(|port| port.name == Listener::Grpc.as_str())?;
         Some((service, port))
     }
 }

@@ -8,7 +8,7 @@ use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::lock;
 use crate::network::flow::elsewhere;
 use crate::network::{Network, OrgKind};
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 use crate::yaml::Spanned;
 use std::path::Path;
 
@@ -85,7 +85,7 @@ pub(super) fn check_roots(
     {
         folders.push((
             &member.msp_id,
-            MspFolder::read(&Store::open(dir, Making::Nothing), Path::new(""), problems)?,
+            MspFolder::read(&Store::open(dir, Generate::Never), Path::new(""), problems)?,
         ));
     }
     for (first, place) in begun {

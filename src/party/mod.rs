@@ -220,7 +220,7 @@ fn dialled(
         problems.push(Problem::new(Code::FK0911, message).at(&node.place).help(format!(
             "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, domain: {}.example.org}}}}` (`fabkube explain exposure`); if it is \
             exposed already, add `--node-ip IP` or `--services FILE` to this command (`fabkube explain parties`)",
-            node.role.word(),
+            node.role.as_str(),
             network.name
         )));
         return None;

@@ -68,8 +68,8 @@ impl PartyNode {
 /// The value of `role` for a kind of organization.
 pub fn role_name(kind: OrgKind) -> &'static str {
     match kind {
-        OrgKind::Orderer => Role::Orderer.word(),
-        OrgKind::Peer => Role::Peer.word(),
+        OrgKind::Orderer => Role::Orderer.as_str(),
+        OrgKind::Peer => Role::Peer.as_str(),
     }
 }
 
@@ -153,7 +153,7 @@ pub fn check_together(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let msp = organization.dir().join("msp");
-    let mut files = super::files(&MspFolder::read_unjudged(keys, &msp)?);
+    let mut files = super::files(&MspFolder::read_unchecked(keys, &msp)?);
     // If NodeOUs define the administrators now, the import removes the old ones.
     let is_listed = |path: &String| path.starts_with("msp/admincerts/");
     let lists_admins = organization.files.keys().any(is_listed);

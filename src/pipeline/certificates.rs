@@ -4,10 +4,10 @@ use super::network;
 use crate::channel;
 use crate::crypto;
 use crate::diag::{Problems, Progress, Stop};
-use crate::lock::{Lock, Memory};
+use crate::lock::{Lock, LockPolicy};
 use crate::network::{Network, Purpose};
 use crate::project::Project;
-use crate::store::{Keys, Making, Policy, Store};
+use crate::store::{Generate, Keys, Policy, Store};
 
 /// The administrators of the project's orgs whose keys exist.
 pub fn administrators(
@@ -26,7 +26,7 @@ pub fn note_unnamed(
 ) -> Result<(), Stop> {
     crypto::note_unnamed(
         network,
-        &Store::open(&project.crypto_store(), Making::Nothing),
+        &Store::open(&project.crypto_store(), Generate::Never),
         problems,
     )
 }
@@ -37,7 +37,7 @@ pub fn certificates(
     problems: &mut Problems,
 ) -> Result<Vec<crypto::Entry>, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
-    let store = Store::open(&project.crypto_store(), Making::Nothing);
+    let store = Store::open(&project.crypto_store(), Generate::Never);
     crypto::list(&network, &store, problems)
 }
 
@@ -49,8 +49,8 @@ pub fn verify(
     problems: &mut Problems,
 ) -> Result<crypto::Verified, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
-    let lock = Lock::load(&project.lock_file(), Memory::Counts, problems)?;
-    let blocks = Store::open(&project.artifacts_store(), Making::InMemory);
+    let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
+    let blocks = Store::open(&project.artifacts_store(), Generate::InMemory);
     let history = match channel::history(&network, &blocks, &lock, problems) {
         Ok(history) => Some(history),
         Err(Stop::Reported) => None,
@@ -60,10 +60,10 @@ pub fn verify(
         (history.pinned(), history.rooted())
     });
     let policy = Policy {
-        making: Making::InMemory,
+        generate: Generate::InMemory,
         keys,
     };
-    let store = Store::open(&project.crypto_store(), policy.making);
+    let store = Store::open(&project.crypto_store(), policy.generate);
     let request = crypto::Request {
         pinned,
         rooted,
@@ -81,11 +81,11 @@ pub fn renew(
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Renewed>, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
-    let store = Store::open(&project.crypto_store(), Making::Missing);
+    let store = Store::open(&project.crypto_store(), Generate::Missing);
     // Prevents other runs from writing at the same time.
     let _claim = store.claim(problems, progress)?;
     store.clean()?;
-    let lock = Lock::load(&project.lock_file(), Memory::Counts, problems)?;
+    let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
     let request = crypto::Request::new(&network, &store, &lock);
     crypto::renew(&request, choice, problems, progress)
 }

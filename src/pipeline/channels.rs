@@ -1,12 +1,12 @@
 //! Compares running channels with the files, and prints organizations as channels have them.
 
-use super::memory::{lock, needs_ports, resolve};
-use super::{KeyedNetwork, Walk, keys_of, network_remembered};
+use super::lock_file::{lock, needs_ports, resolve};
+use super::{KeyedNetwork, RunOptions, keys_of, network_with_lock};
 use crate::channel::{self, Encoding, Hosts};
 use crate::crypto::Material;
 use crate::diag::{Problems, Stop};
 use crate::input;
-use crate::lock::Memory;
+use crate::lock::LockPolicy;
 use crate::network::{self, Purpose};
 use crate::project::Project;
 
@@ -32,7 +32,7 @@ pub fn organization(
     problems: &mut Problems,
 ) -> Result<String, Stop> {
     let inputs = input::load(project, problems)?;
-    let mut lock = lock(project, Memory::Counts, problems)?;
+    let mut lock = lock(project, LockPolicy::Use, problems)?;
     let network = resolve(project, &inputs, &mut lock, Purpose::Keys, problems)?;
     let org = network::organization(&inputs, &lock, wanted.name, wanted.profile, problems)?;
     needs_ports(project, &network, hosts, problems)?;
@@ -42,20 +42,25 @@ pub fn organization(
 /// The updates that change a running channel to match the files. Generates the keys that they need. Orgs and consenters that are
 /// defined elsewhere stay unchanged.
 pub fn channel_updates(
-    walk: Walk<'_>,
+    options: RunOptions<'_>,
     current: &channel::Current,
     extent: channel::Extent,
     form: channel::Form,
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
-    let mut network = network_remembered(walk.project, walk.memory, walk.purpose, problems)?;
+    let mut network = network_with_lock(
+        options.project,
+        options.lock_policy,
+        options.purpose,
+        problems,
+    )?;
     let foreign = channel::without_foreign(&mut network, Some(current), problems)?;
-    let KeyedNetwork { network, material } = keys_of(walk, network, problems)?;
+    let KeyedNetwork { network, material } = keys_of(options, network, problems)?;
     let wanted = channel::wanted(
         Encoding {
             network: &network,
             public: material.public(),
-            hosts: walk.hosts(),
+            hosts: options.hosts(),
         },
         extent,
         foreign,

@@ -1,24 +1,32 @@
 //! Genesis blocks of single channels.
 
-use super::memory::remember;
-use super::{Founding, KeyedNetwork, Walk, keys_of, network_remembered};
+use super::lock_file::remember;
+use super::{Founding, KeyedNetwork, RunOptions, keys_of, network_with_lock};
 use crate::channel::{self, Encoding, Hosts};
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::fs::Mode;
 use crate::lock::{ChannelLock, Lock};
 use crate::network::{Channel, Network};
 use crate::project::Project;
-use crate::store::{Making, Store, dated};
+use crate::store::{Generate, Store, dated};
 use std::path::PathBuf;
 use time::OffsetDateTime;
 
 /// Generates the keys that one genesis block needs.
-pub fn channel_keys(walk: Walk<'_>, problems: &mut Problems) -> Result<KeyedNetwork, Stop> {
-    let mut network = network_remembered(walk.project, walk.memory, walk.purpose, problems)?;
+pub fn channel_keys(
+    options: RunOptions<'_>,
+    problems: &mut Problems,
+) -> Result<KeyedNetwork, Stop> {
+    let mut network = network_with_lock(
+        options.project,
+        options.lock_policy,
+        options.purpose,
+        problems,
+    )?;
     one_channel_with_block(&network, problems)?;
     // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise, generates the keys of peers and
     // users too.
-    let store = Store::open(&walk.project.crypto_store(), Making::Nothing);
+    let store = Store::open(&options.project.crypto_store(), Generate::Never);
     let exist: Vec<bool> = network
         .orgs
         .iter()
@@ -27,7 +35,7 @@ pub fn channel_keys(walk: Walk<'_>, problems: &mut Problems) -> Result<KeyedNetw
     if !exist.contains(&false) {
         network.leave_out_what_no_block_names();
     }
-    keys_of(walk, network, problems)
+    keys_of(options, network, problems)
 }
 
 /// Creates a genesis block from existing keys, without storing it.
@@ -126,34 +134,35 @@ pub(super) fn check_begins_with_block(
 
 /// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a dated folder. Returns the file of the
 /// new one.
-pub fn replace_block(walk: Walk<'_>, problems: &mut Problems) -> Result<String, Stop> {
-    let keys = channel_keys(walk, problems)?;
+pub fn replace_block(options: RunOptions<'_>, problems: &mut Problems) -> Result<String, Stop> {
+    let keys = channel_keys(options, problems)?;
     let channel = one_channel_with_block(&keys.network, problems)?;
-    if walk.founding == Founding::Own {
+    if options.founding == Founding::Own {
         channel::check_founder(channel, problems);
         problems.stop_on_errors()?;
     }
     let block = fresh_block(&keys, Hosts::Deployed, problems)?;
-    let _claim = Store::open(&walk.project.crypto_store(), Making::Missing)
-        .claim(problems, walk.progress)?;
-    let store = Store::open(&walk.project.artifacts_store(), Making::Missing);
+    let _claim = Store::open(&options.project.crypto_store(), Generate::Missing)
+        .claim(problems, options.progress)?;
+    let store = Store::open(&options.project.artifacts_store(), Generate::Missing);
     let file = PathBuf::from(channel.file());
     if let Some(old) = store.read(&file)? {
         let kept = free_folder(&store)?.join(&file);
         store.add(&kept, &old, Mode::Public)?;
         store.keep()?;
         let kept = store.path(&kept);
-        walk.progress
+        options
+            .progress
             .note(&format!("moved the old block to {}", kept.display()));
     }
-    let lock = Lock::load(&walk.project.lock_file(), walk.memory, problems)?;
+    let lock = Lock::load(&options.project.lock_file(), options.lock_policy, problems)?;
     let mut without = lock.clone();
     without.channels.remove(&channel.name);
     // If the run is killed between the two, the lock file accepts either block.
-    remember(walk, &lock, |lock| lock.clone_from(&without))?;
+    remember(options, &lock, |lock| lock.clone_from(&without))?;
     store.replace(&file, &block)?;
     store.keep()?;
-    remember(walk, &without, |lock| {
+    remember(options, &without, |lock| {
         let block = channel::sha256(&block);
         lock.channels
             .insert(channel.name.clone(), ChannelLock { block });

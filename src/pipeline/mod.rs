@@ -4,7 +4,7 @@ mod certificates;
 mod channels;
 mod first_blocks;
 pub mod flows;
-mod memory;
+mod lock_file;
 mod packages;
 mod parties;
 mod rehearsal;
@@ -21,7 +21,9 @@ pub use transactions::{
 };
 
 use first_blocks::{check_begins_with_block, one};
-use memory::{check_ports, lock, needs_ports, remember, remember_choices, remember_ports, resolve};
+use lock_file::{
+    check_ports, lock, needs_ports, remember, remember_choices, remember_ports, resolve,
+};
 
 use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, Artifacts, History, Hosts};
@@ -29,11 +31,11 @@ use crate::crypto::{self, Material, Names};
 use crate::diag::{Code, Place, Problem, Problems, Progress, Silent, Stop};
 use crate::fs::Claim;
 use crate::input;
-use crate::lock::{Lock, LockFile, Memory};
-use crate::network::{self, Growth, Network, Purpose};
+use crate::lock::{Lock, LockFile, LockPolicy};
+use crate::network::{self, Network, NodeChanges, Purpose};
 use crate::project::{ChannelChoice, Project};
 use crate::render::{self, Object, Secrets, Templates};
-use crate::store::{Keys, Making, Policy, Store};
+use crate::store::{Generate, Keys, Policy, Store};
 
 /// The channels for which this run can create genesis blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,26 +48,26 @@ pub enum Founding {
 
 /// The settings of a run: the project, what can be generated, and who receives progress.
 #[derive(Clone, Copy)]
-pub struct Walk<'a> {
+pub struct RunOptions<'a> {
     pub project: &'a Project,
     pub policy: Policy,
-    pub memory: Memory,
+    pub lock_policy: LockPolicy,
     pub purpose: Purpose,
     pub names: Names,
     pub founding: Founding,
     pub progress: &'a dyn Progress,
 }
 
-impl<'a> Walk<'a> {
+impl<'a> RunOptions<'a> {
     /// The usual settings, for a command that needs no existing private keys.
-    pub fn new(project: &'a Project, making: Making) -> Self {
+    pub fn new(project: &'a Project, generate: Generate) -> Self {
         Self {
             project,
             policy: Policy {
-                making,
+                generate,
                 keys: Keys::NotNeeded,
             },
-            memory: Memory::Counts,
+            lock_policy: LockPolicy::Use,
             purpose: Purpose::Deployment,
             names: Names::Checked,
             founding: Founding::All,
@@ -77,7 +79,7 @@ impl<'a> Walk<'a> {
     fn of_existing(project: &'a Project) -> Self {
         Self {
             names: Names::Unchecked,
-            ..Self::new(project, Making::Nothing)
+            ..Self::new(project, Generate::Never)
         }
     }
 
@@ -93,7 +95,7 @@ impl<'a> Walk<'a> {
 
 /// A network with its keys, blocks and packages.
 #[derive(Debug)]
-pub struct Made {
+pub struct Generated {
     pub network: Network,
     pub material: Material,
     pub artifacts: Artifacts,
@@ -101,7 +103,7 @@ pub struct Made {
     /// The node ports that this run allotted, each with its owner.
     pub ports: Vec<String>,
     /// Nodes that are new in a network that already runs.
-    pub growth: Growth,
+    pub node_changes: NodeChanges,
     pub lock: LockFile,
 }
 
@@ -118,20 +120,20 @@ pub fn network(
     purpose: Purpose,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    network_remembered(project, Memory::Counts, purpose, problems)
+    network_with_lock(project, LockPolicy::Use, purpose, problems)
 }
 
-/// The same, including settings from the lock file if `memory` allows it.
-fn network_remembered(
+/// The same, including settings from the lock file if `lock_policy` allows it.
+fn network_with_lock(
     project: &Project,
-    memory: Memory,
+    lock_policy: LockPolicy,
     purpose: Purpose,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
     let mut of_lock = Problems::new();
     let (inputs, lock) = rayon::join(
         || input::load(project, problems),
-        || lock(project, memory, &mut of_lock),
+        || lock(project, lock_policy, &mut of_lock),
     );
     let inputs = inputs?;
     problems.append(of_lock);
@@ -183,16 +185,21 @@ fn only(
 
 /// Generates the keys and blocks of a network. Finds all problems before it writes anything. Writes the lock file last: if the
 /// run is killed earlier, the next run adds existing keys and blocks to it.
-pub fn make(walk: Walk<'_>, problems: &mut Problems) -> Result<Made, Stop> {
-    let network = network_remembered(walk.project, walk.memory, walk.purpose, problems)?;
-    check_begins_with_block(&network, walk.project, problems)?;
-    let store = Store::open(&walk.project.artifacts_store(), walk.policy.making);
-    let Provided {
+pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Generated, Stop> {
+    let network = network_with_lock(
+        options.project,
+        options.lock_policy,
+        options.purpose,
+        problems,
+    )?;
+    check_begins_with_block(&network, options.project, problems)?;
+    let store = Store::open(&options.project.artifacts_store(), options.policy.generate);
+    let Provisioned {
         material,
         history,
         lock,
         claim: _claim,
-    } = provision(walk, &network, &store, problems)?;
+    } = provision(options, &network, &store, problems)?;
     let artifacts = channel::encode(&network, material.public(), history, problems)?;
     let package_ids = chaincode::ids(&network, Some(material.public()), problems)?;
     let ports = network
@@ -200,56 +207,61 @@ pub fn make(walk: Walk<'_>, problems: &mut Problems) -> Result<Made, Stop> {
         .iter()
         .map(|port| port.to_string())
         .collect();
-    let growth = network.growth(&lock);
+    let node_changes = network.node_changes(&lock);
     network.check_volumes(&lock, problems);
-    if walk.purpose == Purpose::Deployment {
+    if options.purpose == Purpose::Deployment {
         network.check_removed(&lock, problems);
     }
-    let lock = remember(walk, &lock, |lock| {
+    let lock = remember(options, &lock, |lock| {
         material.remember(&network, lock);
         remember_choices(&network, lock);
         artifacts.remember(lock);
         network.remember(lock);
-        if walk.purpose == Purpose::Deployment {
+        if options.purpose == Purpose::Deployment {
             network.remember_nodes(lock);
             package_ids.remember(&network, lock);
         }
     })?;
-    Ok(Made {
+    Ok(Generated {
         network,
         material,
         artifacts,
         package_ids,
         ports,
-        growth,
+        node_changes,
         lock,
     })
 }
 
 /// Generates only keys. Reads stored blocks to find the keys that they need, but creates none.
-pub fn keys(walk: Walk<'_>, problems: &mut Problems) -> Result<KeyedNetwork, Stop> {
-    let network = network_remembered(walk.project, walk.memory, walk.purpose, problems)?;
-    keys_of(walk, network, problems)
+pub fn keys(options: RunOptions<'_>, problems: &mut Problems) -> Result<KeyedNetwork, Stop> {
+    let network = network_with_lock(
+        options.project,
+        options.lock_policy,
+        options.purpose,
+        problems,
+    )?;
+    keys_of(options, network, problems)
 }
 
 fn keys_of(
-    walk: Walk<'_>,
+    options: RunOptions<'_>,
     network: Network,
     problems: &mut Problems,
 ) -> Result<KeyedNetwork, Stop> {
     // In memory, because generating keys does not need the blocks on disk.
-    let store = Store::open(&walk.project.artifacts_store(), Making::InMemory);
-    let Provided {
+    let store = Store::open(&options.project.artifacts_store(), Generate::InMemory);
+    let Provisioned {
         material,
         history,
         lock,
         claim: _claim,
-    } = provision(walk, &network, &store, problems)?;
-    remember(walk, &lock, |lock| {
+    } = provision(options, &network, &store, problems)?;
+    remember(options, &lock, |lock| {
         material.remember(&network, lock);
         remember_choices(&network, lock);
         history.remember(&network, lock);
-        if walk.purpose.needs_ports() {
+        if options.purpose.needs_ports() {
             network.remember(lock);
         }
     })?;
@@ -257,7 +269,7 @@ fn keys_of(
 }
 
 /// The keys, the stored blocks, and the lock on the stores. It is held until the lock file is written.
-struct Provided<'a> {
+struct Provisioned<'a> {
     material: Material,
     history: History<'a>,
     lock: Lock,
@@ -266,37 +278,37 @@ struct Provided<'a> {
 
 /// Generates missing keys, unless existing files show that this would be wrong.
 fn provision<'a>(
-    walk: Walk<'_>,
+    options: RunOptions<'_>,
     network: &Network,
     blocks: &'a Store,
     problems: &mut Problems,
-) -> Result<Provided<'a>, Stop> {
-    let Walk {
+) -> Result<Provisioned<'a>, Stop> {
+    let RunOptions {
         project,
         policy,
-        memory,
+        lock_policy,
         purpose,
         names,
         founding,
         progress,
-    } = walk;
-    let store = Store::open(&project.crypto_store(), policy.making);
+    } = options;
+    let store = Store::open(&project.crypto_store(), policy.generate);
     // Keys can be generated before the other members of a channel have sent their certificates.
     if purpose != Purpose::Keys {
-        channel::preflight(network, &store, walk.hosts(), problems)?;
+        channel::preflight(network, &store, options.hosts(), problems)?;
     }
     chaincode::preflight(network, problems)?;
     let claim = store.claim(problems, progress)?;
     store.clean()?;
     blocks.clean()?;
-    let lock = Lock::load(&project.lock_file(), memory, problems)?;
+    let lock = Lock::load(&project.lock_file(), lock_policy, problems)?;
     let history = channel::history(network, blocks, &lock, problems)?;
     // Missing certificates of other members come first.
     let lacks_member = |problem: &Problem| matches!(problem.code, Code::FK0408 | Code::FK0409);
     if founding == Founding::Own && !problems.iter().any(lacks_member) {
         channel::check_founders(network, &history, problems);
     }
-    check_ports(walk, network, &store, &lock, problems)?;
+    check_ports(options, network, &store, &lock, problems)?;
     let (pinned, rooted) = (history.pinned(), history.rooted());
     if history.lacks_blocks() {
         // Before generating keys: if the folder of blocks is not writable, generates nothing.
@@ -311,14 +323,14 @@ fn provision<'a>(
         policy,
         names,
     };
-    let judged = crypto::judge(&request, problems)
+    let checked = crypto::check(&request, problems)
         .inspect_err(|_| network.explain_names(&lock, problems))?;
-    if purpose.needs_ports() && (judged.lacks_keys() || history.lacks_blocks()) {
+    if purpose.needs_ports() && (checked.lacks_keys() || history.lacks_blocks()) {
         // Before any key exists. So if keys exist without a lock file, the lock file was lost.
-        remember_ports(walk, network, &lock)?;
+        remember_ports(options, network, &lock)?;
     }
-    let material = judged.provide(progress)?;
-    Ok(Provided {
+    let material = checked.generate(progress)?;
+    Ok(Provisioned {
         material,
         history,
         lock,
@@ -328,16 +340,16 @@ fn provision<'a>(
 
 /// All objects of a network.
 pub fn objects(
-    made: &Made,
+    generated: &Generated,
     templates: &Templates,
     secrets: Secrets,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     let request = render::Request {
-        network: &made.network,
-        material: &made.material,
-        artifacts: &made.artifacts,
-        package_ids: &made.package_ids,
+        network: &generated.network,
+        material: &generated.material,
+        artifacts: &generated.artifacts,
+        package_ids: &generated.package_ids,
         templates,
         secrets,
     };

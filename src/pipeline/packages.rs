@@ -1,14 +1,14 @@
 //! Install packages of chaincodes. Generates no keys. If peers use TLS with a chaincode, the org's TLS CA must exist, because the
 //! package contains its certificate.
 
-use super::{Walk, keys_of, network};
+use super::{RunOptions, keys_of, network};
 use crate::chaincode::{self, Package};
 use crate::crypto::{Material, Names};
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use crate::lock::Lock;
 use crate::network::{Chaincode, Content, Install, Network, Purpose, ServerTls, names};
 use crate::project::Project;
-use crate::store::Making;
+use crate::store::Generate;
 
 /// Selects install packages.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +45,7 @@ pub fn packages(
     let chaincode = the_one(&network, wanted.chaincode, problems)?.clone();
     let installs = installs(&network, &chaincode, wanted.org, problems)?;
     let material = roots(
-        Walk::of_existing(project),
+        RunOptions::of_existing(project),
         &network,
         installs.iter().copied(),
         problems,
@@ -76,12 +76,12 @@ pub(super) fn revise(project: &Project, network: &Network, lock: &mut Lock) -> R
     let problems = &mut Problems::new();
     let installs = network.chaincodes.iter().flat_map(|it| &it.installs);
     // New orgs have no CA yet.
-    let walk = Walk {
+    let options = RunOptions {
         names: Names::Unchecked,
         purpose: Purpose::Keys,
-        ..Walk::new(project, Making::InMemory)
+        ..RunOptions::new(project, Generate::InMemory)
     };
-    let ids = roots(walk, network, installs, problems).and_then(|material| {
+    let ids = roots(options, network, installs, problems).and_then(|material| {
         chaincode::ids(network, material.as_ref().map(Material::public), problems)
     });
     match ids {
@@ -92,7 +92,7 @@ pub(super) fn revise(project: &Project, network: &Network, lock: &mut Lock) -> R
 
 /// The certificates of the CAs, if one of these packages contains them.
 fn roots<'a>(
-    walk: Walk<'_>,
+    options: RunOptions<'_>,
     network: &Network,
     mut installs: impl Iterator<Item = &'a Install>,
     problems: &mut Problems,
@@ -111,7 +111,7 @@ fn roots<'a>(
 
     let mut network = network.clone();
     network.leave_out_what_no_block_names();
-    Ok(Some(keys_of(walk, network, problems)?.material))
+    Ok(Some(keys_of(options, network, problems)?.material))
 }
 
 fn the_one<'n>(

@@ -1,15 +1,15 @@
 //! Exchanges files between the members of a consortium: exports what others need, and imports what they send.
 
-use super::memory::{check_ports, lock, remember_ports};
-use super::{KeyedNetwork, Walk, keys};
+use super::lock_file::{check_ports, lock, remember_ports};
+use super::{KeyedNetwork, RunOptions, keys};
 use crate::channel;
 use crate::diag::{Problems, Progress, Stop};
 use crate::input;
-use crate::lock::{Lock, Memory};
+use crate::lock::{Lock, LockPolicy};
 use crate::network::{self, Network, Purpose};
 use crate::party::{self, ExportOptions, Import, LocalState, PartyFile};
 use crate::project::Project;
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 use std::collections::BTreeMap;
 
 /// The file that other members need about the project's orgs, or about one org. Uses only existing keys and blocks.
@@ -19,34 +19,34 @@ pub fn export(
     problems: &mut Problems,
 ) -> Result<String, Stop> {
     // Other members may not have sent their certificates yet, so channels are not checked.
-    let walk = Walk {
+    let options = RunOptions {
         purpose: Purpose::Keys,
-        ..Walk::of_existing(project)
+        ..RunOptions::of_existing(project)
     };
-    let KeyedNetwork { network, material } = keys(walk, problems)?;
+    let KeyedNetwork { network, material } = keys(options, problems)?;
     allot_ports(project, &network, problems)?;
     let blocks = channel::blocks(
         &network,
-        &Store::open(&project.artifacts_store(), Making::Nothing),
+        &Store::open(&project.artifacts_store(), Generate::Never),
     )?;
     party::export(&network, material.public(), &blocks, asked, problems)
 }
 
 /// Allots permanent node ports before the deployment, because the exported file contains them.
 fn allot_ports(project: &Project, network: &Network, problems: &mut Problems) -> Result<(), Stop> {
-    let walk = Walk::new(project, Making::Missing);
-    let keys = Store::open(&project.crypto_store(), walk.policy.making);
-    let _claim = keys.claim(problems, walk.progress)?;
-    let lock = lock(project, walk.memory, problems)?;
-    check_ports(walk, network, &keys, &lock, problems)?;
+    let options = RunOptions::new(project, Generate::Missing);
+    let keys = Store::open(&project.crypto_store(), options.policy.generate);
+    let _claim = keys.claim(problems, options.progress)?;
+    let lock = lock(project, options.lock_policy, problems)?;
+    check_ports(options, network, &keys, &lock, problems)?;
     problems.stop_on_errors()?;
-    remember_ports(walk, network, &lock)
+    remember_ports(options, network, &lock)
 }
 
 /// The imported content, and the files that were created from it.
 pub struct Imported {
     pub import: Import,
-    pub made: Vec<String>,
+    pub generated: Vec<String>,
 }
 
 /// Imports the files of other members. Imports nothing if there is an error.
@@ -57,11 +57,11 @@ pub fn import(
     progress: &dyn Progress,
 ) -> Result<Imported, Stop> {
     let inputs = input::load(project, problems)?;
-    let keys = Store::open(&project.crypto_store(), Making::Missing);
-    let blocks = Store::open(&project.artifacts_store(), Making::Missing);
+    let keys = Store::open(&project.crypto_store(), Generate::Missing);
+    let blocks = Store::open(&project.artifacts_store(), Generate::Missing);
     // Before reading the lock file, because another run may be writing it.
     let _claim = keys.claim(problems, progress)?;
-    let mut known = lock(project, Memory::Counts, problems)?;
+    let mut known = lock(project, LockPolicy::Use, problems)?;
     let network = |lock: &Lock, problems: &mut Problems| {
         network::resolve(&inputs, lock, Purpose::Keys, problems)
     };
@@ -87,9 +87,9 @@ pub fn import(
     import.remember(&mut known);
     // Checks that the external nodes can be reached, before anything is written.
     network(&known, problems)?;
-    let made = import.store(&keys, &blocks)?;
+    let generated = import.store(&keys, &blocks)?;
     if known != former {
         known.save(&project.lock_file())?;
     }
-    Ok(Imported { import, made })
+    Ok(Imported { import, generated })
 }

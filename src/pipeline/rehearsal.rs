@@ -1,27 +1,27 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is written.
 
-use super::{Founding, Made, Walk, make, note_unnamed, objects};
+use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
 use crate::chaincode;
 use crate::diag::{Problem, Problems, Severity, Stop};
-use crate::lock::Memory;
+use crate::lock::LockPolicy;
 use crate::network::flow::updates;
-use crate::network::{Content, Growth, Network};
+use crate::network::{Content, Network, NodeChanges};
 use crate::output;
 use crate::project::Project;
 use crate::render::{Object, Secrets, Templates};
-use crate::store::{Keys, Making, Policy};
+use crate::store::{Generate, Keys, Policy};
 use std::collections::BTreeSet;
 
 /// Runs all stages without writing. Missing keys and blocks are generated in memory, so that later stages are checked too.
 pub fn rehearse(
     project: &Project,
-    memory: Memory,
+    lock_policy: LockPolicy,
     secrets: Secrets,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let made = made_in_memory(project, memory, secrets.keys(), problems)?;
-    objects(&made, templates, secrets, problems)
+    let generated = generate_in_memory(project, lock_policy, secrets.keys(), problems)?;
+    objects(&generated, templates, secrets, problems)
 }
 
 /// The result of a check.
@@ -30,7 +30,7 @@ pub struct Checked {
     /// How many objects would be rendered.
     pub objects: usize,
     /// Nodes that would be new in a network that already runs.
-    pub growth: Growth,
+    pub node_changes: NodeChanges,
     pub network: Network,
 }
 
@@ -40,34 +40,34 @@ pub fn check(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Checked, Stop> {
-    let made = made_in_memory(project, Memory::Counts, Keys::WhereAnyAre, problems)?;
-    let objects = objects(&made, templates, Secrets::Redact, problems)?;
-    chaincode::check_sources(&made.network, problems)?;
-    note_unnamed(project, &made.network, problems)?;
+    let generated = generate_in_memory(project, LockPolicy::Use, Keys::WhereAnyAre, problems)?;
+    let objects = objects(&generated, templates, Secrets::Redact, problems)?;
+    chaincode::check_sources(&generated.network, problems)?;
+    note_unnamed(project, &generated.network, problems)?;
     Ok(Checked {
         objects: objects.len(),
-        growth: made.growth,
-        network: made.network,
+        node_changes: generated.node_changes,
+        network: generated.network,
     })
 }
 
-fn made_in_memory(
+fn generate_in_memory(
     project: &Project,
-    memory: Memory,
+    lock_policy: LockPolicy,
     keys: Keys,
     problems: &mut Problems,
-) -> Result<Made, Stop> {
+) -> Result<Generated, Stop> {
     let policy = Policy {
-        making: Making::InMemory,
+        generate: Generate::InMemory,
         keys,
     };
-    let walk = Walk {
+    let options = RunOptions {
         policy,
-        memory,
+        lock_policy,
         founding: Founding::Own,
-        ..Walk::new(project, policy.making)
+        ..RunOptions::new(project, policy.generate)
     };
-    make(walk, problems)
+    generate(options, problems)
 }
 
 /// All images of a network and of its flows, sorted and without duplicates.
@@ -76,9 +76,9 @@ pub fn images(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<BTreeSet<String>, Stop> {
-    let made = made_in_memory(project, Memory::Counts, Keys::NotNeeded, problems)?;
-    let mut images = output::images(&objects(&made, templates, Secrets::Redact, problems)?);
-    let network = made.network;
+    let generated = generate_in_memory(project, LockPolicy::Use, Keys::NotNeeded, problems)?;
+    let mut images = output::images(&objects(&generated, templates, Secrets::Redact, problems)?);
+    let network = generated.network;
     // Peers start these themselves, so they are in no pod of the manifests.
     images.extend(
         network

@@ -6,7 +6,7 @@ use crate::diag::{Problems, Stop};
 use crate::fs::Mode;
 use crate::network::{Beginning, Channel, Network};
 use crate::project::Project;
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 use std::path::Path;
 
 /// The transaction that creates the only channel of this kind.
@@ -52,7 +52,7 @@ pub fn store_channel_transactions(
     if channels.is_empty() {
         return one_created(&network, project, problems).map(|_| Vec::new());
     }
-    let store = Store::open(&project.artifacts_store(), Making::Missing);
+    let store = Store::open(&project.artifacts_store(), Generate::Missing);
     let mut missing = Vec::new();
     for channel in channels {
         if !store.has(Path::new(&channel.transaction_file()))? {
@@ -64,16 +64,16 @@ pub fn store_channel_transactions(
 
 /// Adds files to the folder of artifacts. Fails if one exists.
 pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<String>, Stop> {
-    let store = Store::open(&project.artifacts_store(), Making::Missing);
-    let mut made = Vec::new();
+    let store = Store::open(&project.artifacts_store(), Generate::Missing);
+    let mut generated = Vec::new();
     for ArtifactFile { file, bytes } in files {
         store.add(Path::new(file), bytes, Mode::Public)?;
-        made.push(store.path(Path::new(file)).display().to_string());
+        generated.push(store.path(Path::new(file)).display().to_string());
     }
-    if !made.is_empty() {
+    if !generated.is_empty() {
         store.keep()?;
     }
-    Ok(made)
+    Ok(generated)
 }
 
 /// The transaction that sets the anchor peers of an org. The channel must have been created by a transaction.
@@ -85,7 +85,7 @@ pub fn anchors_transaction(
 ) -> Result<ArtifactFile, Stop> {
     let network = network(project, channel_purpose(hosts), problems)?;
     needs_ports(project, &network, hosts, problems)?;
-    let store = Store::open(&project.artifacts_store(), Making::Nothing);
+    let store = Store::open(&project.artifacts_store(), Generate::Never);
     let with_application = network
         .channels
         .iter()

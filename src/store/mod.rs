@@ -5,7 +5,7 @@ mod policy;
 #[cfg(test)]
 mod tests;
 
-pub use policy::{HasKeys, Keys, Making, Policy};
+pub use policy::{Generate, HasKeys, Keys, Policy};
 
 use crate::diag::{Code, Problem, Problems, Progress, Stop};
 use crate::fs::{self, Claim, Mode, NewFile, SecretBytes};
@@ -29,7 +29,7 @@ pub enum Added {
 #[derive(Debug)]
 pub struct Store {
     dir: PathBuf,
-    making: Making,
+    generate: Generate,
     /// New files, if they are not written to disk. Reads check here first.
     memory: Option<Mutex<BTreeMap<PathBuf, SecretBytes>>>,
 }
@@ -42,26 +42,26 @@ const KEEP: Duration = Duration::from_millis(100);
 
 impl Drop for Store {
     fn drop(&mut self) {
-        if self.making.writes() {
+        if self.generate.writes() {
             fs::remove_empty_dir(&self.scratch());
         }
     }
 }
 
 impl Store {
-    /// The store in `dir`, which may not exist yet. With [`Making::InMemory`], nothing is ever written.
-    pub fn open(dir: &Path, making: Making) -> Self {
-        let memory = (making == Making::InMemory).then(Mutex::default);
+    /// The store in `dir`, which may not exist yet. With [`Generate::InMemory`], nothing is ever written.
+    pub fn open(dir: &Path, generate: Generate) -> Self {
+        let memory = (generate == Generate::InMemory).then(Mutex::default);
         Self {
             dir: dir.to_path_buf(),
-            making,
+            generate,
             memory,
         }
     }
 
     /// What may be added to it.
-    pub fn making(&self) -> Making {
-        self.making
+    pub fn generate(&self) -> Generate {
+        self.generate
     }
 
     /// The full path of a file in the store, for messages.
@@ -153,7 +153,7 @@ impl Store {
 
     /// Fails if the store is not writable. Call it before generating anything that depends on the store.
     pub fn try_adding(&self) -> Result<(), fs::Error> {
-        if self.making.writes() {
+        if self.generate.writes() {
             fs::try_writing(&self.dir)
         } else {
             Ok(())
@@ -184,7 +184,7 @@ impl Store {
     ) -> Result<Option<Claim>, Stop> {
         let begun = Instant::now();
         let mut said = false;
-        while self.making.writes() {
+        while self.generate.writes() {
             if let Some(claim) = fs::claim(&self.dir)? {
                 return Ok(Some(claim));
             }
@@ -212,7 +212,7 @@ impl Store {
 
     /// Removes incomplete files of a killed run. The caller must have the claim.
     pub fn clean(&self) -> Result<(), fs::Error> {
-        if self.making.writes() {
+        if self.generate.writes() {
             fs::remove_dir(&self.scratch())
         } else {
             Ok(())

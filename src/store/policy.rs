@@ -2,19 +2,19 @@
 
 /// What a command may add to the stores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Making {
+pub enum Generate {
     /// Generate missing files, except those in `fabkube.lock`, which exist elsewhere.
     Missing,
     /// Generate nothing, and report missing files (`--frozen`).
-    Nothing,
+    Never,
     /// Generate missing files only in memory (`check`).
     InMemory,
 }
 
-impl Making {
+impl Generate {
     /// Whether anything may be written to disk.
     pub fn writes(self) -> bool {
-        self == Making::Missing
+        self == Generate::Missing
     }
 }
 
@@ -51,6 +51,6 @@ pub enum HasKeys {
 /// How a command uses the stores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Policy {
-    pub making: Making,
+    pub generate: Generate,
     pub keys: Keys,
 }

@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn an_existing_file_is_never_overwritten() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Making::Missing);
+    let store = Store::open(dir.path(), Generate::Missing);
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
@@ -27,7 +27,7 @@ fn a_claim_is_one_runs_and_leaves_no_trace() {
     drop(first);
     assert!(!folder.exists());
     let mut problems = Problems::new();
-    let claim = Store::open(&folder, Making::Nothing)
+    let claim = Store::open(&folder, Generate::Never)
         .claim(&mut problems, &crate::diag::Silent)
         .unwrap();
     assert!(claim.is_none() && problems.is_empty() && !folder.exists());
@@ -36,7 +36,7 @@ fn a_claim_is_one_runs_and_leaves_no_trace() {
 #[test]
 fn what_is_made_in_memory_is_read_back_and_leaves_the_disk_alone() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Making::InMemory);
+    let store = Store::open(dir.path(), Generate::InMemory);
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
@@ -48,7 +48,7 @@ fn what_is_made_in_memory_is_read_back_and_leaves_the_disk_alone() {
 #[test]
 fn a_new_folder_comes_whole_and_an_old_one_grows() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Making::Missing);
+    let store = Store::open(dir.path(), Generate::Missing);
     let file = |path: &'static str, bytes| NewFile {
         path: Path::new(path),
         bytes,
@@ -78,7 +78,7 @@ fn a_new_folder_comes_whole_and_an_old_one_grows() {
 #[test]
 fn a_replacement_is_put_together_aside() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Making::Missing);
+    let store = Store::open(dir.path(), Generate::Missing);
     let path = Path::new("signcerts/cert.pem");
     store.add(path, b"old", Mode::Public).unwrap();
     store.replace(path, b"new").unwrap();
@@ -95,7 +95,7 @@ fn a_replacement_is_put_together_aside() {
 fn a_file_whose_name_is_no_text_is_not_passed_over() {
     use std::os::unix::ffi::OsStrExt;
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Making::Missing);
+    let store = Store::open(dir.path(), Generate::Missing);
     store
         .add(
             Path::new(std::ffi::OsStr::from_bytes(b"Schl\xfcssel.pem")),
@@ -111,7 +111,7 @@ fn a_file_whose_name_is_no_text_is_not_passed_over() {
 fn a_secret_is_readable_by_its_owner_alone() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
-    Store::open(dir.path(), Making::Missing)
+    Store::open(dir.path(), Generate::Missing)
         .add(Path::new("key"), b"k", Mode::Secret)
         .unwrap();
     assert_eq!(

@@ -65,7 +65,7 @@ fn principal(principal: &Value) -> String {
     let role = text(&principal["role"]).to_lowercase();
     if let Some(role) = PrincipalRole::ALL
         .into_iter()
-        .find(|known| known.word() == role)
+        .find(|known| known.as_str() == role)
     {
         return Principal {
             msp_id: msp_id.to_owned(),

@@ -6,9 +6,9 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::diag::{Problems, Stop};
-use crate::pipeline::{self, Founding, Walk};
+use crate::pipeline::{self, Founding, RunOptions};
 use crate::project::Project;
-use crate::store::Making;
+use crate::store::Generate;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -50,7 +50,7 @@ impl Genesis {
     /// Returns the new files.
     fn blocks(&self, project: &Project, problems: &mut Problems) -> Result<Vec<String>, Stop> {
         let hosts = super::hosts(self.as_written);
-        let walk = Walk {
+        let options = RunOptions {
             purpose: pipeline::channel_purpose(hosts),
             names: super::names(hosts),
             founding: if self.found {
@@ -59,19 +59,19 @@ impl Genesis {
                 Founding::Own
             },
             progress: &Bar::new(),
-            ..Walk::new(project, Making::Missing)
+            ..RunOptions::new(project, Generate::Missing)
         };
         let target = match (&self.output, self.replace) {
             (Some(file), _) => file.clone(),
-            (None, true) => return Ok(vec![pipeline::replace_block(walk, problems)?]),
+            (None, true) => return Ok(vec![pipeline::replace_block(options, problems)?]),
             (None, false) => {
-                let made = pipeline::make(walk, problems)?;
-                report::made(&project.crypto_store(), made.material.made());
-                return Ok(made.artifacts.made().to_vec());
+                let generated = pipeline::generate(options, problems)?;
+                report::made(&project.crypto_store(), generated.material.made());
+                return Ok(generated.artifacts.made().to_vec());
             }
         };
         check_output(&target, "a block", problems)?;
-        let keys = pipeline::channel_keys(walk, problems)?;
+        let keys = pipeline::channel_keys(options, problems)?;
         report::made(&project.crypto_store(), keys.material.made());
         let block = pipeline::fresh_block(&keys, hosts, problems)?;
         super::written(&target, &block)

@@ -7,9 +7,9 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use crate::diag::{Problems, Stop};
 use crate::fs::{self, Mode};
-use crate::pipeline::{self, Walk};
+use crate::pipeline::{self, RunOptions};
 use crate::project::ChannelChoice;
-use crate::store::Making;
+use crate::store::Generate;
 use clap::ValueEnum;
 use std::path::{Path, PathBuf};
 
@@ -159,23 +159,23 @@ impl Update {
             Some(Only::Orgs) => Extent::Orgs,
             None => Extent::Everything,
         };
-        let updates = |making, problems: &mut Problems| {
-            let walk = Walk {
+        let updates = |generate, problems: &mut Problems| {
+            let options = RunOptions {
                 purpose: pipeline::channel_purpose(hosts),
                 names: super::names(hosts),
                 progress: &Bar::new(),
-                ..Walk::new(&project, making)
+                ..RunOptions::new(&project, generate)
             };
-            pipeline::channel_updates(walk, current, extent, form, problems)
+            pipeline::channel_updates(options, current, extent, form, problems)
         };
         // Try it in memory first, so that no keys are generated for an impossible update.
-        let tried = updates(Making::InMemory, problems)?;
+        let tried = updates(Generate::InMemory, problems)?;
         if tried.material.made().is_empty() {
             return Ok(tried.updates);
         }
         self.check_output(problems, tried.updates.len())?;
         problems.clear();
-        let done = updates(Making::Missing, problems)?;
+        let done = updates(Generate::Missing, problems)?;
         report::made(&project.crypto_store(), done.material.made());
         Ok(done.updates)
     }

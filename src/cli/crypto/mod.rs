@@ -9,10 +9,10 @@ use super::project_args::ProjectArgs;
 use super::report;
 use crate::crypto::Names;
 use crate::diag::count;
-use crate::lock::Memory;
+use crate::lock::LockPolicy;
 use crate::network::Purpose;
-use crate::pipeline::{self, KeyedNetwork, Walk};
-use crate::store::Making;
+use crate::pipeline::{self, KeyedNetwork, RunOptions};
+use crate::store::Generate;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
@@ -21,7 +21,7 @@ pub enum Command {
     ///
     /// Existing files are never changed. `fabkube render` does the same when it needs keys.
     #[command(after_help = "Examples:\n  fabkube crypto generate")]
-    Generate(Generate),
+    Generate(GenerateArgs),
     /// List all certificates of the network and when they expire
     #[command(
         after_help = "Examples:\n  fabkube crypto list\n  fabkube crypto list --expiring 90d"
@@ -42,7 +42,7 @@ pub enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Generate {
+pub struct GenerateArgs {
     /// Start a new network with a new fabkube.lock, and generate missing keys
     #[arg(long)]
     new_network: bool,
@@ -59,23 +59,23 @@ impl Command {
     }
 }
 
-impl Generate {
+impl GenerateArgs {
     fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = args.project(None);
-        let memory = if self.new_network {
-            Memory::BeginsAnew
+        let lock_policy = if self.new_network {
+            LockPolicy::Replace
         } else {
-            Memory::Counts
+            LockPolicy::Use
         };
-        let walk = Walk {
-            memory,
+        let options = RunOptions {
+            lock_policy,
             purpose: Purpose::Keys,
             names: Names::Unchecked,
             progress: &Bar::new(),
-            ..Walk::new(&project, Making::Missing)
+            ..RunOptions::new(&project, Generate::Missing)
         };
         let KeyedNetwork { network, material } = args.reported(|problems| {
-            let keyed = pipeline::keys(walk, problems)?;
+            let keyed = pipeline::keys(options, problems)?;
             pipeline::note_unnamed(&project, &keyed.network, problems)?;
             Ok(keyed)
         })?;

@@ -1,7 +1,7 @@
 //! Checks what Fabric and Go require of members' certificates besides issuer and dates, including what Fabric checks only when an
 //! identity is used (`fabric/msp/mspimplvalidate.go`).
 
-use super::{Check, judged_for, reissue_help};
+use super::{Check, reissue_help, with_severity_for};
 use crate::crypto::certificate::{Certificate, KeyKind};
 use crate::crypto::chains::Fault;
 use crate::crypto::found::{FoundMember, FoundPair};
@@ -21,7 +21,7 @@ impl Check<'_> {
         code: Code,
         message: String,
     ) -> Problem {
-        judged_for(member, Problem::new(code, message).at(&self.place(pair)))
+        with_severity_for(member, Problem::new(code, message).at(&self.place(pair)))
     }
 
     pub(super) fn key_kind(&self, member: Member<'_>, pair: &FoundPair) -> Option<Problem> {

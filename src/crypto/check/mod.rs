@@ -252,7 +252,8 @@ impl<'a> Check<'a> {
             .filter(|finding| !self.findings.contains(finding))
             .map(|finding| self.problem_of(finding, &dir));
         let all = problems.iter().cloned().chain(own);
-        all.map(|problem| judged_for(member, problem)).collect()
+        all.map(|problem| with_severity_for(member, problem))
+            .collect()
     }
 
     fn member(&self, index: usize, member: Member<'_>, found: &FoundMember) -> Vec<Problem> {
@@ -273,7 +274,7 @@ impl<'a> Check<'a> {
             let mut stranger = self.issued(pair, usage);
             // Flows sign as the administrator.
             if !matches!(member, Member::User(user) if user.admin) {
-                stranger = stranger.map(|problem| judged_for(member, problem));
+                stranger = stranger.map(|problem| with_severity_for(member, problem));
             }
             let known = stranger.is_none();
             problems.extend(stranger);
@@ -311,7 +312,7 @@ impl<'a> Check<'a> {
 }
 
 /// The problem as it counts for a member: nodes run even if a user's certificates are wrong.
-fn judged_for(member: Member<'_>, mut problem: Problem) -> Problem {
+fn with_severity_for(member: Member<'_>, mut problem: Problem) -> Problem {
     if matches!(member, Member::User(_)) && problem.severity == Severity::Error {
         problem.severity = Severity::Warning;
     }

@@ -252,7 +252,7 @@ impl Reader<'_> {
     fn public(&mut self, path: &Path) -> Result<Option<Vec<u8>>, Stop> {
         let bytes = self.store.read(path)?;
         if let Some(bytes) = &bytes {
-            msp::judge_public(self.store, path, bytes, &mut self.problems);
+            msp::check_public(self.store, path, bytes, &mut self.problems);
         }
         Ok(bytes)
     }
@@ -272,7 +272,7 @@ impl Reader<'_> {
         for SecretFile { name, bytes } in msp::files_with_keys(self.store, &dir)? {
             let path = dir.join(name);
             if path == expected || certificate::is_meant_as_certificate(bytes.expose()) {
-                msp::judge_public(self.store, &path, bytes.expose(), &mut self.problems);
+                msp::check_public(self.store, &path, bytes.expose(), &mut self.problems);
                 above.extend(msp::split(&path, bytes.expose()));
                 // The MSP usually contains the same file, which is parsed already.
                 let in_msp = roots_of_msp

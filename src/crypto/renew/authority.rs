@@ -33,7 +33,7 @@ impl Renewal<'_> {
             let is_it = |name: &String| is_called(name, org, found, authority);
             let chosen = authorities.iter().any(is_it);
             if !chosen {
-                self.judge_end(&name, org, found, authority, problems);
+                self.check_end(&name, org, found, authority, problems);
                 return None;
             }
             let pair = found.authority(authority);
@@ -63,7 +63,7 @@ impl Renewal<'_> {
     }
 
     /// Reports a CA that expires within the requested time.
-    fn judge_end(
+    fn check_end(
         &self,
         name: &str,
         org: &Org,

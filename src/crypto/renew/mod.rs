@@ -1,7 +1,7 @@
 //! Renews certificates for existing keys. `reissue` builds the new certificates, and only `replace` replaces files of the store.
 
 mod authority;
-mod judge;
+mod checks;
 mod replace;
 
 use super::bundle;
@@ -14,7 +14,7 @@ use super::missing::Obstacle;
 use super::ou_config::OuConfig;
 use super::plan::{Member, Profile, Usage};
 use super::reissue::OldNames;
-use super::{Request, memory};
+use super::{Request, recorded};
 use crate::diag::{Code, Place, Problem, Problems, Progress, Stop, more};
 use crate::network::{NodeOus, Org, OrgKind, Role};
 use rayon::prelude::*;
@@ -81,13 +81,13 @@ pub fn renew(
 ) -> Result<Vec<Renewed>, Stop> {
     let Request { network, store, .. } = *request;
     let found = found::read(network, store, problems)?;
-    let without_ca = memory::judge(request, &found, problems)?;
+    let without_ca = recorded::check(request, &found, problems)?;
     let renewal = Renewal {
         request,
         choice,
         now: issue::now(),
     };
-    renewal.judge_names(&found, problems);
+    renewal.check_names(&found, problems);
     let here: Vec<(&Org, &FoundOrg, [Option<Certificate>; 2])> = network
         .orgs
         .iter()
@@ -175,7 +175,7 @@ impl<'a> Renewal<'a> {
         let mut jobs = Vec::new();
         let gets_roles = self.gets_roles(org, found);
         if gets_roles {
-            self.judge_roles(org, found, problems);
+            self.check_roles(org, found, problems);
         }
         for (authority, renewed) in Usage::BOTH.into_iter().zip(authorities) {
             let pair = found.authority(authority);
@@ -249,7 +249,7 @@ impl<'a> Renewal<'a> {
             }
         }
         for job in &jobs {
-            self.judge(job, problems);
+            self.check(job, problems);
         }
         jobs
     }
@@ -259,7 +259,7 @@ impl<'a> Renewal<'a> {
         self.choice.missing_roles
             && org.node_ous != NodeOus::Off
             && !found.msp.cacerts.is_empty()
-            && !OuConfig::of_judged(found.msp.config.as_ref()).has_node_ous()
+            && !OuConfig::read_unchecked(found.msp.config.as_ref()).has_node_ous()
     }
 
     fn is_chosen(&self, member: Member<'_>, found: &FoundMember, usage: Usage) -> bool {

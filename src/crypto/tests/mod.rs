@@ -1,6 +1,6 @@
 //! Tests for the whole module, with a store in a temporary folder.
 
-mod making;
+mod generating;
 mod refusing;
 mod renewing;
 
@@ -25,7 +25,7 @@ pub struct Case {
     dir: tempfile::TempDir,
     pub lock: Lock,
     pub pinned: Vec<Pinned>,
-    making: Making,
+    generate: Generate,
     pub keys: Keys,
 }
 
@@ -37,7 +37,7 @@ impl Case {
             dir: tempfile::tempdir().unwrap(),
             lock: Lock::default(),
             pinned: vec![],
-            making: Making::Missing,
+            generate: Generate::Missing,
             keys: Keys::Needed,
         }
     }
@@ -48,7 +48,7 @@ impl Case {
         let (files, lock) = MADE.get_or_init(|| {
             let mut lock = Lock::default();
             let case = Self::empty();
-            case.provide().remember(&case.network, &mut lock);
+            case.generate().remember(&case.network, &mut lock);
             (
                 case.files()
                     .into_iter()
@@ -72,9 +72,9 @@ impl Case {
     }
 
     pub fn run(&self) -> (Result<Material, Stop>, Problems) {
-        let store = Store::open(self.dir.path(), self.making);
+        let store = Store::open(self.dir.path(), self.generate);
         let policy = Policy {
-            making: self.making,
+            generate: self.generate,
             keys: self.keys,
         };
         let request = Request {
@@ -83,11 +83,11 @@ impl Case {
             ..Request::new(&self.network, &store, &self.lock)
         };
         let mut problems = Problems::new();
-        let result = judge(&request, &mut problems).and_then(|judged| judged.provide(&Silent));
+        let result = check(&request, &mut problems).and_then(|checked| checked.generate(&Silent));
         (result, problems)
     }
 
-    pub fn provide(&self) -> Material {
+    pub fn generate(&self) -> Material {
         let (result, problems) = self.run();
         assert!(problems.is_empty(), "{problems:#?}");
         result.unwrap()

@@ -6,7 +6,7 @@ use super::*;
 fn the_ca_that_is_remembered_may_be_any_of_the_msp() {
     let mut case = Case::made();
     let other = Case::of(&vec![]);
-    other.provide();
+    other.generate();
     let org = "peerOrganizations/org1.example.com";
     let files: Vec<_> = case
         .files()
@@ -20,21 +20,21 @@ fn the_ca_that_is_remembered_may_be_any_of_the_msp() {
     case.overwrite(&format!("{org}/msp/cacerts/a.pem"), &root);
     let known = std::mem::take(&mut case.lock);
     let mut lock = Lock::default();
-    case.provide().remember(&case.network, &mut lock);
+    case.generate().remember(&case.network, &mut lock);
     assert_eq!(
         lock, known,
         "the pin is of the CA that issued to the members"
     );
     case.lock = known.clone();
-    case.provide().remember(&case.network, &mut lock);
+    case.generate().remember(&case.network, &mut lock);
     assert_eq!(lock, known);
     files
         .iter()
         .for_each(|(path, (bytes, _))| case.overwrite(path.to_str().unwrap(), bytes));
-    case.provide();
+    case.generate();
     // Nobody trusts certificates of a CA that the MSP does not contain.
     let stranger = Case::empty();
-    stranger.provide();
+    stranger.generate();
     for file in ["ca/ca.org1.example.com-cert.pem", "ca/priv_sk"] {
         case.overwrite(
             &format!("{org}/{file}"),
@@ -94,7 +94,7 @@ fn a_pinned_key_may_be_an_orderers_that_left_the_network() {
     }];
     case.network.orgs[0].nodes.remove(0);
     case.network.channels.clear();
-    case.provide();
+    case.generate();
 }
 
 #[test]

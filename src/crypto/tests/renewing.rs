@@ -6,10 +6,10 @@ use time::{Duration, OffsetDateTime};
 /// Renews certificates, and returns them or the codes of the problems.
 fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
     let policy = Policy {
-        making: Making::Nothing,
+        generate: Generate::Never,
         keys: case.keys,
     };
-    let store = Store::open(case.dir.path(), Making::Missing);
+    let store = Store::open(case.dir.path(), Generate::Missing);
     let request = Request {
         policy,
         ..Request::new(&case.network, &store, &case.lock)
@@ -80,7 +80,7 @@ fn all_that_ends_soon_is_renewed_but_cas_and_no_key_changes() {
         before[Path::new(&format!("{PEER}/tls/server.crt"))].0
     );
     // The new certificates pass all checks.
-    case.provide();
+    case.generate();
 }
 
 const ORG: &str = "peerOrganizations/org1.example.com";
@@ -89,7 +89,7 @@ const ORG: &str = "peerOrganizations/org1.example.com";
 fn without_node_ous() -> (Case, String) {
     let mut case = Case::empty();
     case.network.orgs[1].node_ous = NodeOus::Off;
-    case.provide();
+    case.generate();
     (case, "Admin@org1.example.com".to_owned())
 }
 
@@ -137,7 +137,7 @@ fn an_administrators_new_certificate_comes_beside_the_old_where_channels_know_th
         admincerts(&case.files()).len(),
         admincerts(&interim).len() + 4
     );
-    case.provide();
+    case.generate();
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn what_fabkube_issued_is_told_from_what_cryptogen_did() {
     let issued = |case: &Case| {
         issued(
             &case.network,
-            &Store::open(case.dir.path(), Making::Nothing),
+            &Store::open(case.dir.path(), Generate::Never),
         )
         .unwrap()
     };

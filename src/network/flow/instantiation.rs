@@ -15,7 +15,7 @@ pub(super) fn instantiation(
         .installs
         .iter()
         .find_map(|install| match &install.content {
-            Content::Source { language, .. } => Some(language.word()),
+            Content::Source { language, .. } => Some(language.as_str()),
             Content::Service { .. } | Content::Job { .. } => None,
         })?;
     if !running.iter().any(|member| member.id == org.id) {

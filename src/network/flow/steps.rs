@@ -100,7 +100,7 @@ pub enum Action {
 
 impl Action {
     /// The word in the names of Jobs.
-    fn word(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         match self {
             Action::JoinOrderers => "orderers",
             Action::JoinPeers => "peers",
@@ -187,7 +187,7 @@ impl Step {
         Self {
             name: names::job(
                 &network.name,
-                &format!("{}-{}", org.name, action.word()),
+                &format!("{}-{}", org.name, action.as_str()),
                 run.mark,
             ),
             action,

@@ -174,8 +174,8 @@ fn step(
         ),
         ("ORDERERS", orderers(network)),
         ("CONSENTERS", consenters(network, channels)),
-        ("ORIGIN", choice.origin.word().to_owned()),
-        ("END", choice.end.word().to_owned()),
+        ("ORIGIN", choice.origin.as_str().to_owned()),
+        ("END", choice.end.as_str().to_owned()),
         ("FABKUBE", format!("{TOOLS}/fabkube")),
     ];
     let mut step = Step::new(network, org, Action::UpdateChannels, run, image).with_env(variables);
@@ -235,7 +235,7 @@ pub fn file_of(channel: &Channel) -> String {
 
 impl Origin {
     /// The script's word.
-    fn word(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         match self {
             Origin::Wanted => "wanted",
             Origin::Given => "given",
@@ -245,7 +245,7 @@ impl Origin {
 
 impl End {
     /// The script's word.
-    fn word(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         match self {
             End::Sent => "sent",
             End::Printed => "printed",

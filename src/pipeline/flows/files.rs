@@ -9,7 +9,7 @@ use crate::network::flow::chaincodes;
 use crate::network::flow::elsewhere;
 use crate::network::flow::steps::{self, PublicFiles, Steps};
 use crate::network::{Chaincode, Channel, Network, Org, OrgKind, OrgRoot};
-use crate::pipeline::Made;
+use crate::pipeline::Generated;
 use crate::yaml::Value;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -61,12 +61,12 @@ pub(super) fn public_files(
 
 /// The genesis block of a channel, or the transactions that create it and set its anchor peers.
 pub(super) fn of_channel(
-    made: &Made,
+    generated: &Generated,
     channel: &Channel,
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, String>, Stop> {
     let text = |bytes: &[u8]| BASE64_STANDARD.encode(bytes);
-    if let Some(block) = made
+    if let Some(block) = generated
         .artifacts
         .blocks
         .iter()
@@ -80,9 +80,9 @@ pub(super) fn of_channel(
             channel,
         )?)?),
     )]);
-    for org in with_anchors(&made.network, channel) {
+    for org in with_anchors(&generated.network, channel) {
         let of = AnchorsOf {
-            network: &made.network,
+            network: &generated.network,
             org,
             hosts: Hosts::Deployed,
             was_created: true,
@@ -110,10 +110,10 @@ pub(super) fn with_anchors<'n>(
 }
 
 /// The ConfigMaps with the TLS root certificates of all orgs.
-pub(super) fn all_roots(made: &Made) -> Result<ConfigMaps, Stop> {
-    let Made {
+pub(super) fn all_roots(generated: &Generated) -> Result<ConfigMaps, Stop> {
+    let Generated {
         network, material, ..
-    } = made;
+    } = generated;
     Ok([
         (
             steps::orderers_roots(network),

@@ -2,7 +2,7 @@
 
 mod files;
 
-use super::{KeyedNetwork, Made, Walk, keys_of, make, network, network_remembered};
+use super::{Generated, KeyedNetwork, RunOptions, generate, keys_of, network, network_with_lock};
 use crate::chaincode;
 use crate::channel::{self, Encoding, Extent, Hosts, Signable};
 use crate::diag::{Code, Problems, Stop};
@@ -60,8 +60,8 @@ pub fn flow(
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     // A flow only uses existing keys and blocks.
-    let made = make(Walk::of_existing(project), problems)?;
-    objects(&made, flow, run, templates, problems)
+    let generated = generate(RunOptions::of_existing(project), problems)?;
+    objects(&generated, flow, run, templates, problems)
 }
 
 /// The objects of a flow that updates channels.
@@ -76,8 +76,8 @@ pub fn update(
         choice,
         run,
     } = flow;
-    let walk = Walk::of_existing(project);
-    let mut network = network_remembered(project, walk.memory, walk.purpose, problems)?;
+    let options = RunOptions::of_existing(project);
+    let mut network = network_with_lock(project, options.lock_policy, options.purpose, problems)?;
     let replaced = match change {
         ChannelChange::Replacing(name) => {
             Some(replacement::replaced(&network, name, choice, problems)?)
@@ -85,7 +85,7 @@ pub fn update(
         ChannelChange::ToFiles(_) | ChannelChange::Given(_) => None,
     };
     let foreign = channel::without_foreign(&mut network, None, problems)?;
-    let KeyedNetwork { network, material } = keys_of(walk, network, problems)?;
+    let KeyedNetwork { network, material } = keys_of(options, network, problems)?;
     if let ChannelChange::Given(update) = change {
         update.check_known(&network, problems)?;
     }
@@ -152,9 +152,9 @@ pub fn backup(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let walk = Walk::of_existing(project);
-    let network = network_remembered(project, walk.memory, walk.purpose, problems)?;
-    let KeyedNetwork { network, material } = keys_of(walk, network, problems)?;
+    let options = RunOptions::of_existing(project);
+    let network = network_with_lock(project, options.lock_policy, options.purpose, problems)?;
+    let KeyedNetwork { network, material } = keys_of(options, network, problems)?;
     let identity = |orgs: &[OrgId]| material.public().fingerprint(orgs);
     let backup = backups::backup(&network, &identity, choice, run, problems)?;
     render::flow(
@@ -167,21 +167,21 @@ pub fn backup(
 /// The objects that populate a network and restart its changed nodes. Their names contain a hash of their content, because a Job
 /// cannot be changed: applying the same Jobs again does nothing, and changed ones run.
 pub fn populate(
-    made: &Made,
+    generated: &Generated,
     deployed: &[Object],
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let mut objects = populate_steps(made, templates, problems)?;
-    if made.network.nodes().next().is_some() {
-        objects.extend(roll_changed(made, deployed, templates, problems)?);
+    let mut objects = populate_steps(generated, templates, problems)?;
+    if generated.network.nodes().next().is_some() {
+        objects.extend(roll_changed(generated, deployed, templates, problems)?);
     }
     Ok(objects)
 }
 
 /// The restart of changed nodes. Its names also change with any StatefulSet, so that it runs again.
 fn roll_changed(
-    made: &Made,
+    generated: &Generated,
     deployed: &[Object],
     templates: &Templates,
     problems: &mut Problems,
@@ -197,8 +197,8 @@ fn roll_changed(
             mark,
             timeout: steps::PATIENCE,
         };
-        let roll = roll::roll(&made.network, choice, run, problems)?;
-        let scope = render::roll_scope(&roll, &made.network);
+        let roll = roll::roll(&generated.network, choice, run, problems)?;
+        let scope = render::roll_scope(&roll, &generated.network);
         render::flow(&scope, templates, problems)
     };
     let sets = deployed
@@ -215,21 +215,21 @@ fn mark(text: &str) -> String {
 
 /// Joins the channels and defines the chaincodes.
 fn populate_steps(
-    made: &Made,
+    generated: &Generated,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let text: String = populate_as("0", made, templates, problems)?
+    let text: String = populate_as("0", generated, templates, problems)?
         .iter()
         .map(Object::text)
         .collect();
-    populate_as(&mark(&text), made, templates, problems)
+    populate_as(&mark(&text), generated, templates, problems)
 }
 
 /// The same, with a given suffix of the names.
 fn populate_as(
     mark: &str,
-    made: &Made,
+    generated: &Generated,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
@@ -243,7 +243,7 @@ fn populate_as(
     let mut all: Vec<Object> = Vec::new();
     for flow in [channels, chaincodes] {
         let mut found = Problems::new();
-        let objects = objects(made, flow, run, templates, &mut found);
+        let objects = objects(generated, flow, run, templates, &mut found);
         // A flow without any steps is not an error here.
         if found.iter().any(|problem| problem.code == Code::FK0762) {
             continue;
@@ -269,74 +269,82 @@ struct FlowParts {
 }
 
 fn objects(
-    made: &Made,
+    generated: &Generated,
     flow: Flow<'_>,
     run: Run<'_>,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     let FlowParts { steps, known } = match flow {
-        Flow::Channels(choice) => of_channels(made, choice, run, problems)?,
-        Flow::Chaincodes(choice) => of_chaincodes(made, choice, run, problems)?,
+        Flow::Channels(choice) => of_channels(generated, choice, run, problems)?,
+        Flow::Chaincodes(choice) => of_chaincodes(generated, choice, run, problems)?,
         Flow::Calls(choice) => FlowParts {
-            steps: calls::calls(&made.network, choice, run, problems)?,
-            known: all_roots(made)?,
+            steps: calls::calls(&generated.network, choice, run, problems)?,
+            known: all_roots(generated)?,
         },
     };
     steps.check(problems);
     problems.stop_on_errors()?;
-    let files = public_files(&made.network, &steps, &known);
-    let scope = render::steps_scope(&steps, &files, &made.network, &made.material);
+    let files = public_files(&generated.network, &steps, &known);
+    let scope = render::steps_scope(&steps, &files, &generated.network, &generated.material);
     render::flow(&scope, templates, problems)
 }
 
 fn of_channels(
-    made: &Made,
+    generated: &Generated,
     choice: channels::Choice<'_>,
     run: Run<'_>,
     problems: &mut Problems,
 ) -> Result<FlowParts, Stop> {
-    let steps = channels::channels(&made.network, choice, run, problems)?;
+    let steps = channels::channels(&generated.network, choice, run, problems)?;
     let mut known = ConfigMaps::new();
-    for channel in made
+    for channel in generated
         .network
         .channels
         .iter()
         .filter(|channel| channel.begins_with != Beginning::SystemBlock)
     {
         let of_name = known
-            .entry(channels::files_of(&made.network, channel))
+            .entry(channels::files_of(&generated.network, channel))
             .or_default();
-        of_name.append(&mut of_channel(made, channel, problems)?);
+        of_name.append(&mut of_channel(generated, channel, problems)?);
     }
     known.insert(
-        steps::orderers_roots(&made.network),
-        roots(&made.network, OrgKind::Orderer, made.material.public())?,
+        steps::orderers_roots(&generated.network),
+        roots(
+            &generated.network,
+            OrgKind::Orderer,
+            generated.material.public(),
+        )?,
     );
     Ok(FlowParts { steps, known })
 }
 
 fn of_chaincodes(
-    made: &Made,
+    generated: &Generated,
     choice: chaincodes::Choice<'_>,
     run: Run<'_>,
     problems: &mut Problems,
 ) -> Result<FlowParts, Stop> {
     let mut known = ConfigMaps::new();
     let mut packages = Vec::new();
-    for chaincode in made
+    for chaincode in generated
         .network
         .chaincodes
         .iter()
-        .filter(|one| choice.takes(one) && chaincodes::is_installed(&made.network, one))
+        .filter(|one| choice.takes(one) && chaincodes::is_installed(&generated.network, one))
     {
         for install in &chaincode.installs {
-            let Some(package) =
-                chaincode::pack(chaincode, install, Some(made.material.public()), problems)?
+            let Some(package) = chaincode::pack(
+                chaincode,
+                install,
+                Some(generated.material.public()),
+                problems,
+            )?
             else {
                 continue;
             };
-            let org = made.network.org(install.org);
+            let org = generated.network.org(install.org);
             let packaged = Packaged {
                 org: install.org,
                 chaincode: chaincode.name.clone(),
@@ -348,7 +356,7 @@ fn of_chaincodes(
                 packaged.file.clone(),
                 BASE64_STANDARD.encode(&package.bytes),
             )]);
-            known.insert(chaincodes::files_of(&made.network, &packaged), data);
+            known.insert(chaincodes::files_of(&generated.network, &packaged), data);
             packages.push(packaged);
         }
     }
@@ -360,12 +368,12 @@ fn of_chaincodes(
         list: &packages,
         encoded: &encoded,
     };
-    let steps = chaincodes::chaincodes(&made.network, packages, choice, run, problems)?;
+    let steps = chaincodes::chaincodes(&generated.network, packages, choice, run, problems)?;
     known.insert(
-        chaincodes::collections_of(&made.network),
-        collections(&made.network),
+        chaincodes::collections_of(&generated.network),
+        collections(&generated.network),
     );
-    known.append(&mut all_roots(made)?);
+    known.append(&mut all_roots(generated)?);
     Ok(FlowParts { steps, known })
 }
 

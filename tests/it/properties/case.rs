@@ -6,11 +6,11 @@ use crate::support::Project;
 use fabkube::cluster_config::{Hosts, Outside, rewrites};
 use fabkube::crypto::Names;
 use fabkube::diag::{Problems, Silent};
-use fabkube::lock::Memory;
+use fabkube::lock::LockPolicy;
 use fabkube::network::Purpose;
-use fabkube::pipeline::{self, Founding, Made, Walk};
+use fabkube::pipeline::{self, Founding, Generated, RunOptions};
 use fabkube::render::{Object, Secrets, Templates};
-use fabkube::store::{Keys, Making, Policy};
+use fabkube::store::{Generate, Keys, Policy};
 use rayon::prelude::*;
 
 /// How many networks are made up.
@@ -38,7 +38,7 @@ pub struct Case {
     /// Secrets that the user brings.
     pub brought: Vec<&'static str>,
     pub folder: Project,
-    pub made: Made,
+    pub made: Generated,
     pub objects: Vec<Object>,
     pub cluster: Cluster,
 }
@@ -110,7 +110,7 @@ fn case(
     brought: Vec<&'static str>,
     files: impl Fn() -> String,
 ) -> Case {
-    let made = make(&folder, Making::Missing, Keys::Needed, &|| {
+    let made = make(&folder, Generate::Missing, Keys::Needed, &|| {
         format!("{name}\n{}", files())
     });
     let objects = objects(&made, Secrets::Include);
@@ -129,19 +129,24 @@ fn case(
 }
 
 /// Whatever a run of `render` makes of a folder; `context` is for whoever reads a failure.
-pub fn make(folder: &Project, making: Making, keys: Keys, context: &dyn Fn() -> String) -> Made {
+pub fn make(
+    folder: &Project,
+    generate: Generate,
+    keys: Keys,
+    context: &dyn Fn() -> String,
+) -> Generated {
     let mut problems = Problems::new();
-    let policy = Policy { making, keys };
-    let walk = Walk {
+    let policy = Policy { generate, keys };
+    let options = RunOptions {
         project: &in_folder(folder),
         policy,
-        memory: Memory::Counts,
+        lock_policy: LockPolicy::Use,
         purpose: Purpose::Deployment,
         names: Names::Checked,
         founding: Founding::Own,
         progress: &Silent,
     };
-    let made = pipeline::make(walk, &mut problems);
+    let made = pipeline::generate(options, &mut problems);
     made.unwrap_or_else(|stop| {
         panic!(
             "{stop}: {}\n{}",
@@ -156,7 +161,7 @@ pub fn make(folder: &Project, making: Making, keys: Keys, context: &dyn Fn() -> 
 }
 
 /// What is rendered of it.
-pub fn objects(made: &Made, secrets: Secrets) -> Vec<Object> {
+pub fn objects(made: &Generated, secrets: Secrets) -> Vec<Object> {
     pipeline::objects(made, &Templates::built_in(), secrets, &mut Problems::new()).unwrap()
 }
 

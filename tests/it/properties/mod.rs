@@ -12,7 +12,7 @@ use crate::generated;
 use crate::support::Project;
 use case::{for_all, in_folder};
 use fabkube::diag::{Problems, Stop};
-use fabkube::lock::Memory;
+use fabkube::lock::LockPolicy;
 use fabkube::network::Purpose;
 use fabkube::pipeline;
 use fabkube::render::{Secrets, Templates};
@@ -91,7 +91,7 @@ fn no_damaged_file_makes_it_panic_or_fail_otherwise() {
             // Now and then the whole line.
             0 => pipeline::rehearse(
                 &in_folder(&folder),
-                Memory::Counts,
+                LockPolicy::Use,
                 Secrets::Redact,
                 &Templates::built_in(),
                 &mut problems,

@@ -1,9 +1,9 @@
 //! Private keys and passwords are in Secrets, once, and in nothing that is printed.
 
 use super::case::{Case, make, objects};
-use fabkube::pipeline::Made;
+use fabkube::pipeline::Generated;
 use fabkube::render::{Object, Secrets};
-use fabkube::store::{Keys, Making};
+use fabkube::store::{Generate, Keys};
 use std::collections::BTreeSet;
 
 /// What all private keys look like.
@@ -157,7 +157,7 @@ pub fn modes_agree(case: &Case) {
             .map(|object| object.text().to_owned())
             .collect::<Vec<String>>()
     };
-    let of_mode = |made: &Made, secrets: Secrets| text(&objects(made, secrets));
+    let of_mode = |made: &Generated, secrets: Secrets| text(&objects(made, secrets));
     let (omitted, only) = (of_mode(made, Secrets::Omit), of_mode(made, Secrets::Only));
     let both: BTreeSet<&String> = omitted.iter().chain(&only).collect();
     assert_eq!(both, text(included).iter().collect(), "{name}");
@@ -176,7 +176,7 @@ pub fn modes_agree(case: &Case) {
             std::fs::remove_file(folder.path().join(&path)).unwrap();
         }
     }
-    let without = make(folder, Making::Nothing, Keys::NotNeeded, &|| {
+    let without = make(folder, Generate::Never, Keys::NotNeeded, &|| {
         format!("{name}, without keys")
     });
     assert_eq!(

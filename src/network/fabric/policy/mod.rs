@@ -161,7 +161,7 @@ pub struct Principal {
 
 impl fmt::Display for Principal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.msp_id, self.role.word())
+        write!(f, "{}.{}", self.msp_id, self.role.as_str())
     }
 }
 
@@ -192,7 +192,7 @@ impl PrincipalRole {
     }
 
     /// As policy strings spell it.
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             PrincipalRole::Member => "member",
             PrincipalRole::Admin => "admin",

@@ -242,7 +242,7 @@ fn asking(rounds: &[Round], volumes: &Volumes<'_>) -> Round {
     for copy in rounds.iter().flat_map(|round| &round.copies) {
         let state = match volumes.choice.direction {
             Direction::Save => "unused",
-            Direction::Restore => copy.need.word(),
+            Direction::Restore => copy.need.as_str(),
         };
         // All orderers need the same volume, so the set contains it once.
         lists

@@ -48,7 +48,7 @@ pub enum Need {
 
 impl Need {
     /// The scripts' word.
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Need::Needed => "needed",
             Need::New => "new",

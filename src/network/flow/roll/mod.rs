@@ -83,7 +83,7 @@ enum When {
 
 impl When {
     /// The script's word.
-    fn word(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         match self {
             When::Changed => "changed",
             When::Always => "always",
@@ -140,7 +140,7 @@ pub fn roll(
         let node = rolled.node;
         let org = &network.org(node.id.org()).name;
         let (name, namespace) = (&node.name, &node.namespace);
-        format!("{name} {namespace} {} {org}\n", rolled.when.word())
+        format!("{name} {namespace} {} {org}\n", rolled.when.as_str())
     };
     Ok(Roll {
         engine: run.engine,
@@ -197,7 +197,7 @@ impl Rolled<'_> {
             )
         });
         let metrics = metrics(self.node, network);
-        format!("{name} {namespace} {} {metrics}{tls}\n", self.when.word())
+        format!("{name} {namespace} {} {metrics}{tls}\n", self.when.as_str())
     }
 }
 

@@ -62,7 +62,7 @@ pub fn genesis(network: &str) -> String {
 
 /// Objects for all peers of an org, `<org>-peers`, or for all orderers of an org or network, `<org>-orderers`.
 pub fn nodes(whose: &str, role: Role) -> String {
-    format!("{whose}-{}s", role.word())
+    format!("{whose}-{}s", role.as_str())
 }
 
 /// The ConfigMap with the network's dashboard.
@@ -252,7 +252,7 @@ pub fn node_labels(network: &str, role: Role, org: Option<&str>) -> Labels {
         Role::Orderer => "fabric-orderer",
         Role::Peer => "fabric-peer",
     };
-    labels(network, name, role.word(), org)
+    labels(network, name, role.as_str(), org)
 }
 
 /// The labels of objects for chaincodes.
@@ -272,7 +272,7 @@ pub fn namespace_labels(network: &str, pod_security: PodSecurity, org: Option<&s
         "pod-security.kubernetes.io/warn",
         "pod-security.kubernetes.io/audit",
     ] {
-        labels.insert(label.to_owned(), pod_security.word().to_owned());
+        labels.insert(label.to_owned(), pod_security.as_str().to_owned());
     }
     labels
 }

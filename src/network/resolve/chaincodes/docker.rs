@@ -60,9 +60,9 @@ pub fn server(
         SHARED_SIZE.clone_into(&mut kept.size.value);
     }
     let labels = names::labels(&cx.network, "docker", names::DOCKER, Some(&org.name));
-    let made = pod::Made {
+    let base = pod::Base {
         security: PodSecurity::Privileged,
-        ..pod::Made::new(
+        ..pod::Base::new(
             labels,
             settings::image(cx, &own.image, cx.version.docker_tag()),
         )
@@ -72,7 +72,7 @@ pub fn server(
         ..cx.inputs.values.pod_of(&org.domain, "chaincode")
     };
     Some(DockerServer {
-        workload: pod::workload(cx, &name, &org.namespace, &of_pod, made),
+        workload: pod::workload(cx, &name, &org.namespace, &of_pod, base),
         port: port::DOCKER,
         storage: settings::storage(cx, &kept),
     })

@@ -73,7 +73,7 @@ impl Reading<'_> {
         }
         match (wanted.value.as_str(), runtime) {
             ("none", _) => None,
-            (word, _) if word == runtime.word() => of_org,
+            (word, _) if word == runtime.as_str() => of_org,
             // Peers with these runtimes support chaincodes as services, too.
             ("ccaas", ChaincodeRuntime::K8s(_) | ChaincodeRuntime::Docker(_))
                 if self.cx.version.features().ccaas_builder =>
@@ -86,7 +86,7 @@ impl Reading<'_> {
                     self.entry.name.value,
                     wanted.value,
                     org.short_name,
-                    runtime.word()
+                    runtime.as_str()
                 );
                 let help = match (
                     wanted.value.as_str(),
@@ -198,11 +198,11 @@ impl Reading<'_> {
             self.cx,
             word,
             "chaincode language",
-            &Language::ALL.map(Language::word),
+            &Language::ALL.map(Language::as_str),
         );
         let language = Language::ALL
             .into_iter()
-            .find(|language| language.word() == word.value)?;
+            .find(|language| language.as_str() == word.value)?;
         Some(Content::Source { language, path })
     }
 }

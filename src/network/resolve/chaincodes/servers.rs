@@ -65,7 +65,7 @@ impl Reading<'_> {
             return Vec::new();
         };
         let image = settings::named_image(self.cx, image);
-        let making = Servers {
+        let generate = Servers {
             chaincode,
             entry: self.entry,
             image: &image,
@@ -73,7 +73,7 @@ impl Reading<'_> {
         };
         let mut servers = Vec::new();
         for org in orgs {
-            let of_org = making.of_org(org).into_iter();
+            let of_org = generate.of_org(org).into_iter();
             servers.extend(of_org.map(|server| (org.id, server)));
         }
         servers
@@ -146,15 +146,15 @@ impl Servers<'_> {
         let tls = own.tls.enabled.then(|| self.tls(&name, org));
         let env = self.env(org, own, tls.as_ref());
         let labels = names::chaincode_labels(&self.cx.network, Some(&org.name));
-        let made = pod::Made {
+        let base = pod::Base {
             siblings: Some(pod::Siblings {
                 selector: names::node_selector(&name),
                 reach: Reach::Namespace,
             }),
-            ..pod::Made::new(labels, self.image.clone())
+            ..pod::Base::new(labels, self.image.clone())
         };
         ChaincodeServer {
-            workload: pod::workload(self.cx, &name, &org.namespace, of_pod, made),
+            workload: pod::workload(self.cx, &name, &org.namespace, of_pod, base),
             chaincode: self.chaincode.name.clone(),
             version: self.chaincode.version.clone(),
             revision: revision.to_owned(),

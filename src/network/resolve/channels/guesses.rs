@@ -41,7 +41,7 @@ impl Reader<'_> {
         }) else {
             return false;
         };
-        let message = format!("unknown {} `{host}`", role.word());
+        let message = format!("unknown {} `{host}`", role.as_str());
         self.cx.report(
             Problem::new(Code::FK0222, message)
                 .at(place)

@@ -187,7 +187,7 @@ impl Reader<'_> {
 
     /// The severity of a mistake that configtxgen accepts but that breaks a network: an error, or only a warning if the user
     /// wants exactly the output of configtxgen.
-    fn judged(&self, problem: Problem) -> Problem {
+    fn with_severity(&self, problem: Problem) -> Problem {
         match self.cx.purpose {
             Purpose::ChannelsAsWritten => Problem {
                 severity: Severity::Warning,
@@ -298,17 +298,17 @@ impl Reader<'_> {
             Meaning::Unknown => {
                 let known = self.hosts.names_like(&written.host, role);
                 let help = match known.as_slice() {
-                    [] => format!("crypto-config.yaml has no {}s", role.word()),
+                    [] => format!("crypto-config.yaml has no {}s", role.as_str()),
                     known => format!(
                         "the {}s in crypto-config.yaml are `{}`",
-                        role.word(),
+                        role.as_str(),
                         known.join("`, `")
                     ),
                 };
                 self.cx.report(
                     Problem::new(
                         Code::FK0222,
-                        format!("unknown {} `{}`", role.word(), written.host),
+                        format!("unknown {} `{}`", role.as_str(), written.host),
                     )
                     .at(place)
                     .help(help),

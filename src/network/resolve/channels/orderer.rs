@@ -115,7 +115,7 @@ impl Reader<'_> {
                 "`OrdererEndpoints` need the channel capability `V1_4_2` or later",
             )
             .at(&endpoint.place);
-            self.cx.report(self.judged(problem.help(
+            self.cx.report(self.with_severity(problem.help(
                 "add `Capabilities: {V2_0: true}` to the channel's profile, or list the addresses as `Addresses` in the Orderer section",
             )));
         }
@@ -126,7 +126,7 @@ impl Reader<'_> {
         {
             let problem = Problem::new(Code::FK0257, "the channel has no orderer addresses")
                 .at(&section.place);
-            self.cx.report(self.judged(problem.help("add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: [HOST:PORT]` to the Orderer section")));
+            self.cx.report(self.with_severity(problem.help("add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: [HOST:PORT]` to the Orderer section")));
         }
         if let (true, Some(address)) = (is_v3, section.addresses.iter().flatten().next()) {
             self.cx.report(

@@ -164,7 +164,7 @@ impl Reader<'_> {
             let message = format!("orderers of Fabric {version} do not support {what}");
             let problem = Problem::new(Code::FK0281, message).at(place);
             self.cx
-                .report(self.judged(problem.help(self.asked.remedy())));
+                .report(self.with_severity(problem.help(self.asked.remedy())));
         };
         if !versions::SYSTEM_CHANNEL.has(version) && wanted.begins_with != Beginning::Block {
             refuse(
@@ -228,7 +228,7 @@ impl Reader<'_> {
                 "`ACLs` need the application capability `V1_2` or later",
             )
             .at(&resource.place);
-            self.cx.report(self.judged(problem.help(
+            self.cx.report(self.with_severity(problem.help(
                 "add `Capabilities: {V2_0: true}` to the Application section, or remove the ACLs",
             )));
         }
@@ -288,11 +288,9 @@ impl Reader<'_> {
         if some(channel) && !some(orderer) {
             let message = "the channel has capabilities, but its Orderer section has none: orderers refuse this";
             let problem = Problem::new(Code::FK0236, message).at(place);
-            self.cx.report(
-                self.judged(
-                    problem.help("add `Capabilities: {V2_0: true}` to the Orderer section"),
-                ),
-            );
+            self.cx.report(self.with_severity(
+                problem.help("add `Capabilities: {V2_0: true}` to the Orderer section"),
+            ));
         }
     }
 

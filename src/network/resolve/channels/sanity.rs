@@ -86,7 +86,7 @@ impl Reader<'_> {
             };
             let problem = Problem::new(Code::FK0256, message).at(&consenter.place);
             self.cx
-                .report(self.judged(problem.help(format!("use the MSPID `{right}`"))));
+                .report(self.with_severity(problem.help(format!("use the MSPID `{right}`"))));
         }
     }
 }

@@ -23,7 +23,7 @@ impl Reader<'_> {
         place: &Place,
     ) {
         let draft = self.node(node);
-        let (name, role) = (&draft.common_name, draft.role.word());
+        let (name, role) = (&draft.common_name, draft.role.as_str());
         let namespace = &draft.namespace;
         let message = match taken_for {
             TakenFor::Ours => format!(

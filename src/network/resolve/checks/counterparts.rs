@@ -50,7 +50,7 @@ fn warn(cx: &Context<'_>, places: Vec<Place>, message: &str, help: &str) {
 
 /// The help that sets a key for all nodes of a role.
 fn write(role: Role, key: &str, value: &str) -> String {
-    let path = format!("{}.config.{key}", role.word());
+    let path = format!("{}.config.{key}", role.as_str());
     let close = "}".repeat(path.matches('.').count());
     format!("write `{}: {value}{close}`", path.replace('.', ": {"))
 }

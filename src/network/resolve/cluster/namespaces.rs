@@ -152,7 +152,7 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         .iter()
         .filter(|namespace| !namespace.create && namespace.pod_security != PodSecurity::Restricted)
     {
-        let (label, level) = (names::POD_SECURITY, namespace.pod_security.word());
+        let (label, level) = (names::POD_SECURITY, namespace.pod_security.as_str());
         let message = format!(
             "fabkube does not create or label the namespace `{}`, but its pods need the Pod Security level `{level}`",
             namespace.name

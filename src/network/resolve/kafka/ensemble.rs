@@ -30,15 +30,15 @@ impl Set<'_> {
     ) -> PodSet {
         let selector = names::node_selector(self.name);
         let labels = names::labels(&cx.network, self.component, self.component, None);
-        let made = pod::Made {
+        let base = pod::Base {
             siblings: Some(pod::Siblings {
                 selector: selector.clone(),
                 reach: Reach::Namespace,
             }),
-            ..pod::Made::new(labels.clone(), settings::image(cx, &given.image, ""))
+            ..pod::Base::new(labels.clone(), settings::image(cx, &given.image, ""))
         };
         PodSet {
-            workload: pod::workload(cx, self.name, &asked.namespace, given, made),
+            workload: pod::workload(cx, self.name, &asked.namespace, given, base),
             headless: self.headless.to_owned(),
             replicas: self.replicas,
             heap: heap.value.clone(),
@@ -77,7 +77,7 @@ pub fn hosts(cx: &Context<'_>, pods: &PodSet) -> Vec<String> {
 /// The properties that fabkube sets, and the user's own. Users cannot set those in `reserved`.
 pub fn properties(
     cx: &Context<'_>,
-    mut made: BTreeMap<String, String>,
+    mut base: BTreeMap<String, String>,
     component: &str,
     settings: &NodeSettings,
     reserved: &[&str],
@@ -102,7 +102,7 @@ pub fn properties(
             );
             continue;
         };
-        if reserved.contains(&key.as_str()) || made.contains_key(&key.value) {
+        if reserved.contains(&key.as_str()) || base.contains_key(&key.value) {
             let message = format!("`{}` cannot be set in `{component}.config`", key.value);
             let problem = Problem::new(Code::FK0290, message).at(&key.place);
             cx.report(
@@ -118,10 +118,10 @@ pub fn properties(
             let problem = Problem::new(Code::FK0290, message).at(&key.place);
             cx.report(problem.help("remove it; if brokers need passwords, run them yourself and write `kafka: {create: false}`"));
         } else {
-            made.insert(key.value.clone(), text);
+            base.insert(key.value.clone(), text);
         }
     }
-    made
+    base
 }
 
 /// The settings that Kafka does not print (type `password` in `BrokerSecurityConfigs` and `SslConfigs`), except for certificates.

@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The parts of a pod that fabkube sets.
-pub struct Made<'a> {
+pub struct Base<'a> {
     /// For all objects that belong to the pod.
     pub labels: Labels,
     pub image: Image,
@@ -41,7 +41,7 @@ pub struct Siblings {
     pub reach: Reach,
 }
 
-impl Made<'_> {
+impl Base<'_> {
     /// A single pod without special needs.
     pub fn new(labels: Labels, image: Image) -> Self {
         Self {
@@ -61,31 +61,31 @@ pub fn workload(
     name: &str,
     namespace: &str,
     settings: &NodeSettings,
-    made: Made<'_>,
+    base: Base<'_>,
 ) -> Workload {
     let selector = names::node_selector(name);
-    let labels = made.labels.iter().chain(&selector);
+    let labels = base.labels.iter().chain(&selector);
     let labels = labels.map(|(key, value)| (key.clone(), value.clone()));
-    let made = Made {
+    let base = Base {
         labels: labels.collect(),
-        ..made
+        ..base
     };
     Workload {
         name: name.to_owned(),
         namespace: namespace.to_owned(),
         selector,
-        template: template(cx, settings, made),
+        template: template(cx, settings, base),
     }
 }
 
 /// A pod with fabkube's parts and the user's additions.
-pub fn template(cx: &Context<'_>, settings: &NodeSettings, made: Made<'_>) -> PodTemplate {
-    let pod = pod(cx, settings, &made);
-    settings::check_machines(cx, &settings.node_selector, &made.image);
+pub fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> PodTemplate {
+    let pod = pod(cx, settings, &base);
+    settings::check_machines(cx, &settings.node_selector, &base.image);
     PodTemplate {
         pod,
-        labels: made.labels,
-        image: made.image,
+        labels: base.labels,
+        image: base.image,
         pull_secrets: settings::pull_secrets(cx),
         resources: settings::resources(&settings.resources),
         node_selector: texts(&settings.node_selector),
@@ -94,11 +94,11 @@ pub fn template(cx: &Context<'_>, settings: &NodeSettings, made: Made<'_>) -> Po
 }
 
 /// The user's part of a pod.
-fn pod(cx: &Context<'_>, settings: &NodeSettings, made: &Made<'_>) -> Pod {
+fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
     check_fields(cx, settings);
-    check_own(cx, settings, made);
+    check_own(cx, settings, base);
 
-    let mut security = made.security;
+    let mut security = base.security;
     for container in settings
         .extra_init_containers
         .iter()
@@ -112,8 +112,8 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, made: &Made<'_>) -> Pod {
     let annotations = &settings.pod_annotations;
     security = security.max(pod_security::of_annotations(cx, annotations));
 
-    let mut labels = made.labels.clone();
-    labels.extend(own_labels(cx, &settings.pod_labels, &made.labels));
+    let mut labels = base.labels.clone();
+    labels.extend(own_labels(cx, &settings.pod_labels, &base.labels));
     let priority = &settings.priority_class_name;
     Pod {
         labels,
@@ -121,9 +121,9 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, made: &Made<'_>) -> Pod {
         service_account_annotations: texts(&settings.service_account.annotations),
         priority_class: given(priority).then(|| priority.value.clone()),
         affinity: settings.affinity.data(),
-        anti_affinity: anti_affinity(cx, settings, made.siblings.as_ref()),
+        anti_affinity: anti_affinity(cx, settings, base.siblings.as_ref()),
         topology_spread_constraints: data(&settings.topology_spread_constraints),
-        host_aliases: host_aliases::host_aliases(&settings.host_aliases, made.hosts),
+        host_aliases: host_aliases::host_aliases(&settings.host_aliases, base.hosts),
         containers: containers(cx, &settings.extra_containers),
         init_containers: containers(cx, &settings.extra_init_containers),
         volumes: data(&settings.extra_volumes),
@@ -166,7 +166,7 @@ fn containers(cx: &Context<'_>, list: &[Spanned<FreeMap>]) -> Vec<Value> {
 }
 
 /// Reports names that fabkube uses in the pod itself.
-fn check_own(cx: &Context<'_>, settings: &NodeSettings, made: &Made<'_>) {
+fn check_own(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) {
     for container in settings
         .extra_init_containers
         .iter()
@@ -186,7 +186,7 @@ fn check_own(cx: &Context<'_>, settings: &NodeSettings, made: &Made<'_>) {
             // Normalizes the path: `//tmp/` is `/tmp`.
             let absolute: PathBuf = Path::new("/").join(&path.value).components().collect();
             let path = Spanned::new(absolute.display().to_string(), path.place);
-            check_name(cx, &path, "mount path", &made.mounts);
+            check_name(cx, &path, "mount path", &base.mounts);
         }
     }
     for (key, _) in settings.pod_annotations.iter() {
@@ -194,12 +194,12 @@ fn check_own(cx: &Context<'_>, settings: &NodeSettings, made: &Made<'_>) {
     }
 }
 
-fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, made: &[&str]) {
-    if made.contains(&name.as_str()) {
+fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, base: &[&str]) {
+    if base.contains(&name.as_str()) {
         let message = format!("the {what} `{name}` is reserved by fabkube");
         let help = format!(
             "use another {what}; fabkube reserves `{}`",
-            made.join("`, `")
+            base.join("`, `")
         );
         cx.report(
             Problem::new(Code::FK0293, message)
@@ -219,7 +219,7 @@ fn data(list: &[Spanned<FreeMap>]) -> Vec<Value> {
 }
 
 /// The user's variables for a node's main container; `made` are those that fabkube sets.
-pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], made: &[EnvVar]) -> Vec<EnvVar> {
+pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> Vec<EnvVar> {
     let mut env = Vec::new();
     for variable in list {
         let EnvSettings {
@@ -228,7 +228,7 @@ pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], made: &[EnvVar]) -> 
             value_from,
         } = &variable.value;
         let open = value.as_ref().and_then(|_| own::from_secret(name));
-        let remedy = own::remedy(name, made).or(open);
+        let remedy = own::remedy(name, base).or(open);
         if let Some(remedy) = remedy {
             let problem = Problem::new(
                 Code::FK0290,
@@ -249,8 +249,8 @@ pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], made: &[EnvVar]) -> 
 }
 
 /// The user's labels. Reports those that fabkube sets itself.
-pub fn own_labels(cx: &Context<'_>, settings: &Ordered<Spanned<String>>, made: &Labels) -> Labels {
-    let own: Vec<&str> = made.keys().map(String::as_str).collect();
+pub fn own_labels(cx: &Context<'_>, settings: &Ordered<Spanned<String>>, base: &Labels) -> Labels {
+    let own: Vec<&str> = base.keys().map(String::as_str).collect();
     for (key, _) in settings.iter() {
         check_name(cx, key, "label", &own);
     }

@@ -56,7 +56,7 @@ fn report(cx: &Context<'_>, found: Found, what: &str, at: &Place, help: &str) ->
     if level != PodSecurity::Restricted {
         let message = format!(
             "{what} needs the Pod Security level `{}`: it has {}",
-            level.word(),
+            level.as_str(),
             found.reasons()
         );
         cx.report(Problem::new(Code::FK0296, message).at(at).help(help));

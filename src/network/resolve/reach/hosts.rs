@@ -155,7 +155,7 @@ impl Hosts {
 
     /// Names to suggest for an unknown one: PIVT's names if it looks like one of them.
     pub fn names_like(&self, host: &str, role: Role) -> Vec<&str> {
-        let pivts = format!("hlf-{}--", role.word());
+        let pivts = format!("hlf-{}--", role.as_str());
         if host.starts_with(&pivts) {
             return self
                 .other_names
@@ -189,7 +189,7 @@ fn other_names(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Vec<String
     names.extend(cx.service_names(&node.name, &node.namespace));
     names.push(format!(
         "hlf-{}--{}--{}",
-        node.role.word(),
+        node.role.as_str(),
         org.short_name,
         node.hostname
     ));

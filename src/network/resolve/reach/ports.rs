@@ -147,7 +147,7 @@ pub fn ports(
         return (Vec::new(), Vec::new());
     };
     let mut offered = vec![ServicePort {
-        name: grpc.word().to_owned(),
+        name: grpc.as_str().to_owned(),
         port: *port,
         target: *grpc,
     }];
@@ -156,12 +156,12 @@ pub fn ports(
         .iter()
         .filter(|written| written.at.host.parse::<IpAddr>().is_err());
     let written: BTreeSet<(u16, &str)> = by_name
-        .map(|written| (written.at.port, written.listener.word()))
+        .map(|written| (written.at.port, written.listener.as_str()))
         .collect();
     for (port, word) in written {
         let listener = listeners
             .iter()
-            .find(|(listener, _)| listener.word() == word);
+            .find(|(listener, _)| listener.as_str() == word);
         let is_free = !offered.iter().any(|other| other.port == port);
         if let Some((target, _)) = listener.filter(|(_, usual)| *usual != port && is_free) {
             offered.push(ServicePort {
@@ -184,7 +184,7 @@ pub fn ports(
             .find(|port| !taken(port))
             .unwrap_or(*usual);
         offered.push(ServicePort {
-            name: target.word().to_owned(),
+            name: target.as_str().to_owned(),
             port,
             target: *target,
         });
@@ -240,7 +240,7 @@ mod tests {
         );
         let offered: Vec<String> = offered
             .iter()
-            .map(|port| format!("{} {} {}", port.name, port.port, port.target.word()))
+            .map(|port| format!("{} {} {}", port.name, port.port, port.target.as_str()))
             .collect();
         assert_eq!(
             offered,

@@ -41,7 +41,7 @@ impl Expansion<'_> {
             );
         }
         let template = &spec.template.value;
-        let prefix = org.role().word();
+        let prefix = org.role().as_str();
         for i in 0..self.count(&template.count, "Template.Count") {
             let index = i.saturating_add(template.start).to_string();
             let pattern = given_or(&template.hostname, "{{.Prefix}}{{.Index}}");
@@ -91,7 +91,7 @@ impl Expansion<'_> {
                 .at(place)
                 .help(format!(
                     "write `- Hostname: {}{}`",
-                    org.role().word(),
+                    org.role().as_str(),
                     org.nodes.len()
                 )),
             );

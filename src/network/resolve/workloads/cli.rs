@@ -24,9 +24,9 @@ pub fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<Cli> {
     let name = names::cli(&org.name);
     org.check_name_of(cx, "CLI pod", &name, names::STATEFUL_SET_LIMIT);
     let labels = names::labels(&cx.network, "fabric-cli", "cli", Some(&org.name));
-    let made = pod::Made {
+    let base = pod::Base {
         hosts: Some(&plan.external.hosts),
-        ..pod::Made::new(labels, image(cx, &own))
+        ..pod::Base::new(labels, image(cx, &own))
     };
     Some(Cli {
         workload: pod::workload(
@@ -34,7 +34,7 @@ pub fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<Cli> {
             &name,
             &org.namespace,
             &cx.inputs.values.pod_of(&org.domain, "cli"),
-            made,
+            base,
         ),
         roots_secret: names::cli_roots(&name),
         roots: plan.roster.orgs.iter().map(root).collect(),

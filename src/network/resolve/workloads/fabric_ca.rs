@@ -101,7 +101,7 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
     org.check_name_of(cx, "Fabric CA", &name, names::STATEFUL_SET_LIMIT);
     let labels = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
     let image = settings::image(cx, &own.image, cx.version.fabric_ca_tag());
-    let made = pod::Made::new(labels, image);
+    let base = pod::Base::new(labels, image);
     let host = cx.service_fqdn(&name, &org.namespace);
     let listeners = [
         (Listener::Https, port::FABRIC_CA),
@@ -113,7 +113,7 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
             &name,
             &org.namespace,
             &cx.inputs.values.pod_of(&org.domain, "ca"),
-            made,
+            base,
         ),
         common_name: format!("fabric-ca.{}", org.domain),
         address: format!("{host}:{}", port::FABRIC_CA),
@@ -127,7 +127,7 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
         ports: listeners.map(|(name, port)| Port { name, port }).into(),
         service_ports: listeners
             .map(|(target, port)| ServicePort {
-                name: target.word().to_owned(),
+                name: target.as_str().to_owned(),
                 port,
                 target,
             })

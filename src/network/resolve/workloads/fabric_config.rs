@@ -22,20 +22,20 @@ pub fn settings(cx: &Context<'_>, own: &FreeMap, role: Role, env: Vec<EnvVar>) -
         let config = own.data();
         return Settings { config, env };
     }
-    let mut judge = Judge {
+    let mut checker = Checker {
         role,
         keys: Keys::of(role, cx.version),
         env,
         cx,
     };
-    judge.map(&mut Vec::new(), own);
+    checker.map(&mut Vec::new(), own);
     Settings {
         config: own.data(),
-        env: judge.env,
+        env: checker.env,
     }
 }
 
-struct Judge<'a> {
+struct Checker<'a> {
     role: Role,
     /// `None` if the keys of the version are not known.
     keys: Option<Keys>,
@@ -43,7 +43,7 @@ struct Judge<'a> {
     cx: &'a Context<'a>,
 }
 
-impl Judge<'_> {
+impl Checker<'_> {
     fn file(&self) -> &'static str {
         match self.role {
             Role::Peer => "core.yaml",

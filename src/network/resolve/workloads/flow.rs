@@ -20,11 +20,11 @@ pub fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> Flow {
     let (application, component) = names::FLOW;
     let labels = names::labels(&cx.network, application, component, None);
     let image = settings::image(cx, &given.image, "");
-    let made = pod::Made {
+    let base = pod::Base {
         hosts: Some(hosts),
-        ..pod::Made::new(labels, image)
+        ..pod::Base::new(labels, image)
     };
-    let mut template = pod::template(cx, &cx.inputs.values.pod("flow"), made);
+    let mut template = pod::template(cx, &cx.inputs.values.pod("flow"), base);
     // A flow has only one pod.
     template.pod.topology_spread_constraints.clear();
     Flow {

@@ -28,7 +28,7 @@ pub struct NodeBuilder<'a> {
 impl NodeBuilder<'_> {
     pub fn node(&self, draft: &NodeDraft, databases: &mut state_database::Taken) -> Node {
         let values = &self.cx.inputs.values;
-        let mut settings = values.node(draft.role.word(), &self.org.domain, &draft.hostname);
+        let mut settings = values.node(draft.role.as_str(), &self.org.domain, &draft.hostname);
         let hsm = hsm::env(self.cx, &settings.hsm, draft.role);
         if !hsm.is_empty() {
             settings.log_spec.value = hsm::log_spec(&settings.log_spec, draft.role);
@@ -93,18 +93,18 @@ impl NodeBuilder<'_> {
         settings::check_release(self.cx, &settings.image);
         let image = settings::image(self.cx, &settings.image, &self.cx.version.to_string());
         let labels = names::node_labels(&self.cx.network, draft.role, Some(&self.org.name));
-        let made = pod::Made {
+        let base = pod::Base {
             siblings: Some(self.siblings(draft.role)),
             mounts: volumes::mounts(draft.role, genesis.as_ref(), chaincode_runtime, &operations),
             security: chaincode_runtime.map_or(PodSecurity::Restricted, runtime::security),
             hosts: Some(&self.plan.external.hosts),
-            ..pod::Made::new(labels, image)
+            ..pod::Base::new(labels, image)
         };
         let client_names = self.client_names();
         Node {
             id: draft.id,
             role: draft.role,
-            workload: pod::workload(self.cx, &draft.name, &draft.namespace, &settings, made),
+            workload: pod::workload(self.cx, &draft.name, &draft.namespace, &settings, base),
             hostname: draft.hostname.clone(),
             common_name: draft.common_name.clone(),
             key_algorithm: draft.key_algorithm,
@@ -285,7 +285,7 @@ impl NodeBuilder<'_> {
     fn siblings(&self, role: Role) -> pod::Siblings {
         match role {
             Role::Peer => pod::Siblings {
-                selector: names::org_selector(&self.org.name, role.word()),
+                selector: names::org_selector(&self.org.name, role.as_str()),
                 reach: Reach::Namespace,
             },
             Role::Orderer => pod::Siblings {

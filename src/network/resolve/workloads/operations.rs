@@ -114,7 +114,7 @@ pub fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
                 .map(|(key, value)| variable(&format!("OPERATIONS_TLS_{key}"), value)),
         );
     }
-    all.push(variable("METRICS_PROVIDER", metrics.word()));
+    all.push(variable("METRICS_PROVIDER", metrics.as_str()));
     if let Metrics::Statsd { address } = metrics {
         all.extend([
             variable("METRICS_STATSD_ADDRESS", address),

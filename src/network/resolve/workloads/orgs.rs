@@ -87,7 +87,7 @@ fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Opt
     let (_, ports) = ports::ports(vec![(Listener::Grpc, port::grpc(org.role()))], &outside);
     Some(Service {
         labels: names::node_labels(&cx.network, org.role(), Some(&org.name)),
-        selector: names::org_selector(&org.name, org.role().word()),
+        selector: names::org_selector(&org.name, org.role().as_str()),
         ports,
         session_affinity: gateway::session_affinity(cx, org),
         name,
@@ -99,7 +99,7 @@ fn budget(cx: &Context<'_>, org: &OrgDraft) -> Option<Budget> {
     (org.kind == OrgKind::Peer && org.nodes.len() > 1).then(|| Budget {
         name: names::nodes(&org.name, Role::Peer),
         labels: names::node_labels(&cx.network, Role::Peer, Some(&org.name)),
-        selector: names::org_selector(&org.name, Role::Peer.word()),
+        selector: names::org_selector(&org.name, Role::Peer.as_str()),
         max_unavailable: 1,
     })
 }

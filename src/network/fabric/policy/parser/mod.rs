@@ -295,7 +295,7 @@ fn principal(text: &str) -> Result<Principal, String> {
     })?;
     let role = PrincipalRole::ALL
         .into_iter()
-        .find(|role| role.word() == word)
+        .find(|role| role.as_str() == word)
         .ok_or_else(|| {
             format!(
                 "unknown role in `{text}`: use `member`, `admin`, `client`, `peer` or `orderer`"

@@ -160,11 +160,11 @@ impl Policies<'_> {
 
     /// For an org's peers.
     fn of_peers(&self, org: &Org) -> NetworkPolicy {
-        let selector = self.own(names::org_selector(&org.name, Role::Peer.word()));
+        let selector = self.own(names::org_selector(&org.name, Role::Peer.as_str()));
         let chaincodes = match org.chaincode_runtime() {
             Some(ChaincodeRuntime::Docker(docker)) => match docker.host {
                 // They have the IP address of the pod in which their Docker runs.
-                DockerHost::Pod(_) => Some(self.of_org(org, Role::Peer.word())),
+                DockerHost::Pod(_) => Some(self.of_org(org, Role::Peer.as_str())),
                 DockerHost::Org => Some(self.of_org(org, names::DOCKER)),
                 // Kubernetes always allows connections from a pod's own machine.
                 DockerHost::Machine(_) => None,
@@ -209,7 +209,7 @@ impl Policies<'_> {
             selector,
             ingress: vec![Ingress {
                 ports: ports.into_iter().collect(),
-                from: only(vec![self.of_org(org, Role::Peer.word()), flows], &[]),
+                from: only(vec![self.of_org(org, Role::Peer.as_str()), flows], &[]),
             }],
         }
     }
@@ -232,7 +232,7 @@ impl Policies<'_> {
             selector: self.own(docker.selector.clone()),
             ingress: vec![Ingress {
                 ports: vec![docker.port],
-                from: only(vec![self.of_org(org, Role::Peer.word())], &[]),
+                from: only(vec![self.of_org(org, Role::Peer.as_str())], &[]),
             }],
         }
     }
@@ -351,13 +351,13 @@ fn ingress<'a, const N: usize>(
     ports: impl Iterator<Item = &'a Port>,
     rules: [(Listener, Sources); N],
 ) -> Vec<Ingress> {
-    let ports: BTreeSet<(&str, u16)> = ports.map(|port| (port.name.word(), port.port)).collect();
+    let ports: BTreeSet<(&str, u16)> = ports.map(|port| (port.name.as_str(), port.port)).collect();
     let has_sources = |from: &Sources| !matches!(from, Sources::Only { pods, written } if pods.is_empty() && written.is_empty());
     let rules = rules
         .into_iter()
         .filter(|(_, from)| has_sources(from))
         .map(|(listener, from)| {
-            let of_listener = ports.iter().filter(|(name, _)| *name == listener.word());
+            let of_listener = ports.iter().filter(|(name, _)| *name == listener.as_str());
             Ingress {
                 ports: of_listener.map(|(_, port)| *port).collect(),
                 from,

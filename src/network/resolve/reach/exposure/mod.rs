@@ -49,7 +49,7 @@ pub fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)> {
         let settings = cx
             .inputs
             .values
-            .exposure(node.role.word(), &org.domain, &node.hostname);
+            .exposure(node.role.as_str(), &org.domain, &node.hostname);
         if settings.kind.value != "none"
             && let Some(host) =
                 target::declared_host(&settings, &node.name, Some(&node.common_name))
@@ -77,7 +77,7 @@ impl Exposures {
                 (
                     Owner::Node(node.id),
                     Target::node(cx, org, node, ordering),
-                    values.exposure(node.role.word(), &org.domain, &node.hostname),
+                    values.exposure(node.role.as_str(), &org.domain, &node.hostname),
                 )
             });
             let mut targets: Vec<_> = nodes.collect();
@@ -106,7 +106,7 @@ impl Exposures {
         for (owner, target, mut exposure) in found {
             for exposed in &mut exposure.ports {
                 exposed.node_port = ports
-                    .get(&(target.folder.as_str(), exposed.name.word()))
+                    .get(&(target.folder.as_str(), exposed.name.as_str()))
                     .copied();
                 if exposed.port == 0 {
                     exposed.port = exposed.node_port.unwrap_or_default();

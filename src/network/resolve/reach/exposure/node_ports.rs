@@ -37,7 +37,12 @@ pub fn allot<'a>(
     let mut ports = Ports::new();
     let mut owners: BTreeMap<u16, &WantedPort> = BTreeMap::new();
     let range_of_ports = read_range(cx, range);
-    let had = |port: &WantedPort| known.get(&port.folder)?.get(port.listener.word()).copied();
+    let had = |port: &WantedPort| {
+        known
+            .get(&port.folder)?
+            .get(port.listener.as_str())
+            .copied()
+    };
     let port_of = |port: &WantedPort| port.declared.or_else(|| had(port));
     let (mut assigned, new): (Vec<_>, Vec<_>) =
         wanted.iter().partition(|port| port_of(port).is_some());
@@ -52,7 +57,7 @@ pub fn allot<'a>(
             cx.report(unusual(port, &wanted.place));
         }
         take(cx, wanted, port, &mut owners);
-        ports.insert((&wanted.folder, wanted.listener.word()), port);
+        ports.insert((&wanted.folder, wanted.listener.as_str()), port);
     }
     let reserved: BTreeSet<u16> = known
         .values()
@@ -68,7 +73,7 @@ pub fn allot<'a>(
     for wanted in new {
         match free.next() {
             Some(port) => {
-                ports.insert((&wanted.folder, wanted.listener.word()), port);
+                ports.insert((&wanted.folder, wanted.listener.as_str()), port);
                 allotted.push(AllottedPort {
                     folder: wanted.folder.clone(),
                     listener: wanted.listener,
@@ -197,7 +202,7 @@ mod tests {
         {
             lock.entry(folder)
                 .or_default()
-                .insert(listener.word().to_owned(), port);
+                .insert(listener.as_str().to_owned(), port);
         }
         Ok((
             all.iter()

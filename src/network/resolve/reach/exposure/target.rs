@@ -51,7 +51,7 @@ pub struct Target {
 impl Target {
     /// Exposes gRPC and the cluster port, never administration or operations.
     pub fn node(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft, ordering: &Ordering) -> Self {
-        let role = node.role.word();
+        let role = node.role.as_str();
         let selector = names::node_selector(&node.name);
         let mut labels = names::node_labels(&cx.network, node.role, Some(&org.name));
         labels.extend(selector.clone());
@@ -87,7 +87,7 @@ impl Target {
             namespace: org.namespace.clone(),
             common_name: None,
             labels: names::node_labels(&cx.network, Role::Peer, Some(&org.name)),
-            selector: names::org_selector(&org.name, Role::Peer.word()),
+            selector: names::org_selector(&org.name, Role::Peer.as_str()),
             listeners: vec![(Listener::Grpc, port::PEER_GRPC)],
             behind: Behind::Ready,
             session_affinity: gateway::session_affinity(cx, org),

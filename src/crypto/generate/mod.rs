@@ -29,7 +29,7 @@ pub(super) struct Completed {
 }
 
 /// Generates everything that is missing.
-pub(super) fn make(
+pub(super) fn generate(
     request: &Request<'_>,
     found: Vec<FoundOrg>,
     missing: &[Missing],

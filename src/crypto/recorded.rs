@@ -12,14 +12,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Reports recorded keys that are missing. Returns the indexes of orgs without their CA, for which nothing else is worth reporting.
-pub(super) fn judge(
+pub(super) fn check(
     request: &Request<'_>,
     found: &[FoundOrg],
     problems: &mut Problems,
 ) -> Result<BTreeSet<usize>, Stop> {
     let mut without_ca = BTreeSet::new();
     for (index, (org, found)) in request.network.orgs.iter().zip(found).enumerate() {
-        if !judge_org(request, org, found, problems) {
+        if !check_org(request, org, found, problems) {
             without_ca.insert(index);
         }
     }
@@ -28,11 +28,11 @@ pub(super) fn judge(
         .iter()
         .any(|index| request.network.orgs[*index].kind == OrgKind::Orderer);
     if !is_reported {
-        judge_pinned(request, found, problems)?;
+        check_pinned(request, found, problems)?;
     }
     for rooted in request.rooted {
         let index = rooted.org.index();
-        if !without_ca.contains(&index) && !judge_rooted(request, rooted, &found[index], problems) {
+        if !without_ca.contains(&index) && !check_rooted(request, rooted, &found[index], problems) {
             without_ca.insert(index);
         }
     }
@@ -40,7 +40,7 @@ pub(super) fn judge(
 }
 
 /// Returns false if a CA that the block contains is missing.
-fn judge_rooted(
+fn check_rooted(
     request: &Request<'_>,
     rooted: &Rooted,
     found: &FoundOrg,
@@ -68,7 +68,7 @@ fn judge_rooted(
 }
 
 /// Returns false if the org's CA is missing.
-fn judge_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut Problems) -> bool {
+fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut Problems) -> bool {
     let Some(known) = request.lock.orgs.get(&lock::key(&org.dir())) else {
         return true;
     };
@@ -148,7 +148,7 @@ fn judge_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
     true
 }
 
-fn judge_pinned(
+fn check_pinned(
     request: &Request<'_>,
     found: &[FoundOrg],
     problems: &mut Problems,

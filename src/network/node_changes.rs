@@ -10,7 +10,7 @@ use std::path::Path;
 
 /// How the nodes differ from those that were rendered before.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Growth {
+pub struct NodeChanges {
     /// How many were rendered before.
     pub kept: usize,
     pub new: Vec<String>,
@@ -84,7 +84,7 @@ impl Org {
 
 impl Network {
     /// How the network differs from what was rendered before.
-    pub fn growth(&self, lock: &Lock) -> Growth {
+    pub fn node_changes(&self, lock: &Lock) -> NodeChanges {
         let runs = |org: &Org, node: &Node| {
             let known = lock.deployed.get(&org.deployed_key());
             known.is_some_and(|known| known.nodes.contains_key(&node.common_name))
@@ -94,7 +94,7 @@ impl Network {
             .iter()
             .flat_map(|org| org.nodes.iter().map(move |node| (org, node)));
         let (known, new): (Vec<_>, Vec<_>) = nodes.partition(|(org, node)| runs(org, node));
-        Growth {
+        NodeChanges {
             kept: known.len(),
             new: new.iter().map(|(_, node)| node.name.clone()).collect(),
             removed: self.removed(lock),

@@ -11,7 +11,7 @@ use crate::network::{NodeOus, Org};
 
 impl Renewal<'_> {
     /// Reports names that belong to no certificate.
-    pub(super) fn judge_names(&self, found: &[FoundOrg], problems: &mut Problems) {
+    pub(super) fn check_names(&self, found: &[FoundOrg], problems: &mut Problems) {
         let network = self.request.network;
         let orgs = || network.orgs.iter().zip(found);
         let authority_called = |name: &str| {
@@ -63,7 +63,7 @@ impl Renewal<'_> {
     }
 
     /// Checks that an org can get NodeOUs, and that no administrator loses its rights: only the org's own administrator gets a role here.
-    pub(super) fn judge_roles(&self, org: &Org, found: &FoundOrg, problems: &mut Problems) {
+    pub(super) fn check_roles(&self, org: &Org, found: &FoundOrg, problems: &mut Problems) {
         if org.node_ous == NodeOus::Early {
             let message = format!("the channels of `{}` are too old for NodeOUs", org.domain);
             problems.push(Problem::new(Code::FK0411, message).at(&org.place).help(
@@ -94,7 +94,7 @@ impl Renewal<'_> {
         }
     }
 
-    pub(super) fn judge(&self, job: &Job<'_>, problems: &mut Problems) {
+    pub(super) fn check(&self, job: &Job<'_>, problems: &mut Problems) {
         let place = Place::file(&self.request.store.path(job.path));
         if let Err(reason) = issue::check(&Profile::of_member(job.org, job.member, job.usage)) {
             problems.push(

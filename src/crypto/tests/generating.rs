@@ -6,7 +6,7 @@ use super::*;
 fn without_node_ous_administrators_are_listed() {
     let mut case = Case::empty();
     case.network.orgs[1].node_ous = NodeOus::Off;
-    let material = case.provide();
+    let material = case.generate();
     let org = &material.public().orgs[1];
     let names = |msp: &MspFolder| {
         msp.admincerts
@@ -41,7 +41,7 @@ fn a_key_without_a_certificate_gets_one() {
         let certificate = format!("{PEER}/{certificate}");
         let fingerprint = key_fingerprint(&fs::read(&case.path(&certificate)).unwrap());
         case.delete(&certificate);
-        case.provide();
+        case.generate();
         assert_eq!(
             key_fingerprint(&fs::read(&case.path(&certificate)).unwrap()),
             fingerprint
@@ -50,7 +50,7 @@ fn a_key_without_a_certificate_gets_one() {
     }
     // Orderers need it, too, because a block identifies them by this key.
     case.delete(&format!("{ORDERER}/tls/server.crt"));
-    case.provide();
+    case.generate();
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn a_public_file_that_is_missing_is_added() {
         case.delete(&format!("{PEER}/{file}"));
     }
     case.delete("peerOrganizations/org1.example.com/msp");
-    assert!(case.provide().made().is_empty());
+    assert!(case.generate().made().is_empty());
     let bytes = |files: BTreeMap<PathBuf, (Vec<u8>, _)>| {
         files
             .into_iter()
@@ -78,7 +78,7 @@ fn a_public_file_that_is_missing_is_added() {
 #[test]
 fn a_secret_is_not_printed() {
     let case = Case::made();
-    let material = case.provide();
+    let material = case.generate();
     let text = format!("{material:?}");
     assert!(!text.contains("PRIVATE KEY") && text.contains("Secret("));
 }
@@ -86,8 +86,8 @@ fn a_secret_is_not_printed() {
 #[test]
 fn what_is_made_in_memory_leaves_no_file() {
     let mut case = Case::empty();
-    case.making = Making::InMemory;
-    assert_eq!(case.provide().made().len(), 18);
+    case.generate = Generate::InMemory;
+    assert_eq!(case.generate().made().len(), 18);
     assert!(case.files().is_empty());
 }
 
@@ -135,7 +135,7 @@ fn a_store_that_another_tool_filled_is_read_as_it_is() {
     case.overwrite(&path, sec1.as_bytes());
 
     let before = case.files();
-    let material = case.provide();
+    let material = case.generate();
     assert_eq!(case.files(), before);
     let id = node_id(&case, "peer0.org1.example.com");
     assert_eq!(material.node_keys(id).tls.expose(), Some(sec1.as_str()));

@@ -1,22 +1,22 @@
 //! Remembers previous runs: the lock file and the node ports in it. `crypto` and `channel` read the stored keys and blocks.
 
-use super::Walk;
+use super::RunOptions;
 use crate::channel::{self, Hosts};
 use crate::crypto;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::input::Inputs;
-use crate::lock::{Lock, LockFile, Memory};
+use crate::lock::{Lock, LockFile, LockPolicy};
 use crate::network::{self, Addressing, Beginning, Network, Purpose};
 use crate::project::Project;
-use crate::store::{Making, Store};
+use crate::store::{Generate, Store};
 
 /// The lock file. If it cannot be read, reports this together with the problems of the network.
 pub(super) fn lock(
     project: &Project,
-    memory: Memory,
+    lock_policy: LockPolicy,
     problems: &mut Problems,
 ) -> Result<Lock, Stop> {
-    match Lock::load(&project.lock_file(), memory, problems) {
+    match Lock::load(&project.lock_file(), lock_policy, problems) {
         Err(Stop::Reported) => Ok(Lock::default()),
         loaded => loaded,
     }
@@ -34,11 +34,11 @@ pub(super) fn resolve(
     if !lock.orgs.is_empty() {
         return network::resolve(inputs, lock, purpose, problems);
     }
-    let blocks = Store::open(&project.artifacts_store(), Making::Nothing);
+    let blocks = Store::open(&project.artifacts_store(), Generate::Never);
     lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
     let mut found = Problems::new();
     let network = network::resolve(inputs, lock, purpose, &mut found);
-    let keys = Store::open(&project.crypto_store(), Making::Nothing);
+    let keys = Store::open(&project.crypto_store(), Generate::Never);
     if let Ok(network) = &network
         && network.addressing == Addressing::Service
         && crypto::names_hosts_alone(network, &keys)?
@@ -72,11 +72,11 @@ pub(super) fn needs_ports(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     if hosts == Hosts::Deployed {
-        let known = lock(project, Memory::Counts, problems)?;
+        let known = lock(project, LockPolicy::Use, problems)?;
         network.check_ports(
             &known.node_ports,
             &project.lock_file(),
-            Making::Nothing,
+            Generate::Never,
             problems,
         );
     }
@@ -86,14 +86,14 @@ pub(super) fn needs_ports(
 /// Checks whether new node ports can be allotted. If the lock file is lost, the previous ports are unknown, and others may use
 /// them.
 pub(super) fn check_ports(
-    walk: Walk<'_>,
+    options: RunOptions<'_>,
     network: &Network,
     keys: &Store,
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let file = walk.project.lock_file();
-    let is_missing = walk.memory != Memory::BeginsAnew
+    let file = options.project.lock_file();
+    let is_missing = options.lock_policy != LockPolicy::Replace
         && lock.orgs.is_empty()
         && lock.node_ports.is_empty()
         && lock.external_nodes.is_empty();
@@ -111,27 +111,31 @@ pub(super) fn check_ports(
                     "restore `fabkube.lock` from git; if nobody uses the node ports yet, run `fabkube render --new-network`, which assigns new ones",
                 ),
         );
-    } else if walk.purpose.needs_ports() {
-        network.check_ports(&lock.node_ports, &file, walk.policy.making, problems);
+    } else if options.purpose.needs_ports() {
+        network.check_ports(&lock.node_ports, &file, options.policy.generate, problems);
     }
     Ok(())
 }
 
 /// Records new node ports.
-pub(super) fn remember_ports(walk: Walk<'_>, network: &Network, lock: &Lock) -> Result<(), Stop> {
+pub(super) fn remember_ports(
+    options: RunOptions<'_>,
+    network: &Network,
+    lock: &Lock,
+) -> Result<(), Stop> {
     match network.allotted_now(&lock.node_ports).as_slice() {
         [] => Ok(()),
-        _ => remember(walk, lock, |lock| network.remember(lock)).map(drop),
+        _ => remember(options, lock, |lock| network.remember(lock)).map(drop),
     }
 }
 
 /// Writes the lock file if it changes and the policy allows writing.
 pub(super) fn remember(
-    walk: Walk<'_>,
+    options: RunOptions<'_>,
     lock: &Lock,
     facts: impl FnOnce(&mut Lock),
 ) -> Result<LockFile, Stop> {
-    if !walk.policy.making.writes() {
+    if !options.policy.generate.writes() {
         return Ok(LockFile::Untouched);
     }
     let mut with_facts = lock.clone();
@@ -139,6 +143,6 @@ pub(super) fn remember(
     if with_facts == *lock {
         return Ok(LockFile::Untouched);
     }
-    with_facts.save(&walk.project.lock_file())?;
+    with_facts.save(&options.project.lock_file())?;
     Ok(LockFile::Renewed)
 }
