@@ -1,5 +1,6 @@
 //! The user's four files, loaded and merged into structs with the same keys. `network` interprets them.
 
+pub mod choices;
 mod collections;
 pub mod configtx;
 pub mod crypto_config;

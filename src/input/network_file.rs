@@ -1,7 +1,8 @@
 //! network.yaml: PIVT's file with additional optional keys. `network` interprets it.
 
 use super::values::{EnvSettings, ResourceSettings};
-use crate::yaml::Spanned;
+use crate::input::choices::{Language, RuntimeKind};
+use crate::yaml::{Choice, Spanned};
 use serde::Deserialize;
 
 /// The whole file.
@@ -40,7 +41,7 @@ pub struct ChannelEntry {
 pub struct ChaincodeEntry {
     pub name: Spanned<String>,
     pub version: Option<Spanned<String>>,
-    pub language: Option<Spanned<String>>,
+    pub language: Spanned<Choice<Language>>,
     /// The local orgs that install it. `None`: the orgs of its channels.
     pub orgs: Option<Vec<Spanned<String>>>,
     pub channels: Vec<Spanned<ChaincodeChannelEntry>>,
@@ -51,7 +52,7 @@ pub struct ChaincodeEntry {
     /// For a chaincode that runs in Kubernetes.
     pub image: Option<Spanned<String>>,
     /// Overrides the `chaincode.runtime` of its orgs.
-    pub runtime: Option<Spanned<String>>,
+    pub runtime: Spanned<Choice<RuntimeKind>>,
     /// The folder with its source code. A chaincode with an image needs only `META-INF`.
     pub path: Option<Spanned<String>>,
     /// If this is a path, the content of that file replaces it before this struct is read.

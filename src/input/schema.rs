@@ -1,7 +1,6 @@
 //! The JSON Schema of values.yaml: keys and types from the `Settings` struct, defaults and comments from the embedded file. It uses draft 7,
 //! which most editors support.
 
-use super::values::words::words;
 use super::values::{self, DEFAULTS, Settings};
 use crate::diag::Problems;
 use crate::yaml::{self, Content, Dialect, Free, Node, Shape};
@@ -62,14 +61,13 @@ impl Writer {
     fn schema(&self, shape: &Shape, path: &str, levels: &Levels<'_>) -> Value {
         match shape {
             Shape::Any => json!({}),
-            Shape::Text => match words(path) {
+            // A text setting also accepts values that YAML reads as numbers or booleans.
+            Shape::Text => json!({"type": ["string", "number", "boolean", "null"]}),
+            Shape::Choice(names) => {
                 // A key can also be empty or null.
-                Some(words) => {
-                    json!({"enum": words.iter().map(|word| json!(word)).chain([Value::Null]).collect::<Vec<_>>()})
-                }
-                // A text setting also accepts values that YAML reads as numbers or booleans.
-                None => json!({"type": ["string", "number", "boolean", "null"]}),
-            },
+                let values = names.iter().map(|name| json!(name)).chain([Value::Null]);
+                json!({"enum": values.collect::<Vec<_>>()})
+            }
             Shape::Truth => json!({"type": ["boolean", "null"]}),
             Shape::Number => json!({"type": ["integer", "null"]}),
             Shape::List(item) => {
@@ -166,7 +164,7 @@ impl Writer {
     fn default(&self, shape: &Shape, node: &Node) -> Option<Value> {
         match shape {
             Shape::Struct(_) => None,
-            Shape::Text => node.text().map(Value::from),
+            Shape::Text | Shape::Choice(_) => node.text().map(Value::from),
             Shape::Any | Shape::Truth | Shape::Number | Shape::List(_) | Shape::Map(_) => {
                 let problems = &mut self.problems.borrow_mut();
                 let value: Free = yaml::read(node, super::STRICT, problems)?;

@@ -2,6 +2,7 @@
 
 use super::{EnvVar, OrgId, Policy, Workload, workload::embeds};
 use crate::diag::Place;
+use crate::input::choices::Language;
 use crate::yaml::{Spanned, Value};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -137,29 +138,6 @@ pub enum ServerTls {
 
 /// The folder whose `META-INF` has the indexes for CouchDB, if there is one.
 pub type Indexes = Option<PathBuf>;
-
-/// The language of a chaincode that Fabric builds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Language {
-    Golang,
-    Java,
-    Node,
-}
-
-impl Language {
-    /// All of them.
-    pub const ALL: [Language; 3] = [Language::Golang, Language::Java, Language::Node];
-
-    /// Fabric's word for it.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Language::Golang => "golang",
-            Language::Java => "java",
-            Language::Node => "node",
-        }
-    }
-}
 
 /// The server of a chaincode that an org runs for its peers.
 #[derive(Clone, Debug, Serialize)]

@@ -2,6 +2,7 @@
 
 use super::docker::{Docker, DockerHost};
 use super::{Image, Labels};
+use crate::input::choices::RuntimeKind;
 use serde::Serialize;
 
 /// A chaincode runtime; templates read `kind`.
@@ -19,20 +20,20 @@ pub enum ChaincodeRuntime {
 }
 
 impl ChaincodeRuntime {
-    /// Its name in values.yaml.
-    pub fn as_str(&self) -> &'static str {
+    /// The choice in values.yaml that selects it.
+    pub fn kind(&self) -> RuntimeKind {
         match self {
-            Self::Ccaas => "ccaas",
-            Self::K8s(_) => "k8s",
+            Self::Ccaas => RuntimeKind::Ccaas,
+            Self::K8s(_) => RuntimeKind::K8s,
             Self::Docker(Docker {
                 host: DockerHost::Pod(_) | DockerHost::Org,
                 ..
-            }) => "dind",
+            }) => RuntimeKind::Dind,
             Self::Docker(Docker {
                 host: DockerHost::Machine(_),
                 ..
-            }) => "docker-socket",
-            Self::None => "none",
+            }) => RuntimeKind::DockerSocket,
+            Self::None => RuntimeKind::None,
         }
     }
 

@@ -2,6 +2,7 @@
 
 use super::{HostPort, Labels, Listener, SessionAffinity, addresses};
 use crate::diag::Place;
+use crate::input::choices::TrafficPolicy;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -33,13 +34,13 @@ pub enum ExposedBy {
     NodePort {
         behind: Behind,
         session_affinity: Option<SessionAffinity>,
-        traffic_policy: Option<String>,
+        traffic_policy: Option<TrafficPolicy>,
     },
     /// A Service with a load balancer in front of the cluster.
     LoadBalancer {
         behind: Behind,
         session_affinity: Option<SessionAffinity>,
-        traffic_policy: Option<String>,
+        traffic_policy: Option<TrafficPolicy>,
         class: Option<String>,
         source_ranges: Vec<String>,
     },

@@ -1,12 +1,13 @@
 //! The store outside of the cluster that can hold the contents of Secrets.
 
+use crate::input::choices::SecretStoreKind;
+
 /// A store that the External Secrets Operator reads.
 #[derive(Clone, Debug)]
 pub struct ExternalSecrets {
     /// Empty if the user named no store.
     pub store: String,
-    /// `ClusterSecretStore` or `SecretStore`.
-    pub kind: String,
+    pub kind: SecretStoreKind,
     pub prefix: String,
 }
 

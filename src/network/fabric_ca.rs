@@ -2,6 +2,7 @@
 
 use super::monitoring::ServiceMonitor;
 use super::{Port, ServicePort, Storage, Workload, workload::embeds};
+use crate::input::choices::CaLogLevel;
 use crate::yaml::Value;
 use serde::Serialize;
 
@@ -24,7 +25,7 @@ pub struct FabricCa {
     pub user: String,
     /// The first affiliation.
     pub affiliation: String,
-    pub log_level: String,
+    pub log_level: CaLogLevel,
     /// The user's additions to fabric-ca-server-config.yaml.
     pub config: Value,
     pub ports: Vec<Port>,

@@ -33,11 +33,12 @@ pub(crate) mod sample;
 mod state_database;
 mod workload;
 
+pub use crate::input::choices::{Addressing, Language, Rollout};
 pub use allotted_port::AllottedPort;
 pub use application::take_definitions;
 pub use chaincode::{
     Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, ChaincodeTls, Collection,
-    Content, Endorsement, Indexes, Install, Language, Lifecycle, ServerTls,
+    Content, Endorsement, Indexes, Install, Lifecycle, ServerTls,
 };
 pub use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
@@ -65,7 +66,7 @@ pub use monitoring::{Monitoring, OrgMonitoring};
 pub use network_policy::{Ingress, NetworkPolicy, PodSource, Sources};
 pub use node::{
     EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
-    Role, Rollout, ServicePort, Storage, Toleration, VolumeClaim,
+    Role, ServicePort, Storage, Toleration, VolumeClaim,
 };
 pub use node_changes::{NodeChanges, Removed};
 pub use operations::{Metrics, Operations, OperationsTls};
@@ -231,16 +232,6 @@ impl Network {
 pub enum Tls {
     On,
     Off,
-}
-
-/// How nodes are dialled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Addressing {
-    /// By the DNS names of their Services.
-    Service,
-    /// By the hosts in the user's files, which pods find in their hosts files.
-    Domain,
 }
 
 /// A namespace with objects of the network.

@@ -5,6 +5,7 @@ use super::{
     Workload, workload::embeds,
 };
 use crate::diag::Place;
+use crate::input::choices::{PullPolicy, Rollout};
 use crate::yaml::{Mapping, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -187,16 +188,6 @@ pub enum Probe {
     Version,
 }
 
-/// How a changed StatefulSet restarts its pod.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Rollout {
-    /// Only when the pod is deleted, so that nodes restart one by one.
-    Ordered,
-    /// Immediately.
-    Rolling,
-}
-
 /// A listener of a container; the word is the name of its port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -253,7 +244,7 @@ impl ServicePort {
 pub struct Image {
     /// `docker.io/hyperledger/fabric-peer:2.5.16`.
     pub reference: String,
-    pub pull_policy: String,
+    pub pull_policy: PullPolicy,
 }
 
 /// An environment variable: a plain value, or a reference that Kubernetes resolves.

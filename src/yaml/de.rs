@@ -1,6 +1,7 @@
 //! The serde deserializer: reads each value as the type of its field, and reports problems through `report`.
 
 use super::access::{Field, Fields, Items, Placed};
+use super::choice::CHOICE;
 use super::convert::{Width, boolean, integer, listed, string};
 use super::merge::Dialect;
 use super::node::{Content, Node};
@@ -297,10 +298,14 @@ impl<'de> Deserializer<'de> for De<'_> {
 
     fn deserialize_enum<V: Visitor<'de>>(
         self,
-        _name: &'static str,
+        name: &'static str,
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value> {
+        if name == CHOICE {
+            return visitor.visit_enum(self.string().into_deserializer());
+        }
+
         let text = self.node.text().filter(|text| variants.contains(text));
         if text.is_none() {
             let words = variants

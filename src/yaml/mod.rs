@@ -8,6 +8,7 @@
 
 mod access;
 mod assign;
+mod choice;
 mod convert;
 mod de;
 mod documents;
@@ -25,6 +26,7 @@ mod spanned;
 mod text;
 
 pub use assign::{Assignment, SetKind, assignments};
+pub use choice::{Choice, Variants};
 pub use documents::documents;
 pub use edit::Step;
 pub use free::{Free, FreeMap};

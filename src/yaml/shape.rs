@@ -14,6 +14,8 @@ pub enum Shape {
     #[default]
     Any,
     Text,
+    /// One of these names.
+    Choice(&'static [&'static str]),
     Truth,
     Number,
     List(Box<Shape>),
@@ -80,6 +82,16 @@ impl<'de> Deserializer<'de> for Asked<'_> {
         visitor.visit_newtype_struct(self)
     }
 
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        _name: &'static str,
+        names: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, Error> {
+        *self.shape = Shape::Choice(names);
+        visitor.visit_enum(StrDeserializer::new(names.first().unwrap_or(&"")))
+    }
+
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         let mut item = Shape::Any;
         let answer = visitor.visit_seq(Once {
@@ -113,7 +125,7 @@ impl<'de> Deserializer<'de> for Asked<'_> {
         Ok(answer)
     }
 
-    forward_to_deserialize_any! { i128 u128 bytes byte_buf unit unit_struct tuple tuple_struct enum identifier ignored_any }
+    forward_to_deserialize_any! { i128 u128 bytes byte_buf unit unit_struct tuple tuple_struct identifier ignored_any }
 }
 
 /// A list with one item, or a map with one entry.

@@ -2,10 +2,12 @@
 
 use crate::support::{Project, files, read, root};
 use fabkube::diag::{Code, Problems};
+use fabkube::input::choices::*;
 use fabkube::input::schema::schema;
-use fabkube::input::values::{DEFAULTS, words};
+use fabkube::input::values::DEFAULTS;
 use fabkube::network::Purpose;
 use fabkube::pipeline;
+use fabkube::yaml::Variants;
 use serde_json::Value;
 
 fn value(text: &str) -> Value {
@@ -187,35 +189,40 @@ fn problems(values: &str) -> Vec<Code> {
 }
 
 #[test]
-fn every_word_that_it_lists_is_one_that_fabkube_takes_and_no_other_is() {
-    for (end, words) in words::BY_PATH {
-        for (word, is_known) in words
-            .iter()
-            .map(|word| (*word, true))
-            .chain([("something-else", false)])
-        {
-            let values = match *end {
-                "addressing" | "namespaces.mode" | "image.pullPolicy" => nested(end, word),
-                "chaincode.runtime" | "chaincode.servers" => nested(end, word),
-                "chaincode.dind.servers" => {
-                    format!("chaincode: {{runtime: dind, dind: {{servers: {word}}}}}")
-                }
-                "podAntiAffinity" => nested("defaults.podAntiAffinity", word),
-                "stateDatabase" => nested("peer.stateDatabase", word),
-                "rollout" => nested("orderer.rollout", word),
-                "expose.type" | "metrics.provider" => nested(&format!("peer.{end}"), word),
-                "gateway.sessionAffinity" | "couchdb.logLevel" => nested(end, word),
-                "externalSecrets.kind" => {
-                    format!("externalSecrets: {{store: vault, kind: {word}}}")
-                }
-                "ca.logLevel" => format!("ca: {{enabled: true, logLevel: {word}}}"),
-                "expose.externalTrafficPolicy" => {
-                    format!(
-                        "gateway: {{expose: {{type: loadBalancer, externalTrafficPolicy: {word}}}}}"
-                    )
-                }
-                other => panic!("say how `{other}` is written"),
-            };
+fn schema_and_fabkube_accept_the_same_choices() {
+    for (names, values) in [
+        (Addressing::NAMES, "addressing: NAME"),
+        (NamespaceMode::NAMES, "namespaces: {mode: NAME}"),
+        (PullPolicy::NAMES, "image: {pullPolicy: NAME}"),
+        (
+            SecretStoreKind::NAMES,
+            "externalSecrets: {store: vault, kind: NAME}",
+        ),
+        (PodAntiAffinity::NAMES, "defaults: {podAntiAffinity: NAME}"),
+        (DatabaseKind::NAMES, "peer: {stateDatabase: NAME}"),
+        (Rollout::NAMES, "orderer: {rollout: NAME}"),
+        (RuntimeKind::NAMES, "chaincode: {runtime: NAME}"),
+        (Sharing::NAMES, "chaincode: {servers: NAME}"),
+        (
+            Sharing::NAMES,
+            "chaincode: {runtime: dind, dind: {servers: NAME}}",
+        ),
+        (ExposeType::NAMES, "peer: {expose: {type: NAME}}"),
+        (
+            TrafficPolicy::NAMES,
+            "gateway: {expose: {type: loadBalancer, externalTrafficPolicy: NAME}}",
+        ),
+        (
+            SessionAffinityKind::NAMES,
+            "gateway: {sessionAffinity: NAME}",
+        ),
+        (MetricsProvider::NAMES, "peer: {metrics: {provider: NAME}}"),
+        (CaLogLevel::NAMES, "ca: {enabled: true, logLevel: NAME}"),
+        (CouchDbLogLevel::NAMES, "couchdb: {logLevel: NAME}"),
+    ] {
+        for name in names.iter().chain(&["something-else"]) {
+            let is_known = names.contains(name);
+            let values = values.replace("NAME", name);
             assert_eq!(
                 !problems(&values).contains(&Code::FK0212),
                 is_known,
@@ -224,11 +231,6 @@ fn every_word_that_it_lists_is_one_that_fabkube_takes_and_no_other_is() {
             assert_eq!(objections(&value(&values)).is_empty(), is_known, "{values}");
         }
     }
-}
-
-fn nested(path: &str, word: &str) -> String {
-    let keys = path.split('.').collect::<Vec<_>>();
-    format!("{}: {word}{}", keys.join(": {"), "}".repeat(keys.len() - 1))
 }
 
 #[test]

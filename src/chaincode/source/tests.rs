@@ -1,4 +1,5 @@
 use super::*;
+use crate::yaml::Variants;
 
 fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
@@ -168,7 +169,7 @@ fn what_is_installed_or_built_stays_out() {
 #[test]
 fn a_folder_that_cannot_be_built_is_a_problem() {
     let dir = folder(&[("a.txt", ""), ("META-INF/b.json", "{}")]);
-    for language in Language::ALL {
+    for &language in Language::ALL {
         assert!(
             packed(language, dir.path()).codes.contains(&Code::FK0806),
             "{language:?}"

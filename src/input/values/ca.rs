@@ -2,13 +2,14 @@
 
 use super::placement::pod_section;
 use super::{ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings};
-use crate::yaml::{FreeMap, Spanned};
+use crate::input::choices::CaLogLevel;
+use crate::yaml::{Choice, FreeMap, Spanned};
 
 pod_section! {
     CaSettings {
         enabled: Spanned<bool>,
         user: Spanned<String>,
-        log_level: Spanned<String>,
+        log_level: Spanned<Choice<CaLogLevel>>,
         image: ImageSettings,
         config: FreeMap,
         resources: ResourceSettings,

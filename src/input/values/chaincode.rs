@@ -4,21 +4,22 @@ use super::placement::pod_section;
 use super::{
     EnvSettings, ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings,
 };
-use crate::yaml::{FreeMap, Spanned};
+use crate::input::choices::{PodAntiAffinity, RuntimeKind, Sharing};
+use crate::yaml::{Choice, FreeMap, Spanned};
 use serde::Deserialize;
 
 pod_section! {
     ChaincodeSettings {
-        runtime: Spanned<String>,
+        runtime: Spanned<Choice<RuntimeKind>>,
         k8s: K8sSettings,
         dind: DindSettings,
         docker_socket: DockerSocketSettings,
-        servers: Spanned<String>,
+        servers: Spanned<Choice<Sharing>>,
         tls: ChaincodeTlsSettings,
         replicas: Spanned<i64>,
         extra_env: Vec<Spanned<EnvSettings>>,
         resources: ResourceSettings,
-        pod_anti_affinity: Spanned<String>,
+        pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
         topology_spread_constraints: Vec<Spanned<FreeMap>>,
         service_account: ServiceAccountSettings,
     }
@@ -40,7 +41,7 @@ pub struct K8sSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct DindSettings {
-    pub servers: Spanned<String>,
+    pub servers: Spanned<Choice<Sharing>>,
     pub image: ImageSettings,
     pub storage: StorageSettings,
     pub resources: ResourceSettings,

@@ -1,6 +1,7 @@
 //! How nodes and gateways are exposed outside the cluster.
 
-use crate::yaml::{Ordered, Spanned};
+use crate::input::choices::{ExposeType, TrafficPolicy};
+use crate::yaml::{Choice, Ordered, Spanned};
 use serde::Deserialize;
 
 /// `expose` of a node or a gateway.
@@ -8,7 +9,7 @@ use serde::Deserialize;
 #[serde(default, rename_all = "camelCase")]
 pub struct ExposureSettings {
     #[serde(rename = "type")]
-    pub kind: Spanned<String>,
+    pub kind: Spanned<Choice<ExposeType>>,
     pub host: Spanned<String>,
     pub domain: Spanned<String>,
     pub port: Spanned<i64>,
@@ -17,7 +18,7 @@ pub struct ExposureSettings {
     pub class_name: Spanned<String>,
     pub load_balancer_class: Spanned<String>,
     pub load_balancer_source_ranges: Vec<Spanned<String>>,
-    pub external_traffic_policy: Spanned<String>,
+    pub external_traffic_policy: Spanned<Choice<TrafficPolicy>>,
     pub gateway: RouteParentSettings,
 }
 

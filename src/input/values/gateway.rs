@@ -1,14 +1,15 @@
 //! The settings of the Service for all peers of an org.
 
 use super::ExposureSettings;
-use crate::yaml::Spanned;
+use crate::input::choices::SessionAffinityKind;
+use crate::yaml::{Choice, Spanned};
 use serde::Deserialize;
 
 /// All gateways, or that of one org.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct GatewaySettings {
-    pub session_affinity: Spanned<String>,
+    pub session_affinity: Spanned<Choice<SessionAffinityKind>>,
     pub session_affinity_timeout_seconds: Spanned<i64>,
     pub expose: ExposureSettings,
 }

@@ -12,7 +12,6 @@ mod network_policies;
 mod nulls;
 mod operations;
 mod placement;
-pub mod words;
 
 pub use ca::CaSettings;
 pub use chaincode::{ChaincodeSettings, DindSettings, DockerSocketSettings};
@@ -30,7 +29,11 @@ pub use operations::{
 pub use placement::PlacementSettings;
 
 use crate::diag::Problems;
-use crate::yaml::{self, FreeMap, Node, Ordered, Spanned};
+use crate::input::choices::{
+    Addressing, CouchDbLogLevel, DatabaseKind, NamespaceMode, PodAntiAffinity, PullPolicy, Rollout,
+    SecretStoreKind,
+};
+use crate::yaml::{self, Choice, FreeMap, Node, Ordered, Spanned};
 use placement::pod_section;
 use serde::Deserialize;
 use std::path::Path;
@@ -69,7 +72,7 @@ pub fn is_default<T>(setting: &Spanned<T>) -> bool {
 pub struct Settings {
     pub network: NetworkSettings,
     pub fabric: FabricSettings,
-    pub addressing: Spanned<String>,
+    pub addressing: Spanned<Choice<Addressing>>,
     pub cluster_domain: Spanned<String>,
     pub namespaces: NamespaceSettings,
     pub network_policies: NetworkPolicySettings,
@@ -109,7 +112,7 @@ pub struct FabricSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct NamespaceSettings {
-    pub mode: Spanned<String>,
+    pub mode: Spanned<Choice<NamespaceMode>>,
     pub name: Spanned<String>,
     /// By Name or Domain of the org.
     pub of: Ordered<Spanned<String>>,
@@ -126,7 +129,7 @@ pub struct OpenshiftSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct ExternalSecretsSettings {
     pub store: Spanned<String>,
-    pub kind: Spanned<String>,
+    pub kind: Spanned<Choice<SecretStoreKind>>,
     pub prefix: Spanned<String>,
 }
 
@@ -135,7 +138,7 @@ pub struct ExternalSecretsSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct RegistrySettings {
     pub registry: Spanned<String>,
-    pub pull_policy: Spanned<String>,
+    pub pull_policy: Spanned<Choice<PullPolicy>>,
     pub pull_secrets: Vec<Spanned<String>>,
 }
 
@@ -146,7 +149,7 @@ macro_rules! node_section {
             $(#[$doc])*
             $name {
                 $($field: $type,)*
-                rollout: Spanned<String>,
+                rollout: Spanned<Choice<Rollout>>,
                 image: ImageSettings,
                 log_spec: Spanned<String>,
                 log_format: Spanned<String>,
@@ -154,7 +157,7 @@ macro_rules! node_section {
                 config: FreeMap,
                 resources: ResourceSettings,
                 storage: StorageSettings,
-                pod_anti_affinity: Spanned<String>,
+                pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
                 topology_spread_constraints: Vec<Spanned<FreeMap>>,
                 host_aliases: Vec<Spanned<HostAliasSettings>>,
                 service_account: ServiceAccountSettings,
@@ -177,14 +180,14 @@ node_section! {
 node_section! {
     /// All peers, or the peers of an org.
     PeerSettings {
-        state_database: Spanned<String>,
+        state_database: Spanned<Choice<DatabaseKind>>,
         termination_grace_period_seconds: Option<Spanned<i64>>,
     }
 }
 node_section! {
     /// One node. The state database and CouchDB are only for peers.
     NodeSettings {
-        state_database: Spanned<String>,
+        state_database: Spanned<Choice<DatabaseKind>>,
         termination_grace_period_seconds: Option<Spanned<i64>>,
         couchdb: Option<Spanned<CouchDbSettings>>,
     }
@@ -203,7 +206,7 @@ macro_rules! ensemble_section {
                 config: FreeMap,
                 resources: ResourceSettings,
                 storage: StorageSettings,
-                pod_anti_affinity: Spanned<String>,
+                pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
                 topology_spread_constraints: Vec<Spanned<FreeMap>>,
                 host_aliases: Vec<Spanned<HostAliasSettings>>,
                 service_account: ServiceAccountSettings,
@@ -255,7 +258,7 @@ pub struct EnvSettings {
 pub struct CouchDbSettings {
     pub image: ImageSettings,
     pub user: Spanned<String>,
-    pub log_level: Spanned<String>,
+    pub log_level: Spanned<Choice<CouchDbLogLevel>>,
     pub config: FreeMap,
     pub extra_env: Vec<Spanned<EnvSettings>>,
     pub resources: ResourceSettings,

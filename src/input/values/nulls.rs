@@ -37,6 +37,7 @@ fn settings(node: &mut Node, shape: &Shape) {
         Shape::Map(_)
         | Shape::Any
         | Shape::Text
+        | Shape::Choice(_)
         | Shape::Truth
         | Shape::Number
         | Shape::List(_) => {}

@@ -1,12 +1,13 @@
 //! The settings of metrics, operations ports and monitoring. Names follow Fabric where possible.
 
-use crate::yaml::{Ordered, Spanned};
+use crate::input::choices::MetricsProvider;
+use crate::yaml::{Choice, Ordered, Spanned};
 use serde::Deserialize;
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct MetricsSettings {
-    pub provider: Spanned<String>,
+    pub provider: Spanned<Choice<MetricsProvider>>,
     pub statsd: StatsdSettings,
 }
 

@@ -1,7 +1,8 @@
 //! The settings that all pods have: where they run, their labels and annotations.
 
 use super::HostAliasSettings;
-use crate::yaml::{FreeMap, Spanned};
+use crate::input::choices::PodAntiAffinity;
+use crate::yaml::{Choice, FreeMap, Spanned};
 
 /// Declares a section with the settings of all pods, and additional ones.
 macro_rules! pod_section {
@@ -25,7 +26,7 @@ pub(super) use pod_section;
 pod_section! {
     /// `defaults`, for the pods of all components.
     PlacementSettings {
-        pod_anti_affinity: Spanned<String>,
+        pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
         topology_spread_constraints: Vec<Spanned<FreeMap>>,
         host_aliases: Vec<Spanned<HostAliasSettings>>,
     }

@@ -164,12 +164,11 @@ fn addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressi
         .as_ref()
         .and_then(|network| network.content.use_actual_domains.as_ref())
         .map_or(lock.addressing == "domain", |wanted| wanted.value);
-    match given.value.as_str() {
-        "domain" => Addressing::Domain,
-        "service" if is_default(given) && actual_domains => Addressing::Domain,
-        "service" => Addressing::Service,
-        other => {
-            let problem = Problem::new(Code::FK0212, format!("unknown addressing `{other}`"));
+    match given.get() {
+        Some(_) if is_default(given) && actual_domains => Addressing::Domain,
+        Some(addressing) => addressing,
+        None => {
+            let problem = Problem::new(Code::FK0212, format!("unknown addressing `{given}`"));
             problems.push(problem.at(&given.place).help("write `service` or `domain`"));
             Addressing::Service
         }

@@ -1,8 +1,9 @@
 //! The Docker that builds and runs chaincodes: one beside each peer, one for all peers of an org, or the one of the peers' machines.
 
 use crate::diag::{Code, Problem};
+use crate::input::choices::Sharing;
 use crate::input::given;
-use crate::input::values::{DindSettings, DockerSocketSettings, NodeSettings, words};
+use crate::input::values::{DindSettings, DockerSocketSettings, NodeSettings};
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
@@ -18,13 +19,7 @@ const SHARED_SIZE: &str = "10Gi";
 
 /// A Docker in the cluster: one beside each peer, or one for the org.
 pub fn dind(cx: &Context<'_>, org: &OrgDraft, own: &DindSettings) -> Docker {
-    settings::one_of(
-        cx,
-        &own.servers,
-        "Docker sharing mode",
-        words::CHAINCODE_SERVERS,
-    );
-    if own.servers.value == "org" {
+    if settings::choice(cx, &own.servers, "Docker sharing mode") == Some(Sharing::Org) {
         let host = cx.service_fqdn(&names::docker(&org.name), &org.namespace);
         return Docker {
             endpoint: format!("tcp://{host}:{}", port::DOCKER),

@@ -3,8 +3,8 @@
 
 use super::{Reading, revision};
 use crate::diag::{Code, Place, Problem};
+use crate::input::choices::{RuntimeKind, Sharing};
 use crate::input::given_text;
-use crate::input::values::words;
 use crate::network::addresses::port;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::roster::drafts::OrgDraft;
@@ -59,23 +59,17 @@ impl Reading<'_> {
             ChaincodeRuntime::Docker(_) => Some(Way::Source),
             ChaincodeRuntime::None => None,
         };
-        let Some(wanted) = given_text(&self.entry.runtime) else {
+        let wanted = &self.entry.runtime;
+        if !wanted.is_set() {
             return of_org;
-        };
-        settings::one_of(
-            self.cx,
-            wanted,
-            "chaincode runtime",
-            words::CHAINCODE_RUNTIME,
-        );
-        if !words::CHAINCODE_RUNTIME.contains(&wanted.value.as_str()) {
-            return None;
         }
-        match (wanted.value.as_str(), runtime) {
-            ("none", _) => None,
-            (word, _) if word == runtime.as_str() => of_org,
+
+        let kind = settings::choice(self.cx, wanted, "chaincode runtime")?;
+        match (kind, runtime) {
+            (RuntimeKind::None, _) => None,
+            _ if kind == runtime.kind() => of_org,
             // Peers with these runtimes support chaincodes as services, too.
-            ("ccaas", ChaincodeRuntime::K8s(_) | ChaincodeRuntime::Docker(_))
+            (RuntimeKind::Ccaas, ChaincodeRuntime::K8s(_) | ChaincodeRuntime::Docker(_))
                 if self.cx.version.features().ccaas_builder =>
             {
                 Some(Way::Service)
@@ -86,18 +80,15 @@ impl Reading<'_> {
                     self.entry.name.value,
                     wanted.value,
                     org.short_name,
-                    runtime.as_str()
+                    runtime.kind().as_str()
                 );
-                let help = match (
-                    wanted.value.as_str(),
-                    self.cx.version.features().ccaas_builder,
-                ) {
-                    ("ccaas", false) => {
+                let help = match (kind, self.cx.version.features().ccaas_builder) {
+                    (RuntimeKind::Ccaas, false) => {
                         "remove `runtime` here: peers support services from Fabric 2.4.1 on"
                             .to_owned()
                     }
-                    (word, _) => format!(
-                        "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: {word}}}}}}}` in values.yaml",
+                    _ => format!(
+                        "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: {wanted}}}}}}}` in values.yaml",
                         org.domain
                     ),
                 };
@@ -113,7 +104,7 @@ impl Reading<'_> {
 
     fn service(&self, org: &OrgDraft, name: &str, version: &str) -> Content {
         let own = self.cx.inputs.values.chaincode(&org.domain);
-        let whose = if own.servers.value == "peer" {
+        let whose = if own.servers.is(Sharing::Peer) {
             // Each peer's builder fills in the peer's own name from its environment.
             "{{.peername}}"
         } else {
@@ -188,21 +179,11 @@ impl Reading<'_> {
         let path = self
             .path()
             .unwrap_or_else(|| self.dir.join(SOURCES).join(&name.value));
-        let Some(word) = given_text(&self.entry.language) else {
-            return Some(Content::Source {
-                language: DEFAULT_LANGUAGE,
-                path,
-            });
+        let language = if self.entry.language.is_set() {
+            settings::choice(self.cx, &self.entry.language, "chaincode language")?
+        } else {
+            DEFAULT_LANGUAGE
         };
-        settings::one_of(
-            self.cx,
-            word,
-            "chaincode language",
-            &Language::ALL.map(Language::as_str),
-        );
-        let language = Language::ALL
-            .into_iter()
-            .find(|language| language.as_str() == word.value)?;
         Some(Content::Source { language, path })
     }
 }

@@ -2,8 +2,7 @@
 
 use super::{docker, k8s_builder};
 use crate::diag::{Code, Problem};
-use crate::input::given;
-use crate::input::values::words;
+use crate::input::choices::RuntimeKind;
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
@@ -39,7 +38,7 @@ pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
     } else {
         Problem::new(code, message)
     };
-    let problem = if given(wanted) {
+    let problem = if wanted.is_set() {
         problem.at(&wanted.place)
     } else {
         problem
@@ -76,29 +75,24 @@ impl Runtimes {
 /// The runtime of an org's peers: that of values.yaml; by default chaincode as a service, if the peers' image supports it.
 fn runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
     let settings = cx.inputs.values.chaincode(&org.domain);
-    settings::one_of(
-        cx,
-        &settings.servers,
-        "chaincode server sharing mode",
-        words::CHAINCODE_SERVERS,
-    );
+    settings::choice(cx, &settings.servers, "chaincode server sharing mode");
     let wanted = &settings.runtime;
-    if given(wanted) {
-        settings::one_of(cx, wanted, "chaincode runtime", words::CHAINCODE_RUNTIME);
-    }
     let knows_ccaas = cx.version.features().ccaas_builder;
-    let kind = match wanted.value.as_str() {
-        "" if !knows_ccaas => "dind",
-        kind => kind,
+    let kind = if wanted.is_set() {
+        settings::choice(cx, wanted, "chaincode runtime").unwrap_or(RuntimeKind::Ccaas)
+    } else if knows_ccaas {
+        RuntimeKind::Ccaas
+    } else {
+        RuntimeKind::Dind
     };
     match kind {
-        "dind" => ChaincodeRuntime::Docker(docker::dind(cx, org, &settings.dind)),
-        "docker-socket" => {
+        RuntimeKind::Dind => ChaincodeRuntime::Docker(docker::dind(cx, org, &settings.dind)),
+        RuntimeKind::DockerSocket => {
             ChaincodeRuntime::Docker(docker::of_machine(cx, &settings.docker_socket))
         }
-        "k8s" => ChaincodeRuntime::K8s(k8s_builder::k8s_builder(cx, org, &settings)),
-        "none" => ChaincodeRuntime::None,
-        "ccaas" if !knows_ccaas => {
+        RuntimeKind::K8s => ChaincodeRuntime::K8s(k8s_builder::k8s_builder(cx, org, &settings)),
+        RuntimeKind::None => ChaincodeRuntime::None,
+        RuntimeKind::Ccaas if wanted.is(RuntimeKind::Ccaas) && !knows_ccaas => {
             let message = format!(
                 "peers of Fabric {} do not support `chaincode.runtime: ccaas`",
                 cx.version
@@ -114,7 +108,7 @@ fn runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
             );
             ChaincodeRuntime::None
         }
-        _ => ChaincodeRuntime::Ccaas,
+        RuntimeKind::Ccaas => ChaincodeRuntime::Ccaas,
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::{Reading, revision};
 use crate::diag::{Code, Problem};
+use crate::input::choices::Sharing;
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
 use crate::input::values::{ChaincodeSettings, NodeSettings};
@@ -119,7 +120,7 @@ impl Servers<'_> {
             merged.requests.0.extend_from_slice(&resources.requests);
             merged.limits.0.extend_from_slice(&resources.limits);
         }
-        let whose: Vec<&str> = if own.servers.value == "peer" {
+        let whose: Vec<&str> = if own.servers.is(Sharing::Peer) {
             org.nodes.iter().map(|node| node.name.as_str()).collect()
         } else {
             vec![&org.name]

@@ -1,6 +1,7 @@
 //! Reads the settings for ExternalSecrets.
 
-use crate::input::values::{ExternalSecretsSettings, words};
+use crate::input::choices::SecretStoreKind;
+use crate::input::values::ExternalSecretsSettings;
 use crate::network::ExternalSecrets;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
@@ -11,12 +12,12 @@ pub fn external_secrets(cx: &Context<'_>) -> ExternalSecrets {
         kind,
         prefix,
     } = &cx.inputs.values.settings.external_secrets;
-    settings::one_of(cx, kind, "kind of secret store", words::SECRET_STORE);
+    let kind = settings::choice(cx, kind, "kind of secret store");
     let help = "write the name of your SecretStore or ClusterSecretStore";
     settings::check_name(cx, store, "a secret store", help);
     ExternalSecrets {
         store: store.value.clone(),
-        kind: kind.value.clone(),
+        kind: kind.unwrap_or(SecretStoreKind::ClusterSecretStore),
         prefix: prefix.value.clone(),
     }
 }

@@ -8,8 +8,9 @@ pub mod settings;
 pub mod structures;
 
 use crate::diag::{Code, Problem};
+use crate::input::choices::PodAntiAffinity;
 use crate::input::given;
-use crate::input::values::{EnvSettings, NodeSettings, is_default, words};
+use crate::input::values::{EnvSettings, NodeSettings, is_default};
 use crate::network::pod::{ANNOTATIONS, CONTAINERS, SOME_VOLUMES, VOLUMES};
 use crate::network::resolve::context::Context;
 use crate::network::{
@@ -270,12 +271,11 @@ fn anti_affinity(
     settings: &NodeSettings,
     siblings: Option<&Siblings>,
 ) -> Option<AntiAffinity> {
-    let wanted = &settings.pod_anti_affinity;
-    settings::one_of(cx, wanted, "anti-affinity", words::POD_ANTI_AFFINITY);
-    let strength = match wanted.value.as_str() {
-        "none" => return None,
-        "hard" => Strength::Hard,
-        _ => Strength::Soft,
+    let wanted = settings::choice(cx, &settings.pod_anti_affinity, "anti-affinity");
+    let strength = match wanted.unwrap_or(PodAntiAffinity::Soft) {
+        PodAntiAffinity::None => return None,
+        PodAntiAffinity::Hard => Strength::Hard,
+        PodAntiAffinity::Soft => Strength::Soft,
     };
     let is_replaced = settings
         .affinity

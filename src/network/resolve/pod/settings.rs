@@ -1,18 +1,15 @@
 //! Checks the settings of pods. `input` merges the levels of values.yaml.
 
 use crate::diag::{Code, Place, Problem};
+use crate::input::choices::PullPolicy;
 use crate::input::given;
-use crate::input::values::{
-    ImageSettings, ResourceSettings, StorageSettings, TolerationSettings, words,
-};
+use crate::input::values::{ImageSettings, ResourceSettings, StorageSettings, TolerationSettings};
 use crate::network::fabric::versions;
 use crate::network::kubernetes::image_reference;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
-use crate::network::{
-    FabricVersion, Image, Resources, Rollout, Storage, Toleration, addresses, names,
-};
-use crate::yaml::{Ordered, Spanned};
+use crate::network::{FabricVersion, Image, Resources, Storage, Toleration, addresses, names};
+use crate::yaml::{Choice, Ordered, Spanned, Variants};
 
 /// Reports a required setting that is empty.
 pub fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
@@ -38,38 +35,31 @@ pub fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &s
     }
 }
 
-/// Reports a setting that is none of the known words.
-pub fn one_of(cx: &Context<'_>, setting: &Spanned<String>, what: &str, known: &[&str]) {
-    if !known.contains(&setting.value.as_str()) {
+/// The variant that a setting names. Reports an empty or unknown name.
+pub fn choice<T: Variants>(
+    cx: &Context<'_>,
+    setting: &Spanned<Choice<T>>,
+    what: &str,
+) -> Option<T> {
+    if setting.get().is_none() {
         let problem = Problem::new(Code::FK0212, format!("unknown {what} `{}`", setting.value));
         cx.report(
             problem
                 .at(&setting.place)
-                .help(format!("write one of `{}`", known.join("`, `"))),
+                .help(format!("write one of `{}`", T::NAMES.join("`, `"))),
         );
     }
+    setting.get()
 }
 
-/// How a changed node restarts.
-pub fn rollout(cx: &Context<'_>, setting: &Spanned<String>) -> Rollout {
-    one_of(cx, setting, "rollout", words::ROLLOUT);
-    if setting.value == "rolling" {
-        Rollout::Rolling
-    } else {
-        Rollout::Ordered
-    }
+fn pull_policy(cx: &Context<'_>) -> PullPolicy {
+    let setting = &cx.inputs.values.settings.image.pull_policy;
+    choice(cx, setting, "imagePullPolicy").unwrap_or(PullPolicy::IfNotPresent)
 }
 
 /// Builds an image from its own settings, those of all images, and the default tag.
 pub fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Image {
     let everywhere = &cx.inputs.values.settings.image;
-    one_of(
-        cx,
-        &everywhere.pull_policy,
-        "imagePullPolicy",
-        words::PULL_POLICY,
-    );
-
     let registry = if given(&image.registry) {
         &image.registry
     } else {
@@ -111,13 +101,12 @@ pub fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Imag
     };
     Image {
         reference: format!("{path}{separator}{version}"),
-        pull_policy: everywhere.pull_policy.value.clone(),
+        pull_policy: pull_policy(cx),
     }
 }
 
 /// An image that is written as one text, with or without its registry.
 pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
-    let everywhere = &cx.inputs.values.settings.image;
     let (name, digest) = match text.split_once('@') {
         Some((name, digest)) => (name, Some(digest)),
         None => (text.as_str(), None),
@@ -144,7 +133,7 @@ pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     };
     Image {
         reference: with_registry(cx, &reference),
-        pull_policy: everywhere.pull_policy.value.clone(),
+        pull_policy: pull_policy(cx),
     }
 }
 

@@ -1,9 +1,10 @@
 //! Settings of the gateway Service of a peer org.
 
 use crate::diag::{Code, Problem};
-use crate::input::values::{GatewaySettings, words};
+use crate::input::choices::SessionAffinityKind;
+use crate::input::values::GatewaySettings;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings::one_of;
+use crate::network::resolve::pod::settings::choice;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{OrgKind, SessionAffinity};
 
@@ -21,12 +22,7 @@ pub fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffin
         session_affinity_timeout_seconds: timeout,
         expose: _,
     } = &settings;
-    one_of(
-        cx,
-        session_affinity,
-        "session affinity",
-        words::SESSION_AFFINITY,
-    );
+    let kind = choice(cx, session_affinity, "session affinity");
     let timeout_seconds = u32::try_from(timeout.value)
         .ok()
         .filter(|_| (1..=LONGEST).contains(&timeout.value));
@@ -42,6 +38,6 @@ pub fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffin
         );
     }
     timeout_seconds
-        .filter(|_| session_affinity.value == "ClientIP")
+        .filter(|_| kind == Some(SessionAffinityKind::ClientIp))
         .map(|timeout_seconds| SessionAffinity { timeout_seconds })
 }

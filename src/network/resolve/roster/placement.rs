@@ -2,11 +2,12 @@
 
 use super::drafts::OrgDraft;
 use crate::diag::{Code, Place, Problem, names_or, near};
-use crate::input::values::{NamespaceSettings, is_default, words};
+use crate::input::choices::NamespaceMode;
+use crate::input::values::{NamespaceSettings, is_default};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{Reach, names};
-use crate::yaml::{Ordered, Spanned};
+use crate::yaml::{Choice, Ordered, Spanned};
 
 /// The namespaces of the orgs.
 #[derive(Debug)]
@@ -27,7 +28,12 @@ pub fn reach_of_orderers(cx: &Context<'_>) -> Reach {
 }
 
 fn are_per_org(cx: &Context<'_>) -> bool {
-    cx.inputs.values.settings.namespaces.mode.value == "per-org"
+    cx.inputs
+        .values
+        .settings
+        .namespaces
+        .mode
+        .is(NamespaceMode::PerOrg)
 }
 
 impl<'a> Placement<'a> {
@@ -39,7 +45,7 @@ impl<'a> Placement<'a> {
             of,
             create: _,
         } = &cx.inputs.values.settings.namespaces;
-        settings::one_of(cx, mode, "namespace mode", words::NAMESPACES_MODE);
+        settings::choice(cx, mode, "namespace mode");
         let option = cx.inputs.namespace.as_ref().map(|name| Spanned {
             value: name.clone(),
             place: Place::option(&format!("-n {name}")),
@@ -177,7 +183,7 @@ fn idle(cx: &Context<'_>, key: &str, why: &str, place: &Place, help: &str) {
     );
 }
 
-fn one_for_all(cx: &Context<'_>, option: &Spanned<String>, mode: &Spanned<String>) {
+fn one_for_all(cx: &Context<'_>, option: &Spanned<String>, mode: &Spanned<Choice<NamespaceMode>>) {
     let message = format!(
         "`-n {}` cannot be used with `namespaces.mode: per-org`, where each org has its own namespace",
         option.value

@@ -2,7 +2,7 @@
 
 use super::monitoring;
 use crate::diag::{Code, Place, Problem, near};
-use crate::input::values::words;
+use crate::input::choices::CaLogLevel;
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
@@ -90,12 +90,7 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
     }
     check_key(cx, org, &own.enabled.place);
     check_config(cx, &own.config);
-    settings::one_of(
-        cx,
-        &own.log_level,
-        "Fabric CA log level",
-        words::CA_LOG_LEVEL,
-    );
+    let log_level = settings::choice(cx, &own.log_level, "Fabric CA log level");
     let user = user(cx, &own.user);
     let name = names::fabric_ca(&org.name);
     org.check_name_of(cx, "Fabric CA", &name, names::STATEFUL_SET_LIMIT);
@@ -122,7 +117,7 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
         secrets: names::fabric_ca_secrets(&name),
         user,
         affiliation: org.name.clone(),
-        log_level: own.log_level.value.clone(),
+        log_level: log_level.unwrap_or(CaLogLevel::Info),
         config: own.config.data(),
         ports: listeners.map(|(name, port)| Port { name, port }).into(),
         service_ports: listeners

@@ -1,6 +1,7 @@
 //! Monitoring, as far as it is enabled: which nodes Prometheus scrapes, alerts, and the dashboard. `operations` sets what a node reports.
 
 use crate::diag::{Code, Problem};
+use crate::input::choices::MetricsProvider;
 use crate::input::given;
 use crate::input::values::{MonitoringSettings, PrometheusRuleSettings, ServiceMonitorSettings};
 use crate::network::monitoring::{
@@ -13,7 +14,7 @@ use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
     FabricCa, Kafka, Labels, Metrics, Node, Org, PodSet, Service, StateDatabase, names,
 };
-use crate::yaml::{Ordered, Spanned};
+use crate::yaml::{Choice, Ordered, Spanned};
 
 /// The labels of a node's time series, and the labels of its Service from which they come.
 const LABELS: [(&str, &str); 4] = [
@@ -200,7 +201,11 @@ fn service_monitor(
 }
 
 /// Reports nodes that have no metrics for Prometheus, if it scrapes them.
-pub fn check_provider(cx: &Context<'_>, provider: &Spanned<String>, metrics: &Metrics) {
+pub fn check_provider(
+    cx: &Context<'_>,
+    provider: &Spanned<Choice<MetricsProvider>>,
+    metrics: &Metrics,
+) {
     let is_scraped = cx.inputs.values.settings.monitoring.service_monitor.enabled;
     if is_scraped && *metrics != Metrics::Prometheus {
         let message = format!(

@@ -4,7 +4,7 @@ use super::build_images::build_images;
 use super::environment::{self, Common};
 use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
 use crate::diag::{Code, Problem};
-use crate::input::given;
+use crate::input::choices::Rollout;
 use crate::input::values::NodeSettings;
 use crate::network::resolve::chaincodes::runtime;
 use crate::network::resolve::context::Context;
@@ -135,7 +135,8 @@ impl NodeBuilder<'_> {
             chaincode_runtime: chaincode_runtime.cloned(),
             genesis,
             paths: Paths::STANDARD,
-            rollout: settings::rollout(self.cx, &settings.rollout),
+            rollout: settings::choice(self.cx, &settings.rollout, "rollout")
+                .unwrap_or(Rollout::Ordered),
             termination_grace_period_seconds: self.grace_period(draft.role, &settings),
             place: draft.place.clone(),
         }
@@ -256,7 +257,9 @@ impl NodeBuilder<'_> {
         databases: &mut state_database::Taken,
     ) -> Option<StateDatabase> {
         if draft.role == Role::Orderer {
-            let written = given(&settings.state_database)
+            let written = settings
+                .state_database
+                .is_set()
                 .then_some(("stateDatabase", &settings.state_database.place));
             let couchdb = settings
                 .couchdb

@@ -1,8 +1,9 @@
 //! Logs and metrics of a node. `monitoring` builds the objects that watch them.
 
 use crate::diag::{Code, Problem};
+use crate::input::choices::MetricsProvider;
 use crate::input::given;
-use crate::input::values::{MetricsSettings, NodeSettings, words};
+use crate::input::values::{MetricsSettings, NodeSettings};
 use crate::network::addresses::port;
 use crate::network::fabric::log_spec;
 use crate::network::resolve::context::Context;
@@ -10,7 +11,7 @@ use crate::network::resolve::pod::settings;
 use crate::network::{
     EnvVar, HostPort, Metrics, Operations, OperationsTls, Paths, Role, StateDatabase,
 };
-use crate::yaml::Spanned;
+use crate::yaml::{Choice, Spanned};
 
 /// The metrics of a node, and the TLS of its operations port.
 pub fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations {
@@ -45,20 +46,24 @@ pub fn check(cx: &Context<'_>) {
 /// Where a node sends its metrics.
 fn metrics(cx: &Context<'_>, settings: &MetricsSettings) -> Metrics {
     let MetricsSettings { provider, statsd } = settings;
-    settings::one_of(cx, provider, "metrics provider", words::METRICS_PROVIDER);
-    match provider.value.as_str() {
-        "statsd" => {
+    let chosen = settings::choice(cx, provider, "metrics provider");
+    match chosen.unwrap_or(MetricsProvider::Prometheus) {
+        MetricsProvider::Statsd => {
             check_statsd(cx, provider, &statsd.address);
             Metrics::Statsd {
                 address: statsd.address.value.clone(),
             }
         }
-        "disabled" => Metrics::Disabled,
-        _ => Metrics::Prometheus,
+        MetricsProvider::Disabled => Metrics::Disabled,
+        MetricsProvider::Prometheus => Metrics::Prometheus,
     }
 }
 
-fn check_statsd(cx: &Context<'_>, provider: &Spanned<String>, address: &Spanned<String>) {
+fn check_statsd(
+    cx: &Context<'_>,
+    provider: &Spanned<Choice<MetricsProvider>>,
+    address: &Spanned<String>,
+) {
     let help = "write the address of StatsD: `metrics: {provider: statsd, statsd: {address: \"statsd:8125\"}}`";
     if !given(address) {
         let problem = Problem::new(

@@ -1,13 +1,14 @@
 //! The state database of each peer, and the peer's variables for it. `settings` has the settings of pods.
 
 use crate::diag::{Code, Problem};
+use crate::input::choices::DatabaseKind;
 use crate::input::given;
-use crate::input::values::{CouchDbSettings, NodeSettings, words};
+use crate::input::values::{CouchDbSettings, NodeSettings};
 use crate::network::addresses::{port, without_user};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::{CouchDb, EnvVar, ExternalCouchDb, HostPort, StateDatabase};
-use crate::yaml::{Free, FreeMap, Spanned};
+use crate::yaml::{Choice, Free, FreeMap, Spanned};
 use std::collections::BTreeMap;
 
 /// The state database of a peer. `secret` is the name of the peer's own Secret for CouchDB.
@@ -18,9 +19,9 @@ pub fn state_database(
     secret: &str,
 ) -> StateDatabase {
     let choice = &settings.state_database;
-    settings::one_of(cx, choice, "state database", words::STATE_DATABASE);
+    let kind = settings::choice(cx, choice, "state database").unwrap_or(DatabaseKind::CouchDb);
     let address = &couchdb.external.address;
-    if choice.value != "external" && given(address) {
+    if kind != DatabaseKind::External && given(address) {
         let message = format!(
             "`couchdb.external.address` has no effect on a peer with `stateDatabase: {choice}`"
         );
@@ -28,10 +29,10 @@ pub fn state_database(
                 .at(&address.place)
                 .help("if the peer has never run, write `stateDatabase: external` for it; otherwise remove the address"));
     }
-    match choice.value.as_str() {
-        "leveldb" => StateDatabase::LevelDb,
-        "external" => StateDatabase::External(external(cx, choice, couchdb)),
-        _ => StateDatabase::CouchDb(CouchDb {
+    match kind {
+        DatabaseKind::LevelDb => StateDatabase::LevelDb,
+        DatabaseKind::External => StateDatabase::External(external(cx, choice, couchdb)),
+        DatabaseKind::CouchDb => StateDatabase::CouchDb(CouchDb {
             image: settings::image(cx, &couchdb.image, ""),
             ini: ini(cx, couchdb),
             env: env(cx, couchdb, secret),
@@ -55,9 +56,9 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
     // A peer panics if CouchDB refuses a value of a valid block, and private data can be larger than
     // any block. This is the default of CouchDB 2, and still that of `max_http_request_size`.
     ini += "max_document_size = 4294967296\n";
-    if given(&couchdb.log_level) {
+    if couchdb.log_level.is_set() {
         let level = &couchdb.log_level;
-        settings::one_of(cx, level, "CouchDB log level", words::COUCHDB_LOG_LEVEL);
+        settings::choice(cx, level, "CouchDB log level");
         ini += &format!("[log]\nlevel = {level}\n");
     }
     for (section, keys) in couchdb.config.iter() {
@@ -180,7 +181,7 @@ fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
 
 fn external(
     cx: &Context<'_>,
-    choice: &Spanned<String>,
+    choice: &Spanned<Choice<DatabaseKind>>,
     couchdb: &CouchDbSettings,
 ) -> ExternalCouchDb {
     let (address, secret) = (&couchdb.external.address, &couchdb.external.existing_secret);

@@ -1,12 +1,13 @@
 //! Checks single settings of `expose` against the rules of Kubernetes and Fabric.
 
 use crate::diag::{Code, Place, Problem};
+use crate::input::choices::TrafficPolicy;
 use crate::input::given;
-use crate::input::values::{RouteParentSettings, words};
+use crate::input::values::RouteParentSettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{RouteParent, addresses, names};
-use crate::yaml::Spanned;
+use crate::yaml::{Choice, Spanned};
 use std::net::IpAddr;
 
 /// Checks a port; 0 means that it is not set.
@@ -77,16 +78,14 @@ pub enum ByName {
 }
 
 /// `externalTrafficPolicy`, if it is set.
-pub fn traffic_policy(cx: &Context<'_>, setting: &Spanned<String>) -> Option<String> {
-    if given(setting) {
-        settings::one_of(
-            cx,
-            setting,
-            "externalTrafficPolicy",
-            words::EXTERNAL_TRAFFIC_POLICY,
-        );
+pub fn traffic_policy(
+    cx: &Context<'_>,
+    setting: &Spanned<Choice<TrafficPolicy>>,
+) -> Option<TrafficPolicy> {
+    if !setting.is_set() {
+        return None;
     }
-    text(setting)
+    settings::choice(cx, setting, "externalTrafficPolicy")
 }
 
 /// The name of a class, with or without a prefix.

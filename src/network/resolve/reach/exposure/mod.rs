@@ -6,6 +6,7 @@ mod taken;
 mod target;
 
 use super::ordering::Ordering;
+use crate::input::choices::ExposeType;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
@@ -50,7 +51,7 @@ pub fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)> {
             .inputs
             .values
             .exposure(node.role.as_str(), &org.domain, &node.hostname);
-        if settings.kind.value != "none"
+        if !settings.kind.is(ExposeType::None)
             && let Some(host) =
                 target::declared_host(&settings, &node.name, Some(&node.common_name))
         {

@@ -3,8 +3,9 @@
 use super::checks::{self, ByName};
 use super::node_ports::WantedPort;
 use crate::diag::{Code, Place, Problem};
+use crate::input::choices::ExposeType;
 use crate::input::given;
-use crate::input::values::{ExposureSettings, words};
+use crate::input::values::ExposureSettings;
 use crate::lock;
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
@@ -98,34 +99,34 @@ impl Target {
     /// Its exposure, if any. Node ports, and ports that follow from them, are still 0.
     pub fn exposure(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<Exposure> {
         let kind = &settings.kind;
-        settings::one_of(cx, kind, "expose type", words::EXPOSE_TYPE);
+        let chosen = settings::choice(cx, kind, "expose type");
         let traffic_policy = checks::traffic_policy(cx, &settings.external_traffic_policy);
         let (behind, session_affinity) = (self.behind, self.session_affinity);
-        let by = match kind.value.as_str() {
-            "nodePort" => ExposedBy::NodePort {
+        let by = match chosen? {
+            ExposeType::NodePort => ExposedBy::NodePort {
                 behind,
                 session_affinity,
                 traffic_policy,
             },
-            "loadBalancer" => ExposedBy::LoadBalancer {
+            ExposeType::LoadBalancer => ExposedBy::LoadBalancer {
                 behind,
                 session_affinity,
                 traffic_policy,
                 class: checks::class(cx, &settings.load_balancer_class, "loadBalancerClass"),
                 source_ranges: checks::source_ranges(cx, &settings.load_balancer_source_ranges),
             },
-            "ingress" => {
+            ExposeType::Ingress => {
                 let class = checks::class(cx, &settings.class_name, "IngressClass");
                 ExposedBy::Ingress {
                     class,
                     backend: self.backend()?,
                 }
             }
-            "tlsRoute" => ExposedBy::TlsRoute {
+            ExposeType::TlsRoute => ExposedBy::TlsRoute {
                 parent: checks::parent(cx, &settings.gateway, &kind.place),
                 backend: self.backend()?,
             },
-            _ => return None,
+            ExposeType::None => return None,
         };
         if let (Some(range), false) = (
             settings.load_balancer_source_ranges.first(),
@@ -323,7 +324,7 @@ pub fn declared_host(
             domain.place.clone(),
         ));
     }
-    let by_name = matches!(kind.value.as_str(), "ingress" | "tlsRoute");
+    let by_name = kind.is(ExposeType::Ingress) || kind.is(ExposeType::TlsRoute);
     common_name
         .filter(|_| by_name)
         .map(|name| Spanned::new(name.to_owned(), kind.place.clone()))

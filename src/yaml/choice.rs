@@ -1,0 +1,79 @@
+//! Values that name a variant of an enum.
+
+use serde::de::{Deserialize, Deserializer, EnumAccess, Visitor};
+use std::fmt;
+
+/// The name under which a [`Choice`] asks the reader for any text.
+pub(super) const CHOICE: &str = "$fabkube::yaml::Choice";
+
+/// An enum whose variants have names in files.
+pub trait Variants: Copy + PartialEq + 'static {
+    /// All variants.
+    const ALL: &[Self];
+    /// Their names, in the same order.
+    const NAMES: &[&str];
+}
+
+/// The name of a variant of `T`, as the user wrote it. Reading accepts any text, so that a later
+/// stage can report an unknown name together with its other problems.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Choice<T> {
+    text: String,
+    variant: Option<T>,
+}
+
+impl<T: Variants> Choice<T> {
+    /// The variant; `None` if the name is empty or unknown.
+    pub fn get(&self) -> Option<T> {
+        self.variant
+    }
+
+    /// Whether it names this variant.
+    pub fn is(&self, variant: T) -> bool {
+        self.variant == Some(variant)
+    }
+
+    /// Whether it has a name, even an unknown one.
+    pub fn is_set(&self) -> bool {
+        !self.text.is_empty()
+    }
+}
+
+impl<T> Default for Choice<T> {
+    fn default() -> Self {
+        Self {
+            text: String::new(),
+            variant: None,
+        }
+    }
+}
+
+impl<T> fmt::Display for Choice<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.text.fmt(f)
+    }
+}
+
+impl<'de, T: Variants> Deserialize<'de> for Choice<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct Name;
+
+        impl<'de> Visitor<'de> for Name {
+            type Value = String;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a string")
+            }
+
+            fn visit_enum<A: EnumAccess<'de>>(self, data: A) -> Result<String, A::Error> {
+                data.variant().map(|(name, _)| name)
+            }
+        }
+
+        // Asking for an enum tells `shape` the names, which the schema lists.
+        let text = deserializer.deserialize_enum(CHOICE, T::NAMES, Name)?;
+        let variant = std::iter::zip(T::NAMES, T::ALL)
+            .find_map(|(name, variant)| (*name == text).then_some(*variant));
+        Ok(Self { text, variant })
+    }
+}
