@@ -3,11 +3,10 @@
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Mode};
-use crate::memo::Memo;
 use crate::yaml::{self, Dialect, Rules};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Whether the existing lock file is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -250,17 +249,10 @@ impl Lock {
     }
 
     fn parse(file: &Path, text: &str, problems: &mut Problems) -> Self {
-        // A run reads the file again when it has claimed the stores. Usually, it has not changed.
-        static KNOWN: Memo<(PathBuf, String), (Lock, Problems)> = Memo::new();
-        let (lock, found) = KNOWN.get(&(file.to_owned(), text.to_owned()), || {
-            let mut found = Problems::new();
-            let tree = yaml::parse(file, text, &mut found)
-                .map(|tree| tree.merged(Dialect::Strict, &mut found));
-            let lock = tree.and_then(|tree| yaml::read(&tree, Rules::STRICT, &mut found));
-            (lock.unwrap_or_default(), found)
-        });
-        problems.append(found);
-        lock
+        yaml::parse(file, text, problems)
+            .map(|tree| tree.merged(Dialect::Strict, problems))
+            .and_then(|tree| yaml::read(&tree, Rules::STRICT, problems))
+            .unwrap_or_default()
     }
 
     /// Writes the lock file if it has changed.

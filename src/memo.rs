@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 /// The results of a pure function, by its input. Threads can share it. Values should be cheap to clone.
+/// It never evicts, so it belongs to one run and not in a `static`.
 #[derive(Debug)]
 pub struct Memo<K, V>(Mutex<BTreeMap<K, V>>);
 
 impl<K: Ord, V: Clone> Memo<K, V> {
     /// An empty memo.
-    pub const fn new() -> Self {
+    pub fn new() -> Self {
         Self(Mutex::new(BTreeMap::new()))
     }
 

@@ -2,7 +2,6 @@
 
 use super::armor;
 use super::signature::{Signature, Signed};
-use crate::memo::Memo;
 use sha2::{Digest, Sha256};
 use std::fmt;
 use std::net::IpAddr;
@@ -142,12 +141,6 @@ pub(super) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
 impl Certificate {
     /// The first certificate of a PEM file.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
-        // Each node has several copies of its org's CA certificates.
-        static KNOWN: Memo<Vec<u8>, Result<Certificate, String>> = Memo::new();
-        KNOWN.get(bytes, || Self::decode(bytes))
-    }
-
-    fn decode(bytes: &[u8]) -> Result<Self, String> {
         let der = armor::first_certificate(bytes)?;
         let (rest, read) = X509Certificate::from_der(&der)
             .map_err(|e| format!("its X.509 structure is damaged: {e}"))?;
@@ -233,14 +226,11 @@ impl Certificate {
 
     /// All readable certificates of a PEM file.
     pub(super) fn parse_all(bytes: &[u8]) -> Vec<Self> {
-        static KNOWN: Memo<Vec<u8>, Vec<Certificate>> = Memo::new();
-        KNOWN.get(bytes, || {
-            let blocks = pem::parse_many(bytes).unwrap_or_default();
-            let of_certificates = blocks.iter().filter(|block| block.tag() == "CERTIFICATE");
-            of_certificates
-                .filter_map(|block| Self::parse(pem::encode(block).as_bytes()).ok())
-                .collect()
-        })
+        let blocks = pem::parse_many(bytes).unwrap_or_default();
+        let of_certificates = blocks.iter().filter(|block| block.tag() == "CERTIFICATE");
+        of_certificates
+            .filter_map(|block| Self::parse(pem::encode(block).as_bytes()).ok())
+            .collect()
     }
 
     /// The OU of its role, if it has one.

@@ -1,7 +1,6 @@
 //! Reads `config.yaml` of an MSP folder, which defines roles by organizational units (OUs).
 
 use crate::diag::{Code, Place, Problem, Problems};
-use crate::memo::Memo;
 use crate::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
 use serde::Deserialize;
 use std::path::Path;
@@ -127,12 +126,8 @@ impl OuConfig {
 
     /// The same for a file whose problems have been reported.
     pub fn read_unchecked(bytes: Option<&Vec<u8>>) -> Self {
-        // An org's file is read several times for each of its channels.
-        static KNOWN: Memo<Option<Vec<u8>>, OuConfig> = Memo::new();
-        KNOWN.get(&bytes.cloned(), || {
-            let mut reported_before = Problems::new();
-            Self::read(Path::new("config.yaml"), bytes, &mut reported_before)
-        })
+        let mut reported_before = Problems::new();
+        Self::read(Path::new("config.yaml"), bytes, &mut reported_before)
     }
 }
 
