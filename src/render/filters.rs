@@ -1,11 +1,9 @@
 //! How templates write values, and their own filters and tests.
 
-use super::layout::leaves_gap;
 use super::overlay::overlay;
 use crate::yaml;
 use minijinja::value::Value;
 use minijinja::{Error, ErrorKind, Output, State};
-use std::fmt::Write;
 
 /// Jinja's own test, but an undefined value is an error.
 pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
@@ -16,23 +14,23 @@ pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
     }
 }
 
-/// Writes a value as JSON, or leaves a gap for it. The output of macros and blocks is written unchanged.
+/// Writes a value as JSON. The output of macros and blocks is written unchanged.
 pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Result<(), Error> {
     if value.is_undefined() {
         return Err(Error::from(ErrorKind::UndefinedError));
     }
     if value.is_safe() {
         out.write_str(value.as_str().unwrap_or_default())?;
-    } else if !leaves_gap(out, value) {
+    } else {
         let json = serde_json::to_string(value)
             .map_err(|e| Error::new(ErrorKind::BadSerialization, e.to_string()))?;
         // JSON allows some characters that YAML refuses or reads as line ends.
-        for c in json.chars() {
-            match yaml::is_printable(c) {
-                true => out.write_char(c)?,
-                false => write!(out, "\\u{:04x}", u32::from(c))?,
-            }
+        let mut written = 0;
+        for (at, c) in json.char_indices().filter(|(_, c)| !yaml::is_printable(*c)) {
+            write!(out, "{}\\u{:04x}", &json[written..at], u32::from(c))?;
+            written = at + c.len_utf8();
         }
+        out.write_str(&json[written..])?;
     }
     Ok(())
 }

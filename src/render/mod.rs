@@ -4,7 +4,6 @@ mod context;
 mod engine;
 mod external_secrets;
 mod filters;
-mod layout;
 mod object;
 mod openshift;
 mod overlay;

@@ -19,20 +19,9 @@ pub struct Object {
 impl Object {
     /// Creates an object from a rendered document, or returns why it is not an object.
     pub fn new(value: &Value, template: String, place: Place) -> Result<Self, String> {
-        let string = |written: &str| Some(written.to_owned());
-        Self::with_text(value, string, &yaml::to_text(value), template, place)
-    }
-
-    /// Like [`Object::new`], with its canonical text. `string` resolves the strings of a document that has gaps.
-    pub(super) fn with_text(
-        value: &Value,
-        string: impl Fn(&str) -> Option<String>,
-        text: &str,
-        template: String,
-        place: Place,
-    ) -> Result<Self, String> {
         let field = |value: &Value, key: &str| {
-            string(value.get(key)?.as_str()?).filter(|text| !text.is_empty())
+            let text = value.get(key)?.as_str()?;
+            (!text.is_empty()).then(|| text.to_owned())
         };
         let metadata = value.get("metadata").unwrap_or(&Value::Null);
         field(value, "apiVersion").ok_or("it has no `apiVersion`")?;
@@ -48,7 +37,7 @@ impl Object {
             namespace,
             template,
             place,
-            text: text.to_owned(),
+            text: yaml::to_text(value),
         })
     }
 

@@ -37,7 +37,7 @@ pub use parse::parse;
 pub use read::{Keys, Rules, Typing, Unknown, read, read_again};
 pub use shape::{Shape, shape};
 pub use spanned::{Ordered, Spanned};
-pub use text::{Position, to_text, to_text_with};
+pub use text::to_text;
 
 /// A Kubernetes object, or a part of one, as data.
 pub use serde_yaml::{Mapping, Value};

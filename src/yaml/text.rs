@@ -9,30 +9,22 @@ use serde_yaml::Value;
 /// A value as a YAML document with a final line end. Every reader of YAML 1.1 or 1.2 reads the same data from it. Tags are not
 /// written, and keys must be scalars, as [`super::documents`] ensures.
 pub fn to_text(value: &Value) -> String {
-    to_text_with(value, &mut Position::string)
-}
-
-/// Writes a string at a position, like [`Position::string`].
-type WriteString<'a> = dyn FnMut(Position, &mut String, &str) + 'a;
-
-/// Like [`to_text`], but `string` writes the strings that are not keys.
-pub fn to_text_with(value: &Value, string: &mut WriteString<'_>) -> String {
     let mut out = String::new();
-    write(Position::Document, &mut out, value, string);
+    write(Position::Document, &mut out, value);
     out
 }
 
-fn write(position: Position, out: &mut String, value: &Value, string: &mut WriteString<'_>) {
+fn write(position: Position, out: &mut String, value: &Value) {
     match value {
         Value::Null => position.plain(out, "null"),
         Value::Bool(value) => position.plain(out, &value.to_string()),
         Value::Number(number) => position.plain(out, &number.to_string()),
-        Value::String(text) => string(position, out, text),
+        Value::String(text) => position.string(out, text),
         Value::Sequence(items) if items.is_empty() => position.plain(out, "[]"),
         Value::Mapping(map) if map.is_empty() => position.plain(out, "{}"),
         Value::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
-                write(position.item(out, index), out, item, string);
+                write(position.item(out, index), out, item);
             }
         }
         Value::Mapping(map) => {
@@ -41,16 +33,16 @@ fn write(position: Position, out: &mut String, value: &Value, string: &mut Write
                     Value::String(key) => position.key(out, index, key),
                     other => position.plain_key(out, index, to_text(other).trim_end()),
                 };
-                write(position, out, item, string);
+                write(position, out, item);
             }
         }
-        Value::Tagged(tagged) => write(position, out, &tagged.value, string),
+        Value::Tagged(tagged) => write(position, out, &tagged.value),
     }
 }
 
 /// Where a value begins. Its methods append the value to a text that ends there.
 #[derive(Clone, Copy, Debug)]
-pub enum Position {
+enum Position {
     Document,
     /// After `key:`, which is indented by this many levels.
     Key(usize),
@@ -60,7 +52,7 @@ pub enum Position {
 
 impl Position {
     /// Writes a value that is YAML already, such as `null`, `7` or `[]`, and ends the line.
-    pub fn plain(self, out: &mut String, text: &str) {
+    fn plain(self, out: &mut String, text: &str) {
         if let Self::Key(_) = self {
             out.push(' ');
         }
@@ -69,7 +61,7 @@ impl Position {
     }
 
     /// Writes a string, as a block if it has several lines.
-    pub fn string(self, out: &mut String, text: &str) {
+    fn string(self, out: &mut String, text: &str) {
         let Some(head) = block(text) else {
             return self.plain(out, &one_line(text));
         };
@@ -84,14 +76,14 @@ impl Position {
     }
 
     /// Begins the item of a list with this index, and returns the position of its value.
-    pub fn item(self, out: &mut String, index: usize) -> Self {
+    fn item(self, out: &mut String, index: usize) -> Self {
         self.begin_entry(out, index);
         out.push_str("- ");
         Self::Item(self.inner_level())
     }
 
     /// Begins the entry of a map with this index, and returns the position of its value.
-    pub fn key(self, out: &mut String, index: usize, key: &str) -> Self {
+    fn key(self, out: &mut String, index: usize, key: &str) -> Self {
         self.plain_key(out, index, &one_line(key))
     }
 
@@ -113,7 +105,7 @@ impl Position {
     }
 
     /// The indentation of the entries of a list or map at this position.
-    pub fn inner_level(self) -> usize {
+    fn inner_level(self) -> usize {
         match self {
             Self::Document => 0,
             Self::Key(level) | Self::Item(level) => level + 1,

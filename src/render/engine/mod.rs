@@ -5,7 +5,6 @@
 mod tests;
 
 use super::filters::{canonical, is_none, overlaid, properties, write_value};
-use super::layout::{Draft, Layout};
 use super::{Object, Scope, Template, Templates, openshift, place};
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::memo::Memo;
@@ -17,15 +16,10 @@ use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
 use sha2::{Digest, Sha256};
-use std::sync::Arc;
 
 pub struct Engine<'a> {
     environment: Environment<'static>,
     templates: &'a Templates,
-    /// By the text of their draft.
-    layouts: Memo<Vec<u8>, Option<Arc<[Layout]>>>,
-    /// Whether templates use Jinja's `namespace()`, the only value that can change before its gap is filled.
-    has_mutable_values: bool,
 }
 
 impl<'a> Engine<'a> {
@@ -61,10 +55,6 @@ impl<'a> Engine<'a> {
         Ok(Self {
             environment,
             templates,
-            layouts: Memo::new(),
-            has_mutable_values: templates
-                .users()
-                .any(|template| template.text.contains("namespace(")),
         })
     }
 
@@ -99,36 +89,6 @@ impl<'a> Engine<'a> {
 
     /// The objects that a template renders in a scope. Empty if the output is empty.
     fn objects(
-        &self,
-        template: &Template,
-        scope: &Scope,
-        variables: &Value,
-        problems: &mut Problems,
-    ) -> Vec<Object> {
-        self.filled(template, variables)
-            .unwrap_or_else(|| self.parsed(template, scope, variables, problems))
-    }
-
-    /// The same as [`Engine::parsed`], but much faster. `None` if the template has a problem, or its output has no [`Layout`].
-    fn filled(&self, template: &Template, variables: &Value) -> Option<Vec<Object>> {
-        if self.has_mutable_values {
-            return None;
-        }
-
-        let mut draft = Draft::new(template);
-        let compiled = self.environment.get_template(&template.name).ok()?;
-        compiled.render_captured_to(variables, &mut draft).ok()?;
-
-        let parse = || Layout::parse(&draft).map(Arc::from);
-        let layouts = self.layouts.get(&draft.text, parse)?;
-        layouts
-            .iter()
-            .map(|layout| layout.fill(&draft.values, template))
-            .collect()
-    }
-
-    /// Renders a template with its values as JSON, and parses the text.
-    fn parsed(
         &self,
         template: &Template,
         scope: &Scope,

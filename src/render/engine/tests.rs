@@ -61,6 +61,7 @@ fn no_value_breaks_out_of_its_place() {
         "~",
         "yes",
         "1e3",
+        "a\u{85} \u{2028}\u{7f}b",
         "\u{2028}\t\\",
     ] {
         let objects = rendered(
@@ -74,65 +75,6 @@ fn no_value_breaks_out_of_its_place() {
         let data = object.value();
         let text = data.get("data").and_then(|data| data.get("text"));
         assert_eq!(text.and_then(yaml::Value::as_str), Some(value), "{value:?}");
-    }
-}
-
-/// Renders a template with values of all kinds, checks that a layout gives the same as parsing, and returns the values that had none.
-fn without_layout(body: &str) -> Vec<serde_json::Value> {
-    let templates = with_own(&format!("{OBJECT}{body}\n"));
-    let own = templates.get("peer/own.yaml.j2").unwrap();
-    let engine = Engine::new(&templates).unwrap();
-    let values = json!([
-        "a", "", "yes", "a: b", " a\n\nb\n", "\u{e000}0", "a\u{85} \u{2028}\u{7f}", -7, 1.5, true, null, [], {},
-        [[1, 2], {"a": "b\nc", "on": [{}]}], {"8080": {"b": [null]}, "a": 1},
-    ]);
-    let mut left = Vec::new();
-    for value in values.as_array().unwrap() {
-        let scope = peer(value.clone());
-        let variables = Value::from(scope.variables.clone());
-        let parsed = engine.parsed(own, &scope, &variables, &mut Problems::new());
-        match engine.filled(own, &variables) {
-            Some(filled) => assert_eq!(format!("{filled:?}"), format!("{parsed:?}"), "{body}"),
-            None => left.push(value.clone()),
-        }
-    }
-    left
-}
-
-#[test]
-fn whole_values_are_filled_into_a_layout() {
-    for body in [
-        "a: {{ peer }}\nb: {c: {{ peer }}, d: 1}",
-        "a:\n- {{ peer }}\n- - {{ peer }} # note\n- b: {{ peer }}",
-        "a: {{ peer }}\n---\n{apiVersion: v1, kind: {{ 'A' }}, metadata: {name: {{ 'b' }}}}",
-    ] {
-        assert_eq!(without_layout(body), [json!(1.5)], "{body}");
-    }
-}
-
-#[test]
-fn a_layout_never_changes_the_output() {
-    for body in [
-        "a: |\n  b: {{ peer }}",
-        "a: 'b: {{ peer }}'",
-        "a: b - {{ peer }}",
-        "a: {{ peer }}Gi",
-        "a: {{ peer }}#b",
-        "a: {{ peer }}\n  b",
-        "a: [{{ peer }}]",
-        "a:\n- {{ peer }}: b",
-        "# a: {{ 1 }}\nb: [{{ peer }}]",
-        "# a: {{ 1 }}\nb: &b {c: {{ peer }}}\nd: *b",
-        "a: {{ {1: peer} }}",
-        "a: {{ {'k' * 1100: 1} }}",
-        "{% set n = namespace(v=1) %}a: {{ n }}\n{% set n.v = 2 %}b: {{ n }}",
-        "a: {{ peer }}\na: 1",
-        "{% set b %}c: {{ peer }}{% endset %}a: {{ b | sha256 }}",
-        "{% macro b() %}c: {{ peer }}{% endmacro %}a: {{ b() | length }}",
-        "---\n{apiVersion: v1, kind: A, metadata: {name: a, namespace: {{ peer }}}}",
-        "---\n{apiVersion: v1, kind: A, metadata: {{ {'name': peer} }}}",
-    ] {
-        without_layout(body);
     }
 }
 
