@@ -4,6 +4,8 @@
 pub mod common;
 pub mod configtx;
 pub mod configuration;
+mod derive;
+mod go_maps;
 pub mod ledger;
 pub mod msp;
 pub mod orderer;

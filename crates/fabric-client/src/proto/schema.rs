@@ -2,9 +2,7 @@
 //! to encode and the [`Schema`] for JSON.
 
 use super::wire::Fields;
-use prost::bytes::{Buf, BufMut};
-use prost::encoding::{self, DecodeContext, WireType};
-use prost::{DecodeError, Message};
+use prost::Message;
 use std::collections::BTreeMap;
 
 /// Declares messages. A field has a number, a name and a Rust type. Calls of [`Field`]'s methods can follow: `1 payload: Vec<u8>,
@@ -12,64 +10,32 @@ use std::collections::BTreeMap;
 macro_rules! messages {
     ($(
         $(#[$doc:meta])*
-        $name:ident = $full_name:literal $(, $of_message:ident())? {
-            $($(#[$field_doc:meta])* $tag:literal $field:ident: $type:ty $(, $detail:ident($($argument:expr)?))*;)*
-        }
+        $name:ident = $full_name:literal $(, $of_message:ident())? { $($fields:tt)* }
     )*) => {
         /// All messages that are declared here.
         pub const SCHEMAS: &[super::schema::SchemaOf] =
             &[$(<$name as super::schema::Declared>::schema),*];
 
         $(
-        $(#[$doc])*
-        #[derive(Clone, Debug, Default, PartialEq)]
-        pub struct $name {
-            $($(#[$field_doc])* pub $field: $type,)*
-        }
+        super::derive::message! { [$(#[$doc])* pub struct $name] [] $($fields)* }
 
         impl super::schema::Declared for $name {
             fn schema() -> &'static super::schema::Schema {
                 static SCHEMA: super::schema::Schema = super::schema::Schema {
                     name: $full_name,
-                    fields: &[$(super::schema::Field::new::<$type>($tag, stringify!($field))$(.$detail($($argument)?))*),*],
+                    fields: super::schema::messages!(@fields $($fields)*),
                     is_part: false,
                 }$(.$of_message())?;
                 &SCHEMA
             }
         }
-
-        #[allow(unused_variables)]
-        impl prost::Message for $name {
-            fn encode_raw(&self, buf: &mut impl prost::bytes::BufMut) {
-                $(super::schema::encode($tag, &self.$field, buf);)*
-            }
-
-            fn merge_field(
-                &mut self,
-                tag: u32,
-                wire_type: prost::encoding::WireType,
-                buf: &mut impl prost::bytes::Buf,
-                context: prost::encoding::DecodeContext,
-            ) -> Result<(), prost::DecodeError> {
-                $(if tag == $tag {
-                    let read = super::schema::FieldType::read(&mut self.$field, wire_type, buf, context);
-                    return read.map_err(|mut error| {
-                        error.push(stringify!($name), stringify!($field));
-                        error
-                    });
-                })*
-                prost::encoding::skip_field(wire_type, tag, buf, context)
-            }
-
-            fn encoded_len(&self) -> usize {
-                0 $(+ super::schema::encoded_len($tag, &self.$field))*
-            }
-
-            fn clear(&mut self) {
-                *self = Self::default();
-            }
-        }
-    )*};
+        )*
+    };
+    (@fields $(
+        $(#[$doc:meta])* $tag:literal $field:ident: $type:ty $(, $detail:ident $arguments:tt)*;
+    )*) => {
+        &[$(super::schema::Field::new::<$type>($tag, stringify!($field))$(.$detail $arguments)*),*]
+    };
 }
 pub(super) use messages;
 
@@ -223,163 +189,54 @@ impl Field {
     }
 }
 
-/// A Rust type that a field can have.
-pub trait FieldType: Default + PartialEq {
+/// A Rust type that a field can have, and its form in JSON.
+pub trait FieldType {
     const LABEL: Label = Label::One;
     const KIND: Kind;
-
-    /// Writes the field, even if it has its default value.
-    fn write(&self, tag: u32, buf: &mut impl BufMut);
-
-    fn read(
-        &mut self,
-        wire_type: WireType,
-        buf: &mut impl Buf,
-        context: DecodeContext,
-    ) -> Result<(), DecodeError>;
-
-    fn size(&self, tag: u32) -> usize;
 }
 
-/// Writes a field of a message, unless it has its default value.
-pub fn encode<T: FieldType>(tag: u32, value: &T, buf: &mut impl BufMut) {
-    if *value != T::default() {
-        value.write(tag, buf);
-    }
+impl FieldType for bool {
+    const KIND: Kind = Kind::Bool;
 }
 
-/// The length of what [`encode`] writes.
-pub fn encoded_len<T: FieldType>(tag: u32, value: &T) -> usize {
-    if *value == T::default() {
-        0
-    } else {
-        value.size(tag)
-    }
+impl FieldType for i32 {
+    const KIND: Kind = Kind::Int32;
 }
 
-/// Field types for which prost has a module.
-macro_rules! field_types {
-    ($($type:ty, $module:ident, $kind:expr, [$($generics:tt)*];)*) => {$(
-        impl $($generics)* FieldType for $type {
-            const KIND: Kind = $kind;
-
-            fn write(&self, tag: u32, buf: &mut impl BufMut) {
-                encoding::$module::encode(tag, self, buf);
-            }
-
-            fn read(
-                &mut self,
-                wire_type: WireType,
-                buf: &mut impl Buf,
-                context: DecodeContext,
-            ) -> Result<(), DecodeError> {
-                encoding::$module::merge(wire_type, self, buf, context)
-            }
-
-            fn size(&self, tag: u32) -> usize {
-                encoding::$module::encoded_len(tag, self)
-            }
-        }
-    )*};
+impl FieldType for i64 {
+    const KIND: Kind = Kind::Int64;
 }
 
-field_types! {
-    bool, bool, Kind::Bool, [];
-    i32, int32, Kind::Int32, [];
-    i64, int64, Kind::Int64, [];
-    u32, uint32, Kind::Uint32, [];
-    u64, uint64, Kind::Uint64, [];
-    String, string, Kind::Text, [];
-    Vec<u8>, bytes, Kind::Bytes, [];
-    M, message, Kind::Message(M::schema), [<M: Declared>];
+impl FieldType for u32 {
+    const KIND: Kind = Kind::Uint32;
+}
+
+impl FieldType for u64 {
+    const KIND: Kind = Kind::Uint64;
+}
+
+impl FieldType for String {
+    const KIND: Kind = Kind::Text;
+}
+
+impl FieldType for Vec<u8> {
+    const KIND: Kind = Kind::Bytes;
+}
+
+impl<M: Declared> FieldType for M {
+    const KIND: Kind = Kind::Message(M::schema);
 }
 
 impl<T: FieldType> FieldType for Option<T> {
     const KIND: Kind = T::KIND;
-
-    fn write(&self, tag: u32, buf: &mut impl BufMut) {
-        if let Some(value) = self {
-            value.write(tag, buf);
-        }
-    }
-
-    fn read(
-        &mut self,
-        wire_type: WireType,
-        buf: &mut impl Buf,
-        context: DecodeContext,
-    ) -> Result<(), DecodeError> {
-        self.get_or_insert_default().read(wire_type, buf, context)
-    }
-
-    fn size(&self, tag: u32) -> usize {
-        self.as_ref().map_or(0, |value| value.size(tag))
-    }
 }
 
-/// For lists of texts, bytes or messages. Numbers would need the packed format.
 impl<T: FieldType> FieldType for Vec<T> {
     const LABEL: Label = Label::Many;
     const KIND: Kind = T::KIND;
-
-    fn write(&self, tag: u32, buf: &mut impl BufMut) {
-        for value in self {
-            value.write(tag, buf);
-        }
-    }
-
-    fn read(
-        &mut self,
-        wire_type: WireType,
-        buf: &mut impl Buf,
-        context: DecodeContext,
-    ) -> Result<(), DecodeError> {
-        let mut value = T::default();
-        value.read(wire_type, buf, context)?;
-        self.push(value);
-        Ok(())
-    }
-
-    fn size(&self, tag: u32) -> usize {
-        self.iter().map(|value| value.size(tag)).sum()
-    }
 }
 
-/// Maps as Go writes them: every entry has a key and a value. prost omits an empty message, but Fabric 1.4 reads an entry without
-/// a value as nil, and its orderers panic.
 impl<T: FieldType> FieldType for BTreeMap<String, T> {
     const LABEL: Label = Label::Map;
     const KIND: Kind = T::KIND;
-
-    fn write(&self, tag: u32, buf: &mut impl BufMut) {
-        for (key, value) in self {
-            encoding::encode_key(tag, WireType::LengthDelimited, buf);
-            encoding::encode_varint(entry_len(key, value) as u64, buf);
-            key.write(1, buf);
-            value.write(2, buf);
-        }
-    }
-
-    fn read(
-        &mut self,
-        _wire_type: WireType,
-        buf: &mut impl Buf,
-        context: DecodeContext,
-    ) -> Result<(), DecodeError> {
-        let read_value =
-            |wire_type, value: &mut T, buf: &mut _, context| value.read(wire_type, buf, context);
-        encoding::btree_map::merge(encoding::string::merge, read_value, self, buf, context)
-    }
-
-    fn size(&self, tag: u32) -> usize {
-        let len = |(key, value)| {
-            let len = entry_len(key, value);
-            encoding::key_len(tag) + encoding::encoded_len_varint(len as u64) + len
-        };
-        self.iter().map(len).sum()
-    }
-}
-
-fn entry_len<T: FieldType>(key: &String, value: &T) -> usize {
-    key.size(1) + value.size(2)
 }
