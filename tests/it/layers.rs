@@ -317,6 +317,110 @@ fn steps() -> Vec<Line> {
     all
 }
 
+/// The parts of `channel`, in their order.
+const CHANNEL: &[&str] = &[
+    "file",
+    "config::block",
+    "config::policy",
+    "config::consensus",
+    "config::addresses",
+    "config::orgs",
+    "config::delta",
+    "config::update_file",
+    "inspect::json",
+    "inspect::summary",
+    "inspect::inspection",
+    "encode::input",
+    "encode::msp",
+    "encode::consensus",
+    "encode::groups",
+    "encode::genesis",
+    "encode::creation",
+    "encode::organization",
+    "encode::deployment",
+    "encode::compatibility",
+    "encode::preflight",
+    "update::current",
+    "update::changes",
+    "update::normalize",
+    "update::steps",
+    "update::checks",
+    "update::foreign",
+    "update::wanted",
+    "update::compute",
+    "update::signing",
+    "stored::genesis",
+    "stored::brokers",
+    "stored::history",
+    "stored::founding",
+    "stored::drift",
+    "stored::artifacts",
+];
+
+#[test]
+fn every_part_of_channel_uses_only_those_before_it() {
+    let rank = |path: &str| {
+        let contains = |part| format!("{path}::").starts_with(&format!("{part}::"));
+        CHANNEL.iter().position(contains)
+    };
+    let dir = root().join("src/channel");
+    let mut wrong = Vec::new();
+    for file in crate::support::files(&dir).into_keys() {
+        let stem = file.with_extension("");
+        let mut module: Vec<&str> = stem.iter().map(|name| name.to_str().unwrap()).collect();
+        module.retain(|name| *name != "mod");
+        if module.iter().any(|name| name.starts_with("test")) {
+            continue;
+        }
+
+        let text = read(&dir.join(&file));
+        let code = text.split("mod tests {").next().unwrap();
+        let own = rank(&module.join("::"));
+        for used in channel_paths(code, &module) {
+            if rank(&used).is_none() || rank(&used) > own {
+                wrong.push(format!("{}: uses `{used}`", file.display()));
+            }
+        }
+    }
+    assert!(
+        wrong.is_empty(),
+        "imports of later parts, of re-exports, or in or of parts that are not listed:\n{}",
+        wrong.join("\n")
+    );
+}
+
+/// What the code of a module uses from `channel`, as paths below `channel`.
+fn channel_paths(code: &str, module: &[&str]) -> Vec<String> {
+    let mut paths = Vec::new();
+    for (start, base) in [("crate::channel::", &[][..]), ("super::", module)] {
+        for (at, _) in code.match_indices(start) {
+            if code[..at].ends_with("::") {
+                continue;
+            }
+
+            let text = code[at..].trim_start_matches("crate::channel::");
+            let rest = text.trim_start_matches(|c: char| c.is_alphanumeric() || "_:".contains(c));
+            let mut path = base.to_vec();
+            for name in text[..text.len() - rest.len()].split("::") {
+                if name == "super" {
+                    path.pop();
+                } else {
+                    path.push(name);
+                }
+            }
+
+            let path = path.join("::");
+            if rest.starts_with('{') {
+                let names = split(inside(rest).trim().trim_end_matches(','), ',');
+                paths.extend(names.iter().map(|name| format!("{path}{}", name.trim())));
+            } else {
+                paths.push(path);
+            }
+        }
+    }
+    paths
+}
+
 /// The types of a function's parameters. The text begins with its name and has no `->`, whose `>` closes nothing.
 fn parameter_types(function: &str) -> impl Iterator<Item = &str> {
     let mut rest = function.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_');

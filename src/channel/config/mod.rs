@@ -1,0 +1,9 @@
+//! Reads and edits configuration trees, and the blocks and updates that contain them.
+
+pub mod addresses;
+pub mod block;
+pub mod consensus;
+pub mod delta;
+pub mod orgs;
+pub mod policy;
+pub mod update_file;

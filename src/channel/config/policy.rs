@@ -1,0 +1,329 @@
+//! Encodes and decodes policies (fabric `common/policydsl`, `common/policies`). `network` parses and prints the policies of
+//! configtx.yaml.
+
+use crate::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabric_client::proto::msp::{
+    MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
+};
+use fabric_client::proto::peer::ApplicationPolicy;
+use fabric_client::proto::policies::{
+    ImplicitMetaPolicy, NOutOf, POLICY_IMPLICIT_META, POLICY_SIGNATURE, Policy, SignaturePolicy,
+    SignaturePolicyEnvelope,
+};
+use fabric_client::proto::smartbft::Consenter;
+use prost::Message;
+
+pub fn new_policy(policy: &network::Policy) -> Policy {
+    match policy {
+        network::Policy::ImplicitMeta { rule, sub_policy } => {
+            let value = ImplicitMetaPolicy {
+                sub_policy: sub_policy.clone(),
+                rule: *rule as i32,
+            };
+            Policy {
+                r#type: POLICY_IMPLICIT_META,
+                value: value.encode_to_vec(),
+            }
+        }
+        network::Policy::Signature(rule) => of_signatures(&signature_policy(rule)),
+    }
+}
+
+fn of_signatures(policy: &SignaturePolicyEnvelope) -> Policy {
+    Policy {
+        r#type: POLICY_SIGNATURE,
+        value: policy.encode_to_vec(),
+    }
+}
+
+/// The endorsement policy in a chaincode's definition. By default, peers use the channel's own policy (fabric
+/// `core/chaincode/lifecycle/lifecycle.go`, SetChaincodeDefinitionDefaults).
+pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
+    let mut policy = ApplicationPolicy::default();
+    match endorsement {
+        Some(Endorsement::Signature(network::Policy::Signature(rule))) => {
+            policy.signature_policy = Some(signature_policy(rule));
+        }
+        Some(Endorsement::Channel(path)) => {
+            policy.channel_config_policy_reference = Some(path.clone());
+        }
+        Some(Endorsement::Signature(network::Policy::ImplicitMeta { .. })) | None => {
+            policy.channel_config_policy_reference =
+                Some("/Channel/Application/Endorsement".to_owned());
+        }
+    }
+    policy.encode_to_vec()
+}
+
+/// A signature policy that needs no signature (fabric `common/policydsl`, `AcceptAllPolicy`).
+pub fn accept_all() -> Policy {
+    of_signatures(&SignaturePolicyEnvelope {
+        version: 0,
+        rule: Some(n_out_of(0, Vec::new())),
+        identities: Vec::new(),
+    })
+}
+
+/// The signatures of a quorum of BFT's consenters, by their identities (fabric `common/policies/bft.go`).
+pub fn bft_block_validation(consenters: &[Consenter]) -> Policy {
+    let total = consenters.len();
+    let faulty = total.saturating_sub(1) / 3;
+    let quorum = (total + faulty + 1).div_ceil(2);
+    let identity = |consenter: &Consenter| {
+        let identity = SerializedIdentity {
+            mspid: consenter.msp_id.clone(),
+            id_bytes: consenter.identity.clone(),
+        };
+        MspPrincipal {
+            principal_classification: PRINCIPAL_IDENTITY,
+            principal: identity.encode_to_vec(),
+        }
+    };
+    of_signatures(&SignaturePolicyEnvelope {
+        version: 0,
+        rule: Some(n_out_of(quorum, (0..total).map(signed_by).collect())),
+        identities: consenters.iter().map(identity).collect(),
+    })
+}
+
+fn n_out_of(n: impl TryInto<i32>, rules: Vec<SignaturePolicy>) -> SignaturePolicy {
+    let n = n.try_into().unwrap_or(i32::MAX);
+    SignaturePolicy {
+        signed_by: None,
+        n_out_of: Some(NOutOf { n, rules }),
+    }
+}
+
+/// Needs the signature of the identity at this index.
+fn signed_by(index: usize) -> SignaturePolicy {
+    SignaturePolicy {
+        signed_by: Some(i32::try_from(index).unwrap_or(i32::MAX)),
+        n_out_of: None,
+    }
+}
+
+fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
+    let mut identities = Vec::new();
+    SignaturePolicyEnvelope {
+        version: 0,
+        rule: Some(new_rule(rule, &mut identities)),
+        identities,
+    }
+}
+
+/// Numbers identities in the same order as Fabric's expression library: first those of inner gates, then those of the gate
+/// itself. An identity that is named twice gets two numbers.
+fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy {
+    match rule {
+        Rule::SignedBy(Principal { msp_id, role }) => {
+            let role = MspRole {
+                msp_identifier: msp_id.clone(),
+                role: *role as i32,
+            };
+            identities.push(MspPrincipal {
+                principal_classification: PRINCIPAL_ROLE,
+                principal: role.encode_to_vec(),
+            });
+            signed_by(identities.len() - 1)
+        }
+        Rule::OutOf { n, rules } => {
+            let mut encoded = vec![SignaturePolicy::default(); rules.len()];
+            for inner_gates in [true, false] {
+                for (encoded, rule) in encoded.iter_mut().zip(rules) {
+                    if matches!(rule, Rule::OutOf { .. }) == inner_gates {
+                        *encoded = new_rule(rule, identities);
+                    }
+                }
+            }
+            n_out_of(*n, encoded)
+        }
+    }
+}
+
+/// Decodes a policy. `None` if configtx.yaml has no notation for its type or for one of its principals.
+pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
+    match policy.r#type {
+        POLICY_IMPLICIT_META => {
+            let ImplicitMetaPolicy { sub_policy, rule } =
+                ImplicitMetaPolicy::decode(policy.value.as_slice()).ok()?;
+            let rules = [ImplicitRule::Any, ImplicitRule::All, ImplicitRule::Majority];
+            let rule = rules.into_iter().find(|known| *known as i32 == rule)?;
+            Some(network::Policy::ImplicitMeta { rule, sub_policy })
+        }
+        POLICY_SIGNATURE => {
+            let SignaturePolicyEnvelope {
+                version: _,
+                rule,
+                identities,
+            } = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
+            Some(network::Policy::Signature(read_rule(&rule?, &identities)?))
+        }
+        _ => None,
+    }
+}
+
+fn read_rule(rule: &SignaturePolicy, identities: &[MspPrincipal]) -> Option<Rule> {
+    match (&rule.signed_by, &rule.n_out_of) {
+        (Some(index), None) => {
+            let principal = identities.get(usize::try_from(*index).ok()?)?;
+            let role = (principal.principal_classification == PRINCIPAL_ROLE)
+                .then(|| MspRole::decode(principal.principal.as_slice()).ok())??;
+            let known = PrincipalRole::ALL
+                .into_iter()
+                .find(|known| *known as i32 == role.role)?;
+            Some(Rule::SignedBy(Principal {
+                msp_id: role.msp_identifier,
+                role: known,
+            }))
+        }
+        (None, Some(NOutOf { n, rules })) => {
+            let rules = rules
+                .iter()
+                .map(|rule| read_rule(rule, identities))
+                .collect::<Option<_>>()?;
+            Some(Rule::OutOf {
+                n: u32::try_from(*n).ok()?,
+                rules,
+            })
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn described(rule: &SignaturePolicy) -> String {
+        let Some(NOutOf { n, rules }) = &rule.n_out_of else {
+            return rule.signed_by.unwrap().to_string();
+        };
+        format!(
+            "{n}({})",
+            rules.iter().map(described).collect::<Vec<_>>().join(",")
+        )
+    }
+
+    /// The rule with the indices of its identities, and the MSPs of the identities in order.
+    fn encoded(rule: &str) -> (String, String) {
+        let policy = new_policy(&network::Policy::parse("Signature", rule).unwrap());
+        assert_eq!(policy.r#type, 1);
+        let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
+        let role = |p: &MspPrincipal| MspRole::decode(p.principal.as_slice()).unwrap();
+        let roles = envelope
+            .identities
+            .iter()
+            .map(role)
+            .map(|r| format!("{}{}", r.msp_identifier, r.role));
+        (
+            described(&envelope.rule.unwrap()),
+            roles.collect::<Vec<_>>().join(" "),
+        )
+    }
+
+    #[test]
+    fn inner_gates_number_their_identities_first() {
+        assert_eq!(
+            encoded("AND('A.member', OR('B.member','C.peer'))"),
+            ("2(2,1(0,1))".into(), "B0 C3 A0".into())
+        );
+        assert_eq!(
+            encoded("OR('A.admin', AND('B.admin'))"),
+            ("1(1,1(0))".into(), "B1 A1".into())
+        );
+        assert_eq!(
+            encoded(
+                "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), 'E.member', OR('F.member'))"
+            ),
+            ("2(4,2(2,1(0,1)),5,1(3))".into(), "C2 D4 B0 F0 A0 E0".into())
+        );
+    }
+
+    #[test]
+    fn a_decoded_policy_equals_the_original() {
+        let signature = "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), 'E.member', OR('F.member'))";
+        for (kind, rule) in [
+            ("ImplicitMeta", "MAJORITY Admins"),
+            ("Signature", signature),
+            ("Signature", "OR('A.admin')"),
+        ] {
+            let policy = network::Policy::parse(kind, rule).unwrap();
+            assert_eq!(read_policy(&new_policy(&policy)), Some(policy));
+        }
+        let empty = SignaturePolicyEnvelope {
+            version: 0,
+            rule: None,
+            identities: Vec::new(),
+        };
+        for value in [
+            Vec::new(),
+            vec![0xff],
+            empty.encode_to_vec(),
+            hex::decode("12020805").unwrap(),
+        ] {
+            assert_eq!(
+                read_policy(&Policy {
+                    r#type: POLICY_SIGNATURE,
+                    value
+                }),
+                None
+            );
+        }
+    }
+
+    #[test]
+    fn an_identity_named_twice_is_listed_twice() {
+        assert_eq!(
+            encoded("OR('A.member', 'A.member')"),
+            ("1(0,1)".into(), "A0 A0".into())
+        );
+    }
+
+    #[test]
+    fn the_first_identity_is_written_though_its_number_is_zero() {
+        let policy = new_policy(&network::Policy::parse("Signature", "OR('A.member')").unwrap());
+        assert_eq!(
+            hex::encode(policy.value),
+            "120812060801120208001a0512030a0141"
+        );
+    }
+
+    #[test]
+    fn an_implicit_meta_policy_leaves_out_its_default() {
+        let any = new_policy(&network::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
+        assert_eq!(
+            (any.r#type, hex::encode(any.value)),
+            (3, "0a0752656164657273".into())
+        );
+        let majority =
+            new_policy(&network::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap());
+        assert_eq!(hex::encode(majority.value), "0a0641646d696e731002");
+    }
+
+    #[test]
+    fn a_quorum_of_bft_outvotes_every_third() {
+        let quorum = |total: usize| {
+            let policy = bft_block_validation(&vec![Consenter::default(); total]);
+            let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
+            let NOutOf { n, rules } = envelope.rule.unwrap().n_out_of.unwrap();
+            (n, rules.len(), envelope.identities.len())
+        };
+        for (total, n) in [
+            (1, 1),
+            (2, 2),
+            (3, 2),
+            (4, 3),
+            (5, 4),
+            (6, 4),
+            (7, 5),
+            (10, 7),
+        ] {
+            assert_eq!(quorum(total), (n, total, total));
+        }
+    }
+
+    #[test]
+    fn a_policy_that_accepts_all_has_an_empty_gate() {
+        assert_eq!(hex::encode(accept_all().value), "12021200");
+    }
+}

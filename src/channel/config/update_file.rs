@@ -1,0 +1,84 @@
+//! Finds config updates in files and logs, with or without signatures and envelopes.
+
+use fabric_client::proto::common::{ChannelHeader, Envelope, HEADER_TYPE_CONFIG_UPDATE, Payload};
+use fabric_client::proto::configtx::{ConfigUpdate, ConfigUpdateEnvelope};
+use prost::Message;
+use std::collections::BTreeMap;
+
+/// The format of a signed update.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wrapping {
+    /// A `ConfigUpdateEnvelope`: the update and its signatures.
+    Signatures,
+    /// An `Envelope` around it, signed as a whole by the last signer. Orderers need this format.
+    Envelope,
+}
+
+/// Marks an update within a text.
+const LABEL: &str = "CONFIG UPDATE";
+
+/// The updates in a text, by channel. The last one of each counts, because a step may have been repeated.
+pub fn logged(bytes: &[u8]) -> BTreeMap<String, Vec<u8>> {
+    let blocks = pem::parse_many(bytes).unwrap_or_default();
+    let updates = blocks
+        .into_iter()
+        .filter(|block| block.tag() == LABEL)
+        .map(pem::Pem::into_contents);
+    updates
+        .filter_map(|bytes| Some((read(&bytes)?.channel, bytes)))
+        .collect()
+}
+
+/// An update that was found in a file.
+pub struct FoundUpdate {
+    pub channel: String,
+    pub update: ConfigUpdateEnvelope,
+    pub wrapping: Wrapping,
+}
+
+/// These messages look alike on the wire; only their content shows the type.
+pub fn read(bytes: &[u8]) -> Option<FoundUpdate> {
+    in_envelope(bytes)
+        .or_else(|| with_signatures(ConfigUpdateEnvelope::decode(bytes).ok()?))
+        .or_else(|| {
+            with_signatures(ConfigUpdateEnvelope {
+                config_update: bytes.to_vec(),
+                signatures: Vec::new(),
+            })
+        })
+}
+
+fn in_envelope(bytes: &[u8]) -> Option<FoundUpdate> {
+    let payload = Payload::decode(Envelope::decode(bytes).ok()?.payload.as_slice()).ok()?;
+    let header = ChannelHeader::decode(payload.header?.channel_header.as_slice()).ok()?;
+    let found = with_signatures(ConfigUpdateEnvelope::decode(payload.data.as_slice()).ok()?)?;
+    let is_one = header.r#type == HEADER_TYPE_CONFIG_UPDATE && header.channel_id == found.channel;
+    is_one.then_some(FoundUpdate {
+        wrapping: Wrapping::Envelope,
+        ..found
+    })
+}
+
+fn with_signatures(update: ConfigUpdateEnvelope) -> Option<FoundUpdate> {
+    Some(FoundUpdate {
+        channel: channel_of(&update.config_update)?,
+        update,
+        wrapping: Wrapping::Signatures,
+    })
+}
+
+/// The channel of an update. `None` if the bytes are not an update.
+fn channel_of(update: &[u8]) -> Option<String> {
+    let ConfigUpdate {
+        channel_id,
+        read_set,
+        write_set,
+        isolated_data: _,
+    } = ConfigUpdate::decode(update).ok()?;
+    let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || ".-".contains(c);
+    (!channel_id.is_empty()
+        && channel_id.chars().all(is_name)
+        && read_set.is_some()
+        && write_set.is_some())
+    .then_some(channel_id)
+}

@@ -1,0 +1,16 @@
+//! Fabric's configtx encoder: turns the network's channels into configurations, genesis blocks and
+//! transactions.
+
+pub mod creation;
+pub mod deployment;
+pub mod genesis;
+pub mod groups;
+pub mod input;
+pub mod organization;
+pub mod preflight;
+mod compatibility;
+mod consensus;
+mod msp;
+
+#[cfg(test)]
+mod tests;

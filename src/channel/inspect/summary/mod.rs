@@ -1,0 +1,92 @@
+//! Summarizes a channel file for people. It reads the JSON of `json`, so that both outputs match. Signatures are not verified.
+
+mod envelope;
+mod facts;
+mod page;
+mod policy;
+mod signers;
+mod tree;
+mod update;
+
+pub use facts::{Facts, digest, facts};
+pub use policy::policy;
+
+use page::Page;
+use serde_json::Value;
+
+/// The summary of a decoded message, given the name of its type.
+pub fn page(message: &str, value: &Value) -> String {
+    let mut page = Page::default();
+    match message {
+        "common.Block" => block(value, &mut page),
+        "common.Envelope" => envelope::envelope(value, "envelope", &mut page),
+        "common.ConfigEnvelope" => envelope::configuration(value, "configuration", &mut page),
+        "common.Config" => {
+            page.line(
+                0,
+                &format!("configuration, sequence {}", text(&value["sequence"])),
+            );
+            tree::group("/Channel", &value["channel_group"], &mut page);
+        }
+        "common.ConfigUpdateEnvelope" => {
+            let channel = text(&value["config_update"]["channel_id"]);
+            update::envelope(
+                value,
+                &format!("config update for channel {channel}"),
+                &mut page,
+            );
+        }
+        "common.ConfigUpdate" => update::update(value, "unsigned config update", &mut page),
+        _ => page.line(
+            0,
+            &format!("{message}: omit `--summary` to see the content of this type"),
+        ),
+    }
+    page.text()
+}
+
+fn block(block: &Value, page: &mut Page) {
+    let envelopes = list(&block["data"]["data"]);
+    let number = text(&block["header"]["number"]);
+    let metadata = list(&block["metadata"]["metadata"]);
+    let channel = envelopes.first().map_or("", |first| {
+        text(&first["payload"]["header"]["channel_header"]["channel_id"])
+    });
+    let first = if number == "0" {
+        " (genesis block)"
+    } else {
+        ""
+    };
+    page.line(0, &format!("block {number} of channel {channel}{first}"));
+    if let Some(index) = signers::last_config(metadata).filter(|index| index != number) {
+        page.line(1, &format!("last config block: {index}"));
+    }
+    signers::of_block(metadata, page);
+    let codes = metadata.get(2).map(page::bytes).unwrap_or_default();
+    for (i, envelope) in envelopes.iter().enumerate() {
+        // `TRANSACTIONS_FILTER`: peers write a code for each transaction, 0 where it is valid.
+        let valid = match codes.get(i) {
+            Some(0) => ", valid",
+            Some(255) | None => "",
+            Some(_) => ", invalid",
+        };
+        envelope::envelope(envelope, &format!("envelope {i}{valid}"), page);
+    }
+}
+
+/// A text in the JSON. 64-bit numbers are texts too.
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn members(value: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    value
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(key, value)| (key.as_str(), value))
+}

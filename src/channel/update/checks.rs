@@ -1,0 +1,157 @@
+//! Checks an update before anybody signs it: what orderers refuse, which orgs leave, and which policies nobody can satisfy
+//! afterwards.
+
+use super::changes;
+use super::current::{Current, Target};
+use crate::channel::config::consensus::of_channel;
+use crate::channel::config::orgs::{msp_id_of, sections};
+use crate::channel::config::policy::read_policy;
+use crate::diag::{Code, Place, Problem, Problems};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::orderer::ConsensusType;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Reports changes that Fabric refuses, whatever the steps.
+pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problems) {
+    let (current, target) = (&from.group, &to.group);
+    let mut refused = |message: String, help: &str| {
+        problems.push(
+            Problem::new(Code::FK0431, message)
+                .at(&to.place)
+                .at(&from.place)
+                .help(help),
+        );
+    };
+    for section in ["Orderer", "Application", "Consortiums"] {
+        match (
+            current.groups.contains_key(section),
+            target.groups.contains_key(section),
+        ) {
+            (true, false) => {
+                refused(
+                    format!("the update would remove `/Channel/{section}`"),
+                    "add this section to the channel's profile again, because updates cannot remove it",
+                );
+            }
+            (false, true) if section == "Consortiums" => refused(
+                format!(
+                    "the update would add `/Channel/{section}`, which only system channels have"
+                ),
+                "select the profile of this channel with `--profile P`",
+            ),
+            _ => {}
+        }
+    }
+    let after = orgs(target);
+    for (path, old) in orgs(current) {
+        if let (Some(old), Some(Some(new))) = (old, after.get(&path))
+            && old != *new
+        {
+            refused(
+                format!("the update would change the MSP ID of `{path}` from `{old}` to `{new}`"),
+                "restore the old `Name` and `ID` of the org in configtx.yaml, because its MSP ID cannot change; to replace the org, remove it, and add the new one with another `Name`",
+            );
+        }
+    }
+    let (Some(old), Some(new)) = (of_channel(current), of_channel(target)) else {
+        return;
+    };
+    if old.r#type != new.r#type && (old.state, new.state) != (1, 1) {
+        refused(
+            format!(
+                "the consensus type cannot change from `{}` to `{}` outside of maintenance mode",
+                old.r#type, new.r#type
+            ),
+            "make three updates, and fetch the latest config block before each: 1. with `--state maintenance`; 2. with the new type in your files; 3. with `--state normal`, after all orderers have restarted and elected a leader",
+        );
+    } else if old.state != new.state {
+        let mut only = current.clone();
+        if let Some(orderer) = only.at_mut(&["Orderer"]) {
+            let state = new.state;
+            orderer.replace_value("ConsensusType", &ConsensusType { state, ..old });
+        }
+        if !changes::lines(&only, target).is_empty() {
+            refused(
+                "the update would change `ConsensusType.State` together with other settings"
+                    .to_owned(),
+                "change the state in a separate update, with `--state`",
+            );
+        }
+    }
+}
+
+/// Reports all orgs that leave, because one forgotten line in a file can cause this.
+pub(super) fn report_leaving(from: &Current, to: &Target, problems: &mut Problems) {
+    let after = orgs(&to.group);
+    for path in orgs(&from.group)
+        .into_keys()
+        .filter(|path| !after.contains_key(path))
+    {
+        let (section, name) = path.rsplit_once('/').unwrap_or_default();
+        let message = format!(
+            "the update removes `{name}` from `{section}` of channel `{}`",
+            from.channel
+        );
+        problems.push(Problem::new(Code::FK0433, message).at(&to.place).help(
+            "to keep the org, add it to the channel's profile in configtx.yaml; if another company runs the org, also set `SkipAsForeign: true` for it",
+        ));
+    }
+}
+
+/// The MSP IDs of all orgs by the paths of their groups. `None` if an ID cannot be read.
+fn orgs(group: &ConfigGroup) -> BTreeMap<String, Option<String>> {
+    let orgs = sections(group).into_iter().flat_map(|section| {
+        let orgs = group.at(&section).map(|section| &section.groups);
+        let path = format!("/Channel/{}", section.join("/"));
+        orgs.into_iter()
+            .flatten()
+            .map(move |(name, org)| (format!("{path}/{name}"), msp_id_of(org)))
+    });
+    orgs.collect()
+}
+
+/// Reports policies that need an MSP that leaves. Policies in the files have already been checked.
+pub(super) fn report_unsatisfiable(
+    current: &ConfigGroup,
+    target: &ConfigGroup,
+    place: &Place,
+    problems: &mut Problems,
+) {
+    let before = msp_ids(current);
+    let after = msp_ids(target);
+    let mut named = Vec::new();
+    policies("/Channel", target, &mut |path, msp_ids| {
+        named.extend(msp_ids.into_iter().map(|id| (path.to_owned(), id)));
+    });
+    for (path, id) in named {
+        if before.contains(&id) && !after.contains(&id) {
+            let message =
+                format!("the policy `{path}` names the MSP `{id}`, which leaves the channel");
+            problems.push(Problem::new(Code::FK0243, message).at(place).help(
+                "change the policy in the same update, because nobody can sign for this MSP afterwards",
+            ));
+        }
+    }
+}
+
+fn msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
+    let own = msp_id_of(group);
+    own.into_iter()
+        .chain(group.groups.values().flat_map(msp_ids))
+        .collect()
+}
+
+fn policies(path: &str, group: &ConfigGroup, found: &mut impl FnMut(&str, BTreeSet<String>)) {
+    for (key, policy) in &group.policies {
+        let read = policy.policy.as_ref().and_then(read_policy);
+        let ids = read
+            .iter()
+            .flat_map(|policy| policy.msp_ids())
+            .map(str::to_owned)
+            .collect();
+        found(&format!("{path} {key}"), ids);
+    }
+    for (key, group) in &group.groups {
+        policies(&format!("{path}/{key}"), group, found);
+    }
+}

@@ -1,0 +1,14 @@
+//! Computes, checks and signs config updates of running channels.
+
+pub mod changes;
+pub mod compute;
+pub mod current;
+pub mod normalize;
+pub mod signing;
+pub mod wanted;
+mod checks;
+mod foreign;
+mod steps;
+
+#[cfg(test)]
+mod tests;

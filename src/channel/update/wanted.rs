@@ -1,0 +1,332 @@
+//! A channel's configuration from the files, before it is compared with the running channel. The comparison runs where the
+//! running channel is available: on the machine with the files, or in a pod that only has this configuration as a file. It
+//! contains no secrets.
+
+use super::current::{ConsensusState, Current, Target};
+use super::foreign::{Elsewhere, key_in};
+use super::normalize;
+use crate::channel::config::consensus::{consenters, replace_consenters};
+use crate::channel::config::orgs::{msp_id_of, sections};
+use crate::channel::encode::groups;
+use crate::channel::encode::input::Encoding;
+use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::network::{self, Beginning, Channel, Consensus, Network, NodeId};
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::smartbft::Consenter;
+use prost::Message;
+
+/// The first field of the file. A change of the format needs a new number.
+const KIND: &str = "fabkube channel 1";
+
+/// A channel as the files define it.
+#[derive(Clone, Debug)]
+pub struct Wanted {
+    content: Content,
+    place: Place,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct Content {
+    #[prost(string, tag = "1")]
+    kind: String,
+    #[prost(string, tag = "2")]
+    channel: String,
+    #[prost(message, required, tag = "3")]
+    group: ConfigGroup,
+    #[prost(message, required, tag = "4")]
+    elsewhere: Elsewhere,
+    /// Only the sections in the files change, because a system channel defined the rest.
+    #[prost(bool, tag = "5")]
+    keeps_root: bool,
+    /// [`Extent::Orgs`].
+    #[prost(bool, tag = "6")]
+    is_only_orgs: bool,
+    /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates themselves.
+    #[prost(string, repeated, tag = "7")]
+    own: Vec<String>,
+    /// [`Extent::State`].
+    #[prost(enumeration = "ConsensusState", optional, tag = "8")]
+    state: Option<i32>,
+    /// [`Extent::Consenter`] or [`Extent::WithoutConsenter`]: its possible addresses in the channel.
+    #[prost(string, repeated, tag = "9")]
+    consenter: Vec<String>,
+}
+
+/// Which part of a channel to change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// Everything that the files define.
+    Everything,
+    /// Only which orgs are members. Orgs that stay do not change.
+    Orgs,
+    /// Only the state of the consensus, which the files do not define.
+    State(ConsensusState),
+    /// Only the consenter that is this orderer.
+    Consenter(NodeId),
+    /// Removes this consenter from channels with Raft. BFT tolerates consenters that forgot what they agreed to.
+    WithoutConsenter(NodeId),
+}
+
+/// What [`without_foreign`] removed from each channel of a network, in their order.
+#[derive(Clone, Debug)]
+pub struct Foreign(Vec<Elsewhere>);
+
+/// Removes orgs and consenters that are defined elsewhere. If the running channel is known, removes only those that it has.
+pub fn without_foreign(
+    network: &mut Network,
+    current: Option<&Current>,
+    problems: &mut Problems,
+) -> Result<Foreign, Stop> {
+    let taken = network
+        .channels
+        .iter_mut()
+        .map(|channel| Elsewhere::take(channel, current, problems));
+    Ok(Foreign(taken.collect::<Result<_, _>>()?))
+}
+
+/// The configuration of each channel of a network, in their order.
+pub fn wanted(
+    encoding: Encoding<'_>,
+    extent: Extent,
+    foreign: Foreign,
+    problems: &mut Problems,
+) -> Result<Vec<Wanted>, Stop> {
+    let mut all = Vec::new();
+    for (channel, elsewhere) in encoding.network.channels.iter().zip(foreign.0) {
+        all.push(Wanted::new(channel, encoding, extent, elsewhere, problems)?);
+    }
+    problems.stop_on_errors()?;
+    Ok(all)
+}
+
+impl Wanted {
+    fn new(
+        channel: &Channel,
+        encoding: Encoding<'_>,
+        extent: Extent,
+        elsewhere: Elsewhere,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let mut group = groups::new_channel_group(channel, encoding, problems)?;
+        let keeps_root = channel.begins_with == Beginning::Transaction;
+        // Profiles for Fabric 1 may contain an Orderer section that nothing uses.
+        if keeps_root && channel.config.orderer_orgs().is_empty() {
+            group.groups.remove("Orderer");
+        }
+        let is_raft = matches!(channel.config.consensus(), Some(Consensus::Raft { .. }));
+        if is_raft && matches!(extent, Extent::WithoutConsenter(_)) {
+            replace_consenters(&mut group, Vec::new());
+        }
+        let is_meant = |consenter: &&network::Consenter| match extent {
+            Extent::Consenter(id) | Extent::WithoutConsenter(id) => consenter.node() == Some(id),
+            Extent::Everything | Extent::Orgs | Extent::State(_) => false,
+        };
+        let consenter = channel.config.consenters().into_iter().find(is_meant);
+        let addresses = consenter.map(|it| [it.address.deployed(), &it.address.written]);
+        let content = Content {
+            kind: KIND.to_owned(),
+            channel: channel.name.clone(),
+            group,
+            elsewhere,
+            keeps_root,
+            is_only_orgs: extent == Extent::Orgs,
+            own: Vec::from_iter(encoding.network.orgs.iter().map(|org| org.msp_id.clone())),
+            state: match extent {
+                Extent::State(state) => Some(state.into()),
+                _ => None,
+            },
+            consenter: Vec::from_iter(addresses.into_iter().flatten().map(ToString::to_string)),
+        };
+        Ok(Self {
+            content,
+            place: channel.place.clone(),
+        })
+    }
+
+    /// Reads the output of [`Wanted::to_bytes`]. `None` for any other content.
+    pub(super) fn read(bytes: &[u8], place: &Place) -> Option<Self> {
+        let content = Content::decode(bytes)
+            .ok()
+            .filter(|content| content.kind == KIND)?;
+        Some(Self {
+            content,
+            place: place.clone(),
+        })
+    }
+
+    /// A file for `channel update --to`.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.content.encode_to_vec()
+    }
+
+    pub fn channel(&self) -> &str {
+        &self.content.channel
+    }
+
+    /// The configuration that the running channel should get. Unchanged parts keep the channel's encoding.
+    pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
+        let Self { content, place } = self;
+        let Content {
+            kind: _,
+            channel,
+            mut group,
+            elsewhere,
+            keeps_root,
+            is_only_orgs,
+            own,
+            state,
+            consenter,
+        } = content;
+        if let Some(state) = state.and_then(|state| state.try_into().ok()) {
+            return current.target_of_state(state, problems);
+        }
+        if !consenter.is_empty() {
+            let is_it =
+                |known: &Consenter| consenter.contains(&format!("{}:{}", known.host, known.port));
+            let mut all = consenters(&current.group);
+            all.retain(|known| !is_it(known));
+            all.extend(consenters(&group).into_iter().filter(is_it));
+            group = current.group.clone();
+            replace_consenters(&mut group, all);
+            normalize::normalize(&current.group, &mut group, &own);
+            return Ok(Target { group, place });
+        }
+        use_names_of_channel(&current.group, &mut group);
+        for unknown in elsewhere.put_back(&current.group, &mut group) {
+            let message = format!(
+                "the update cannot add {unknown} to channel `{channel}`: your files do not contain its certificates"
+            );
+            problems.push(Problem::new(Code::FK0409, message).at(&place).help(
+                "correct their path in configtx.yaml, or import the organization's file with `fabkube import FILE`, and remove `SkipAsForeign` if it is set",
+            ));
+        }
+        problems.stop_on_errors()?;
+        if keeps_root {
+            let sections = std::mem::replace(&mut group, current.group.clone()).groups;
+            group.groups.extend(sections);
+        }
+        normalize::normalize(&current.group, &mut group, &own);
+        let target = Target { group, place };
+        Ok(if is_only_orgs {
+            target.with_only_orgs(current)
+        } else {
+            target
+        })
+    }
+}
+
+/// Gives orgs the names that the channel uses for their MSP IDs.
+fn use_names_of_channel(current: &ConfigGroup, fresh: &mut ConfigGroup) {
+    for section in sections(fresh) {
+        let Some(group) = fresh.at_mut(&section) else {
+            continue;
+        };
+        let names: Vec<String> = group.groups.keys().cloned().collect();
+        for name in &names {
+            let id = group
+                .groups
+                .get(name)
+                .and_then(msp_id_of)
+                .unwrap_or_default();
+            if let Some(key) =
+                key_in(current, &section, &id, name).filter(|key| !names.contains(key))
+                && let Some(org) = group.groups.remove(name)
+            {
+                group.groups.insert(key, org);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::channel::testing::{application, codes, group, public};
+    use crate::channel::update::tests::{change, running};
+    use crate::channel::{Form, Hosts};
+    use crate::network::MspSource;
+    use crate::network::sample::raft_two_orgs;
+
+    /// The update that a pod computes from the file, without the other files and keys.
+    fn lines(
+        mut network: Network,
+        extent: Extent,
+        current: &Current,
+    ) -> Result<Vec<String>, Vec<Code>> {
+        let mut problems = Problems::new();
+        let material = public(&network);
+        let foreign = without_foreign(&mut network, None, &mut problems).unwrap();
+        let encoding = Encoding {
+            network: &network,
+            public: &material,
+            hosts: Hosts::AsWritten,
+        };
+        let bytes = wanted(encoding, extent, foreign, &mut problems).unwrap()[0].to_bytes();
+        let place = Place::option("mychannel.wanted");
+        let updates = Wanted::read(&bytes, &place)
+            .unwrap()
+            .target(current, &mut problems)
+            .and_then(|target| current.updates_to(target, Form::Bare, &mut problems));
+        let updates = updates.map_err(|_| codes(&problems))?;
+        Ok(updates
+            .into_iter()
+            .flat_map(|update| update.lines)
+            .collect())
+    }
+
+    #[test]
+    fn an_update_changes_only_the_chosen_part() {
+        let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
+        let applications = known.groups.get_mut("Application").unwrap();
+        let org2 = applications.groups.remove("Org2MSP").unwrap();
+        change(
+            &mut known,
+            "HashingAlgorithm",
+            |algorithm: &mut fabric_client::proto::configuration::HashingAlgorithm| {
+                algorithm.name = "SHA512".to_owned();
+            },
+        );
+        let orgs = lines(raft_two_orgs(), Extent::Orgs, &running(known.clone())).unwrap();
+        assert!(
+            orgs.iter()
+                .all(|line| line.starts_with("+ /Channel/Application/Org2MSP"))
+                && !orgs.is_empty(),
+            "{orgs:?}"
+        );
+        let all = lines(raft_two_orgs(), Extent::Everything, &running(known.clone())).unwrap();
+        assert_eq!(all.len(), orgs.len() + 1, "{all:?}");
+        let lost = raft_two_orgs().channels[0].config.consenters()[1].node();
+        let without = Extent::WithoutConsenter(lost.unwrap());
+        let lost = lines(raft_two_orgs(), without, &running(known.clone())).unwrap();
+        assert!(matches!(&lost[..], [line] if line.contains("ConsensusType consenter orderer1")));
+        let applications = known.groups.get_mut("Application").unwrap();
+        applications.groups.extend([
+            ("Org2MSP".to_owned(), org2.clone()),
+            ("Org9MSP".to_owned(), org2),
+        ]);
+        let orgs = lines(raft_two_orgs(), Extent::Orgs, &running(known)).unwrap();
+        assert_eq!(orgs, ["- /Channel/Application/Org9MSP"]);
+    }
+
+    #[test]
+    fn external_definitions_must_be_in_the_channel() {
+        let mut network = raft_two_orgs();
+        let orgs = &mut application(&mut network).orgs;
+        orgs[1].msp = MspSource::Folder("nowhere".into());
+        let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
+        assert_eq!(
+            lines(network.clone(), Extent::Everything, &running(known.clone())),
+            Ok(Vec::new())
+        );
+        known
+            .groups
+            .get_mut("Application")
+            .unwrap()
+            .groups
+            .remove("Org2MSP");
+        assert_eq!(
+            lines(network, Extent::Everything, &running(known)),
+            Err(vec![Code::FK0432, Code::FK0409])
+        );
+    }
+}
