@@ -36,10 +36,7 @@ impl SigningIdentity {
         let certificate = signcert(dir, problems)?;
         let key = key_of(dir, &certificate, problems)?;
         let Some(signer) = MessageSigner::open(&key) else {
-            let message = format!(
-                "Fabric does not accept signatures with a key of type {}",
-                certificate.key_kind
-            );
+            let message = unsupported_key(&certificate);
             let problem =
                 Problem::new(Code::FK0331, message).at(&Place::file(&dir.join("signcerts")));
             problems.push(
@@ -62,6 +59,23 @@ impl SigningIdentity {
             signer: signer.clone(),
         };
         Ok(certificates.into_iter().map(identity).collect())
+    }
+
+    /// An identity from a certificate and its private key in PEM, or why they cannot sign.
+    pub fn from_bytes(certificate: &[u8], key: &[u8], msp_id: &str) -> Result<Self, String> {
+        let certificate = Certificate::parse(certificate)?;
+        let key = PrivateKey::parse(key).ok_or("the private key is encrypted or invalid")?;
+        if matches!(key.fits(&certificate), Fit::No) {
+            let name = &certificate.common_name;
+            return Err(format!("the private key does not belong to `{name}`"));
+        }
+
+        let signer = MessageSigner::open(&key).ok_or_else(|| unsupported_key(&certificate))?;
+        Ok(Self {
+            msp_id: msp_id.to_owned(),
+            certificate,
+            signer: Arc::new(signer),
+        })
     }
 
     pub fn msp_id(&self) -> &str {
@@ -102,6 +116,13 @@ pub fn administrators(
         }
     }
     Ok(found)
+}
+
+fn unsupported_key(certificate: &Certificate) -> String {
+    format!(
+        "Fabric does not accept signatures with a key of type {}",
+        certificate.key_kind
+    )
 }
 
 fn signcert(dir: &Path, problems: &mut Problems) -> Result<Certificate, Stop> {
@@ -164,4 +185,24 @@ fn files(dir: &Path) -> Result<Vec<PathBuf>, Stop> {
         }
     }
     Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_identity_from_bytes_needs_the_key_of_its_certificate() {
+        let org = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("tests/fixtures/bft/crypto-config/ordererOrganizations/east.example.com");
+        let msp = org.join("orderers/orderer.east.example.com/msp");
+        let pem = signcert(&msp, &mut Problems::new()).unwrap().pem.clone();
+        let with =
+            |key: PathBuf| SigningIdentity::from_bytes(&pem, &fs::read(&key).unwrap(), "East");
+
+        let identity = with(msp.join("keystore/priv_sk")).unwrap();
+        assert!(identity.sign(b"message").is_ok());
+        let reason = with(org.join("ca/priv_sk")).unwrap_err();
+        assert!(reason.contains("does not belong"), "{reason}");
+    }
 }

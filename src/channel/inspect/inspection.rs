@@ -12,53 +12,64 @@ use std::path::Path;
 /// How many omitted fields and parts are reported individually.
 const NAMED: usize = 20;
 
-/// A decoded file.
+/// A decoded message.
 #[derive(Clone, Debug)]
 pub struct Inspection {
     message: &'static Schema,
     decoded: Decoded,
 }
 
-/// Reads a channel file: a block, an envelope, an update or a configuration. `wanted` is its type, as for configtxlator's
-/// `--type`; by default, the type is detected. `version` selects the configtxlator to imitate; by default, the content decides.
-/// Reports what the JSON omits and what configtxlator would refuse.
-pub fn inspect(
-    file: &Path,
-    wanted: Option<&str>,
-    version: Option<FabricVersion>,
-    problems: &mut Problems,
-) -> Result<Inspection, Stop> {
-    let place = Place::file(file);
-    let bytes = file_bytes(file, problems)?;
-    // The log of a flow contains an update among other lines.
-    let mut logged = update_file::logged(&bytes);
-    let bytes = match logged.pop_first() {
-        Some((_, update)) if logged.is_empty() => update,
-        _ => bytes,
-    };
-    let read = match wanted {
-        Some(name) => json::message_type(name).ok_or_else(|| unknown_type(name)),
-        None => json::recognize(&bytes).ok_or_else(|| unrecognized(&bytes)),
-    };
-    let read = read.and_then(|message| {
-        match json::decode_as_needed(&bytes, message, version.map(|it| Major::of(it.major))) {
-            Ok(decoded) => Ok(Inspection { message, decoded }),
-            Err(reason) => Err(unreadable(message, &reason)),
-        }
-    });
-    match read {
-        Ok(inspection) => {
-            report(&inspection.decoded.remarks, &place, problems);
-            Ok(inspection)
-        }
-        Err(problem) => {
-            problems.push(problem.at(&place));
-            Err(Stop::Reported)
+impl Inspection {
+    /// Reads a file and decodes it with [`Inspection::from_bytes`].
+    pub fn read(
+        file: &Path,
+        wanted: Option<&str>,
+        version: Option<FabricVersion>,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let bytes = file_bytes(file, problems)?;
+        // The log of a flow contains an update among other lines.
+        let mut logged = update_file::logged(&bytes);
+        let bytes = match logged.pop_first() {
+            Some((_, update)) if logged.is_empty() => update,
+            _ => bytes,
+        };
+        Self::from_bytes(&bytes, Place::file(file), wanted, version, problems)
+    }
+
+    /// Decodes a block, an envelope, an update or a configuration. `wanted` is its type, as for
+    /// configtxlator's `--type`; by default, the type is detected. `version` selects the
+    /// configtxlator to imitate; by default, the content decides. Reports at `place` what the JSON
+    /// omits and what configtxlator would refuse.
+    pub fn from_bytes(
+        bytes: &[u8],
+        place: Place,
+        wanted: Option<&str>,
+        version: Option<FabricVersion>,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let read = match wanted {
+            Some(name) => json::message_type(name).ok_or_else(|| unknown_type(name)),
+            None => json::recognize(bytes).ok_or_else(|| unrecognized(bytes)),
+        };
+        let read = read.and_then(|message| {
+            match json::decode_as_needed(bytes, message, version.map(|it| Major::of(it.major))) {
+                Ok(decoded) => Ok(Self { message, decoded }),
+                Err(reason) => Err(unreadable(message, &reason)),
+            }
+        });
+        match read {
+            Ok(inspection) => {
+                report(&inspection.decoded.remarks, &place, problems);
+                Ok(inspection)
+            }
+            Err(problem) => {
+                problems.push(problem.at(&place));
+                Err(Stop::Reported)
+            }
         }
     }
-}
 
-impl Inspection {
     /// The content as JSON, like configtxlator.
     pub fn json(&self) -> String {
         json::text(&self.decoded.value)

@@ -1,5 +1,5 @@
-//! Lists the differences between two configurations, line by line, for people to read before they sign. `summary` formats values;
-//! `delta` computes the update.
+//! Lists and prints the differences between two configurations, for people to read before they
+//! sign. `summary` formats values; `delta` computes the update.
 
 use crate::channel::inspect::json;
 use crate::channel::inspect::summary::{self, Facts, digest};
@@ -8,67 +8,152 @@ use fabric_client::proto::policies::Policy;
 use fabric_client::proto::schema::{Declared, Major};
 use prost::Message;
 use std::collections::BTreeSet;
+use std::fmt;
 
-/// The lines, by path: `+` for added, `-` for removed, two spaces for changed elements. Versions are ignored.
-pub(super) fn lines(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<String> {
-    let mut lines = Vec::new();
-    groups("/Channel", original, updated, &mut lines);
-    lines
+/// One difference between two configurations. It is displayed as one line that begins with `+` if
+/// the element is added, `-` if it is removed, and a space otherwise.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// The path of the group below `/Channel`.
+    pub group: Vec<String>,
+    pub element: Element,
+    pub kind: ChangeKind,
 }
 
-fn groups(path: &str, original: &ConfigGroup, updated: &ConfigGroup, lines: &mut Vec<String>) {
-    if !original.mod_policy.is_empty() {
-        mod_policy(path, &original.mod_policy, &updated.mod_policy, lines);
+/// What changes in a group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Element {
+    /// The group itself. The content of an added group follows as further changes.
+    Group,
+    /// A value, or a part of it, such as one consenter of `ConsensusType`.
+    Value { key: String, part: Option<String> },
+    /// The policy with this name.
+    Policy(String),
+}
+
+/// How an element changes. Its content is summarized for people, and can be empty.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ChangeKind {
+    Added(String),
+    Removed(String),
+    Modified {
+        old: String,
+        new: String,
+    },
+    /// The bytes differ, but their summary does not.
+    Reencoded,
+    /// Another policy controls changes of the element.
+    ModPolicy {
+        old: String,
+        new: String,
+    },
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let sign = match self.kind {
+            ChangeKind::Added(_) => '+',
+            ChangeKind::Removed(_) => '-',
+            _ => ' ',
+        };
+        write!(f, "{sign} /Channel")?;
+        for name in &self.group {
+            write!(f, "/{name}")?;
+        }
+
+        match &self.element {
+            Element::Group => {}
+            Element::Value { key, part: None } => write!(f, " {key}")?,
+            Element::Value {
+                key,
+                part: Some(part),
+            } => write!(f, " {key} {part}")?,
+            Element::Policy(name) => write!(f, " policy {name}")?,
+        }
+
+        match &self.kind {
+            ChangeKind::Added(text) | ChangeKind::Removed(text) if text.is_empty() => Ok(()),
+            ChangeKind::Added(text) | ChangeKind::Removed(text) => write!(f, " {text}"),
+            ChangeKind::Modified { old, new } => write!(f, " {old} → {new}"),
+            ChangeKind::Reencoded => write!(f, " same content, other encoding"),
+            ChangeKind::ModPolicy { old, new } => write!(f, " mod_policy {old} → {new}"),
+        }
     }
-    let group: Vec<&str> = path.split('/').skip(2).collect();
-    let group = group.as_slice();
+}
+
+/// The changes, ordered by path. Versions are ignored.
+pub(super) fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<Change> {
+    of_group(&[], Some(original), Some(updated))
+}
+
+fn of_group(
+    path: &[&str],
+    original: Option<&ConfigGroup>,
+    updated: Option<&ConfigGroup>,
+) -> Vec<Change> {
+    let mut changes = Vec::new();
+    let mut add = |element, kind: Option<ChangeKind>| {
+        changes.extend(kind.map(|kind| Change {
+            group: path.iter().map(ToString::to_string).collect(),
+            element,
+            kind,
+        }));
+    };
+
+    let Some(updated) = updated else {
+        add(Element::Group, Some(ChangeKind::Removed(String::new())));
+        return changes;
+    };
+    if original.is_none() {
+        add(Element::Group, Some(ChangeKind::Added(String::new())));
+    }
+    let empty = ConfigGroup::default();
+    let original = original.unwrap_or(&empty);
+    if !original.mod_policy.is_empty() {
+        add(
+            Element::Group,
+            mod_policy(&original.mod_policy, &updated.mod_policy),
+        );
+    }
+
     for key in both(original.values.keys(), updated.values.keys()) {
-        let path = format!("{path} {key}");
+        let element = |part| Element::Value {
+            key: key.clone(),
+            part,
+        };
         let (old, new) = (original.values.get(key), updated.values.get(key));
         let [before, after] = [old, new]
-            .map(|value| value.map_or_else(Facts::new, |value| facts(group, key, &value.value)));
+            .map(|value| value.map_or_else(Facts::new, |value| facts(path, key, &value.value)));
         for name in both(before.keys(), after.keys()) {
-            let path = match name.as_str() {
-                "" => path.clone(),
-                name => format!("{path} {name}"),
-            };
-            one(&path, before.get(name), after.get(name), lines);
+            let part = (!name.is_empty()).then(|| name.clone());
+            add(element(part), content(before.get(name), after.get(name)));
         }
         if let (Some(old), Some(new)) = (old, new) {
             if before == after && old.value != new.value {
-                lines.push(format!("  {path} same content, other encoding"));
+                add(element(None), Some(ChangeKind::Reencoded));
             }
-            mod_policy(&path, &old.mod_policy, &new.mod_policy, lines);
+            add(element(None), mod_policy(&old.mod_policy, &new.mod_policy));
         }
     }
+
     for key in both(original.policies.keys(), updated.policies.keys()) {
-        let path = format!("{path} policy {key}");
+        let element = || Element::Policy(key.clone());
         let (old, new) = (original.policies.get(key), updated.policies.get(key));
-        let (before, after) = (
-            old.map(|old| policy(old.policy.as_ref())),
-            new.map(|new| policy(new.policy.as_ref())),
-        );
-        one(&path, before.as_ref(), after.as_ref(), lines);
+        let [before, after] = [old, new].map(|it| it.map(|it| policy(it.policy.as_ref())));
+        add(element(), content(before.as_ref(), after.as_ref()));
         if let (Some(old), Some(new)) = (old, new) {
             if before == after && old.policy != new.policy {
-                lines.push(format!("  {path} same content, other encoding"));
+                add(element(), Some(ChangeKind::Reencoded));
             }
-            mod_policy(&path, &old.mod_policy, &new.mod_policy, lines);
+            add(element(), mod_policy(&old.mod_policy, &new.mod_policy));
         }
     }
+
     for key in both(original.groups.keys(), updated.groups.keys()) {
-        let path = format!("{path}/{key}");
-        match (original.groups.get(key), updated.groups.get(key)) {
-            (Some(old), Some(new)) => groups(&path, old, new, lines),
-            (None, Some(new)) => {
-                lines.push(format!("+ {path}"));
-                groups(&path, &ConfigGroup::default(), new, lines);
-            }
-            // The content of a removed group is not listed.
-            (Some(_), None) => lines.push(format!("- {path}")),
-            (None, None) => {}
-        }
+        let (old, new) = (original.groups.get(key), updated.groups.get(key));
+        changes.extend(of_group(&[path, &[key.as_str()]].concat(), old, new));
     }
+    changes
 }
 
 /// The facts of a value. An unknown or unreadable value is shown by its digest.
@@ -98,24 +183,17 @@ pub fn both<'a>(
     one.chain(other).collect()
 }
 
-fn mod_policy(path: &str, original: &String, updated: &String, lines: &mut Vec<String>) {
-    let path = format!("{path} mod_policy");
-    one(&path, Some(original), Some(updated), lines);
+fn mod_policy(old: &str, new: &str) -> Option<ChangeKind> {
+    (old != new).then(|| ChangeKind::ModPolicy {
+        old: old.to_owned(),
+        new: new.to_owned(),
+    })
 }
 
-fn one(path: &str, original: Option<&String>, updated: Option<&String>, lines: &mut Vec<String>) {
-    let with = |text: &String| {
-        if text.is_empty() {
-            path.to_owned()
-        } else {
-            format!("{path} {text}")
-        }
-    };
-    match (original, updated) {
-        (Some(old), Some(new)) if old == new => {}
-        (Some(old), Some(new)) => lines.push(format!("  {path} {old} → {new}")),
-        (Some(old), None) => lines.push(format!("- {}", with(old))),
-        (None, Some(new)) => lines.push(format!("+ {}", with(new))),
-        (None, None) => {}
+fn content(old: Option<&String>, new: Option<&String>) -> Option<ChangeKind> {
+    match (old.cloned(), new.cloned()) {
+        (Some(old), Some(new)) => (old != new).then_some(ChangeKind::Modified { old, new }),
+        (Some(old), None) => Some(ChangeKind::Removed(old)),
+        (None, new) => new.map(ChangeKind::Added),
     }
 }

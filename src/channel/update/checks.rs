@@ -70,7 +70,7 @@ pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problem
             let state = new.state;
             orderer.replace_value("ConsensusType", &ConsensusType { state, ..old });
         }
-        if !changes::lines(&only, target).is_empty() {
+        if !changes::between(&only, target).is_empty() {
             refused(
                 "the update would change `ConsensusType.State` together with other settings"
                     .to_owned(),

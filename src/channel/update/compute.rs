@@ -1,9 +1,10 @@
 //! Computes config updates from a running configuration to another one, in steps that orderers accept. `signing` signs them,
 //! `peer` sends them.
 
+use super::changes::{self, Change};
 use super::current::{Current, Target};
 use super::wanted::Wanted;
-use super::{changes, checks, normalize, steps};
+use super::{checks, normalize, steps};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
@@ -14,8 +15,8 @@ use std::path::Path;
 /// One update. If there are several, each follows the previous one.
 #[derive(Clone, Debug)]
 pub struct Update {
-    /// The differences, one per line.
-    pub lines: Vec<String>,
+    /// What it changes, ordered by path.
+    pub changes: Vec<Change>,
     /// A `ConfigUpdate`, or an envelope around it.
     pub bytes: Vec<u8>,
 }
@@ -88,7 +89,7 @@ impl Current {
                 }
             };
             updates.push(Update {
-                lines: changes::lines(&known, &step),
+                changes: changes::between(&known, &step),
                 bytes,
             });
             known = delta::after(&known, &step);

@@ -61,8 +61,12 @@ impl Target {
 impl Current {
     /// Reads a config block, as written by `peer channel fetch config`.
     pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
-        let place = Place::file(path);
-        match block::read_config(&file_bytes(path, problems)?) {
+        Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
+    }
+
+    /// Decodes a config block. `place` names its source in messages.
+    pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
+        match block::read_config(bytes) {
             Ok(block) => Ok(Self {
                 channel: block.channel_id,
                 number: block.number,

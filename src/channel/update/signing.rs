@@ -37,15 +37,24 @@ impl Signable {
     /// Reads an update with its signatures: a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an `Envelope`, as a file or within the
     /// log of a flow. `wanted` selects a channel if the log contains several updates.
     pub fn read(path: &Path, wanted: Option<&str>, problems: &mut Problems) -> Result<Self, Stop> {
-        let place = Place::file(path);
         let bytes = file_bytes(path, problems)?;
-        let mut logged = update_file::logged(&bytes);
+        Self::from_bytes(&bytes, Place::file(path), wanted, problems)
+    }
+
+    /// Like [`Signable::read`], without a file. `place` names the source in messages.
+    pub fn from_bytes(
+        bytes: &[u8],
+        place: Place,
+        wanted: Option<&str>,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let mut logged = update_file::logged(bytes);
         let channels: Vec<String> = logged.keys().cloned().collect();
         if let Some(wanted) = wanted {
             logged.retain(|channel, _| channel == wanted);
         }
         let (origin, bytes) = if channels.is_empty() {
-            (Origin::File, bytes)
+            (Origin::File, bytes.to_vec())
         } else if let (1, Some((_, update))) = (logged.len(), logged.pop_first()) {
             (Origin::Text, update)
         } else {

@@ -242,7 +242,7 @@ fn use_names_of_channel(current: &ConfigGroup, fresh: &mut ConfigGroup) {
 mod tests {
     use super::*;
     use crate::channel::testing::{application, codes, group, public};
-    use crate::channel::update::tests::{change, running};
+    use crate::channel::update::tests::{change, printed, running};
     use crate::channel::{Form, Hosts};
     use crate::network::MspSource;
     use crate::network::sample::raft_two_orgs;
@@ -270,7 +270,7 @@ mod tests {
         let updates = updates.map_err(|_| codes(&problems))?;
         Ok(updates
             .into_iter()
-            .flat_map(|update| update.lines)
+            .flat_map(|update| printed(&update))
             .collect())
     }
 

@@ -1,6 +1,6 @@
 //! `fabkube channel inspect`: blocks, transactions and updates as text.
 
-use crate::channel;
+use crate::channel::Inspection;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use crate::diag::{Place, Problems, Stop};
@@ -26,7 +26,7 @@ impl Inspect {
         let inspection = project.reported(|problems| {
             // A summary contains all fields, whatever the release.
             let version = version(project, problems)?.filter(|_| !self.summary);
-            channel::inspect(&self.file, self.message.as_deref(), version, problems)
+            Inspection::read(&self.file, self.message.as_deref(), version, problems)
         })?;
         print(&if self.summary {
             inspection.summary()

@@ -81,7 +81,7 @@ impl Update {
             if updates.len() > 1 {
                 text.push(format!("update {} of {}:", i + 1, updates.len()));
             }
-            text.extend(update.lines.iter().cloned());
+            text.extend(update.changes.iter().map(ToString::to_string));
         }
         match &self.output {
             None => {

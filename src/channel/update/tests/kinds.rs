@@ -1,7 +1,7 @@
 //! Config updates of all but Raft application channels: system channels, channels created through them, Kafka, BFT, and Idemix
 //! orgs.
 
-use super::{at, running, updates_of, written};
+use super::{at, printed, running, updates_of, written};
 use crate::channel::config::policy;
 use crate::channel::testing::{
     application, codes, edit_consenters, fixture_of, group, group_of, orderer, public_in,
@@ -37,7 +37,7 @@ fn update(network: Network, fixture: &str, current: &Current) -> (Vec<String>, V
     assert!(updates.len() < 2);
     let (lines, bytes) = updates
         .pop()
-        .map(|Update { lines, bytes }| (lines, bytes))
+        .map(|update| (printed(&update), update.bytes))
         .unwrap_or_default();
     (lines, bytes, codes(&problems))
 }

@@ -8,7 +8,7 @@ use crate::channel::testing::{
 };
 use crate::channel::*;
 use crate::crypto::PublicMaterial;
-use crate::diag::{Code, Problems, Stop};
+use crate::diag::{Code, Place, Problems, Stop};
 use crate::fs::Mode;
 use crate::network::Network;
 use crate::network::sample::raft_two_orgs;
@@ -22,10 +22,16 @@ use std::collections::BTreeMap;
 
 /// A running channel with this configuration.
 pub(super) fn running(group: ConfigGroup) -> Current {
-    let dir = tempfile::tempdir().unwrap();
-    let file = dir.path().join("current.block");
-    crate::fs::write(&file, &block_of("mychannel", group), Mode::Public).unwrap();
-    Current::read(&file, &mut Problems::new()).unwrap()
+    current_of(&block_of("mychannel", group))
+}
+
+fn current_of(block: &[u8]) -> Current {
+    Current::from_bytes(block, Place::option("current.block"), &mut Problems::new()).unwrap()
+}
+
+/// The changes of an update, as users see them.
+pub(super) fn printed(update: &Update) -> Vec<String> {
+    update.changes.iter().map(ToString::to_string).collect()
 }
 
 /// The updates that lead to the files, and the reported problems.
@@ -65,7 +71,7 @@ fn lines(network: Network, current: &Current) -> Vec<String> {
     updates
         .unwrap()
         .into_iter()
-        .flat_map(|update| update.lines)
+        .flat_map(|update| printed(&update))
         .collect()
 }
 
@@ -90,10 +96,7 @@ fn names(values: &BTreeMap<String, ConfigValue>) -> Vec<&str> {
 
 #[test]
 fn a_channel_that_matches_the_files_needs_no_update() {
-    let dir = tempfile::tempdir().unwrap();
-    let file = dir.path().join("theirs.block");
-    crate::fs::write(&file, &reference_block(), Mode::Public).unwrap();
-    let theirs = Current::read(&file, &mut Problems::new()).unwrap();
+    let theirs = current_of(&reference_block());
     assert_eq!((theirs.channel.as_str(), theirs.number), ("mychannel", 0));
     assert_eq!(lines(raft_two_orgs(), &theirs), Vec::<String>::new());
 }
@@ -146,17 +149,29 @@ fn changes_are_described_in_words() {
         .policies
         .retain(|(name, _)| name != "Endorsement");
     let (updates, problems) = updates(network, &current);
-    let [Update { lines, bytes }] = updates.unwrap().try_into().unwrap();
+    let [update] = updates.unwrap().try_into().unwrap();
     assert!(problems.is_empty(), "{problems:?}");
     assert_eq!(
-        lines,
+        printed(&update),
         [
             "- /Channel/Application policy Endorsement MAJORITY Endorsement",
             "- /Channel/Application/Org1MSP AnchorPeers peer0.org1.example.com:7051",
             "  /Channel/Orderer BatchTimeout 2s → 7s",
         ]
     );
-    let update = ConfigUpdate::decode(bytes.as_slice()).unwrap();
+    let timeout = Change {
+        group: vec!["Orderer".into()],
+        element: Element::Value {
+            key: "BatchTimeout".into(),
+            part: None,
+        },
+        kind: ChangeKind::Modified {
+            old: "2s".into(),
+            new: "7s".into(),
+        },
+    };
+    assert_eq!(update.changes[2], timeout);
+    let update = ConfigUpdate::decode(update.bytes.as_slice()).unwrap();
     assert_eq!(update.channel_id, "mychannel");
     let orderer = &update.write_set.unwrap().groups["Orderer"];
     assert_eq!(
@@ -198,7 +213,7 @@ fn consenters_are_added_and_removed_one_at_a_time() {
             );
             format!("{sign}{}", about.unwrap_or("other"))
         };
-        update.lines.iter().map(line).collect::<Vec<_>>()
+        printed(update).iter().map(line).collect::<Vec<_>>()
     };
     let steps: Vec<Vec<String>> = updates.iter().map(about).collect();
     assert_eq!(steps[0], ["other", "+orderer2.example.com:7050"]);
@@ -263,7 +278,7 @@ fn the_consensus_state_changes_in_its_own_update() {
         .updates_to(target, Form::Bare, &mut problems)
         .unwrap();
     assert_eq!(
-        updates[0].lines,
+        printed(&updates[0]),
         ["  /Channel/Orderer ConsensusType state NORMAL → MAINTENANCE"]
     );
     let target = current
@@ -319,7 +334,7 @@ fn a_configuration_from_a_file_is_used_unchanged() {
         consenters[0].server_tls_cert = renewed;
     });
     assert_eq!(
-        target(other).0[0].lines,
+        printed(&target(other).0[0]),
         ["  /Channel/Orderer ConsensusType same content, other encoding"]
     );
     // An org leaves, but a policy still needs its signature.
