@@ -1,3 +1,32 @@
-//! Hyperledger Fabric's messages.
+//! A client for the peers and orderers of Hyperledger Fabric 1.4 to 3.1.
+//!
+//! An [`Endpoint`] says how to reach one port of a node, and a [`Signer`] who is calling. [`Peer`],
+//! [`Orderer`], [`Participation`] and [`Operations`] connect at their first call, and again after a
+//! failure. Every call ends within the endpoint's timeout, and is never repeated. Calls need a Tokio
+//! runtime.
 
 pub mod proto;
+
+mod error;
+mod endpoint;
+mod grpc;
+mod http;
+mod signer;
+mod block;
+mod proposal;
+mod deliver;
+mod peer;
+mod orderer;
+mod participation;
+mod operations;
+
+pub use block::{BlockTransaction, ValidationCode};
+pub use deliver::{Blocks, Commit, Position};
+pub use endpoint::{Connection, Dialer, Endpoint, Tls, TlsIdentity};
+pub use error::{Error, Result};
+pub use operations::{Metrics, Operations};
+pub use orderer::Orderer;
+pub use participation::{ChannelStatus, Participation, Relation, State};
+pub use peer::{Approvals, Committed, EndorserGroup, Instantiation, Peer};
+pub use proposal::{Endorsed, Invocation, Proposal, Transaction};
+pub use signer::Signer;

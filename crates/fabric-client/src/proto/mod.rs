@@ -11,6 +11,7 @@ pub mod msp;
 pub mod orderer;
 pub mod peer;
 pub mod policies;
+pub mod rpc;
 pub mod schema;
 pub mod smartbft;
 pub mod wire;

@@ -1,0 +1,169 @@
+//! Reads the transactions and the configuration in blocks.
+
+use crate::Result;
+use crate::error::required;
+use crate::proto::common::{
+    Block, ChannelHeader, Envelope, HEADER_TYPE_CONFIG, HEADER_TYPE_ENDORSER_TRANSACTION,
+    LastConfig, Metadata, OrdererBlockMetadata, Payload, SignatureHeader,
+};
+use crate::proto::configtx::{Config, ConfigEnvelope};
+use crate::proto::msp::SerializedIdentity;
+use crate::proto::peer::{
+    ChaincodeAction, ChaincodeActionPayload, ChaincodeEndorsedAction, ChaincodeEvent,
+    ChaincodeInvocationSpec, ChaincodeProposalPayload, ProposalResponsePayload, Transaction,
+};
+use prost::Message;
+use std::fmt;
+
+/// `common.BlockMetadataIndex`.
+const SIGNATURES: usize = 0;
+const LAST_CONFIG: usize = 1;
+const TRANSACTIONS_FILTER: usize = 2;
+
+/// A peer's verdict on a transaction. It prints as its name in `protos.TxValidationCode`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ValidationCode(pub i32);
+
+impl ValidationCode {
+    pub const VALID: Self = Self(0);
+    pub const NOT_VALIDATED: Self = Self(254);
+}
+
+impl Default for ValidationCode {
+    fn default() -> Self {
+        Self::NOT_VALIDATED
+    }
+}
+
+impl fmt::Display for ValidationCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const NAMES: &str = "VALID NIL_ENVELOPE BAD_PAYLOAD BAD_COMMON_HEADER BAD_CREATOR_SIGNATURE \
+            INVALID_ENDORSER_TRANSACTION INVALID_CONFIG_TRANSACTION UNSUPPORTED_TX_PAYLOAD \
+            BAD_PROPOSAL_TXID DUPLICATE_TXID ENDORSEMENT_POLICY_FAILURE MVCC_READ_CONFLICT \
+            PHANTOM_READ_CONFLICT UNKNOWN_TX_TYPE TARGET_CHAIN_NOT_FOUND MARSHAL_TX_ERROR \
+            NIL_TXACTION EXPIRED_CHAINCODE CHAINCODE_VERSION_CONFLICT BAD_HEADER_EXTENSION \
+            BAD_CHANNEL_HEADER BAD_RESPONSE_PAYLOAD BAD_RWSET ILLEGAL_WRITESET INVALID_WRITESET \
+            INVALID_CHAINCODE";
+        let index = usize::try_from(self.0).unwrap_or(usize::MAX);
+        f.pad(match *self {
+            Self::NOT_VALIDATED => "NOT_VALIDATED",
+            _ => NAMES
+                .split(' ')
+                .nth(index)
+                .unwrap_or("INVALID_OTHER_REASON"),
+        })
+    }
+}
+
+/// A transaction in a block. Parts that it does not have, or that cannot be decoded, are empty.
+#[derive(Clone, Debug, Default)]
+pub struct BlockTransaction {
+    pub id: String,
+    /// Seconds since 1970, as its sender claims.
+    pub time: i64,
+    pub creator: SerializedIdentity,
+    pub is_config: bool,
+    pub chaincode: String,
+    /// The function, and then its arguments.
+    pub arguments: Vec<Vec<u8>>,
+    pub event: Option<ChaincodeEvent>,
+    pub code: ValidationCode,
+}
+
+impl BlockTransaction {
+    /// Fills in the fields, up to the first part that cannot be decoded.
+    fn read(&mut self, envelope: &Envelope) -> Result<()> {
+        let payload = Payload::decode(&*envelope.payload)?;
+        let header = required(payload.header.as_ref(), "header")?;
+        let channel = ChannelHeader::decode(&*header.channel_header)?;
+        self.id = channel.tx_id;
+        self.time = channel.timestamp.unwrap_or_default().seconds;
+        self.is_config = channel.r#type == HEADER_TYPE_CONFIG;
+        let creator = SignatureHeader::decode(&*header.signature_header)?.creator;
+        self.creator = SerializedIdentity::decode(&*creator)?;
+        if channel.r#type != HEADER_TYPE_ENDORSER_TRANSACTION {
+            return Ok(());
+        }
+
+        let action = endorsed_action(&payload)?;
+        let input = ChaincodeProposalPayload::decode(&*action.chaincode_proposal_payload)?.input;
+        let spec = ChaincodeInvocationSpec::decode(&*input)?.chaincode_spec;
+        self.arguments = spec.and_then(|spec| spec.input).unwrap_or_default().args;
+
+        let outcome = outcome(&required(action.action, "endorsement")?)?;
+        // Peers validate this name, but not the one in the input.
+        self.chaincode = outcome.chaincode_id.unwrap_or_default().name;
+        self.event = Some(ChaincodeEvent::decode(&*outcome.events)?)
+            .filter(|event| !event.event_name.is_empty());
+        Ok(())
+    }
+}
+
+/// The only action of an endorsed transaction.
+pub(crate) fn endorsed_action(payload: &Payload) -> Result<ChaincodeActionPayload> {
+    let actions = Transaction::decode(&*payload.data)?.actions;
+    let action = required(actions.first(), "action")?;
+    Ok(ChaincodeActionPayload::decode(&*action.payload)?)
+}
+
+/// What the chaincode did.
+pub(crate) fn outcome(action: &ChaincodeEndorsedAction) -> Result<ChaincodeAction> {
+    let response = ProposalResponsePayload::decode(&*action.proposal_response_payload)?;
+    Ok(ChaincodeAction::decode(&*response.extension)?)
+}
+
+impl Block {
+    /// Its position in the ledger; the genesis block has 0.
+    pub fn number(&self) -> u64 {
+        self.header.as_ref().map_or(0, |header| header.number)
+    }
+
+    /// The content of a block file.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.encode_to_vec()
+    }
+
+    /// Its transactions. Only blocks from peers have validation codes.
+    pub fn transactions(&self) -> Vec<BlockTransaction> {
+        let codes = self.metadata_at(TRANSACTIONS_FILTER);
+        let read = |(index, bytes): (usize, &Vec<u8>)| {
+            let mut transaction = BlockTransaction::default();
+            if let Some(&code) = codes.get(index) {
+                transaction.code = ValidationCode(code.into());
+            }
+            // Blocks also contain malformed transactions, which their code marks as invalid.
+            let _ = transaction.read(&Envelope::decode(&**bytes).unwrap_or_default());
+            transaction
+        };
+        self.envelopes().iter().enumerate().map(read).collect()
+    }
+
+    /// The configuration in a config block.
+    pub fn config(&self) -> Result<Config> {
+        let envelope = Envelope::decode(&**required(self.envelopes().first(), "transaction")?)?;
+        let data = Payload::decode(&*envelope.payload)?.data;
+        required(ConfigEnvelope::decode(&*data)?.config, "configuration")
+    }
+
+    /// The number of the latest config block (fabric `protoutil`, GetLastConfigIndexFromBlock).
+    pub fn last_config(&self) -> Result<u64> {
+        let value = Metadata::decode(self.metadata_at(SIGNATURES))?.value;
+        if let Some(last) = OrdererBlockMetadata::decode(&*value)?.last_config {
+            return Ok(last.index);
+        }
+        let value = Metadata::decode(self.metadata_at(LAST_CONFIG))?.value;
+        Ok(LastConfig::decode(&*value)?.index)
+    }
+
+    fn envelopes(&self) -> &[Vec<u8>] {
+        self.data.as_ref().map_or(&[], |data| &data.data)
+    }
+
+    fn metadata_at(&self, index: usize) -> &[u8] {
+        let entry = self
+            .metadata
+            .as_ref()
+            .and_then(|all| all.metadata.get(index));
+        entry.map_or(&[], Vec::as_slice)
+    }
+}

@@ -1,0 +1,150 @@
+//! Blocks from peers and orderers.
+
+use crate::error::required;
+use crate::grpc::{self, Grpc};
+use crate::proto::common::{Block, ChannelHeader, Empty, Header, Payload};
+use crate::proto::rpc::blocks::{DeliverResponse, SeekInfo, SeekPosition, SeekSpecified};
+use crate::signer::{channel_header, signature_header, signed};
+use crate::{Error, Result, Signer, ValidationCode};
+use futures_util::stream::{self, BoxStream};
+use prost::Message;
+use std::sync::Arc;
+use tonic::Streaming;
+
+/// `HeaderType.DELIVER_SEEK_INFO`.
+const HEADER_TYPE_SEEK: i32 = 5;
+/// `SeekInfo.SeekBehavior`.
+const BLOCK_UNTIL_READY: i32 = 0;
+const FAIL_IF_NOT_READY: i32 = 1;
+/// `SeekInfo.SeekErrorResponse`: orderers also answer while they have no leader.
+const BEST_EFFORT: i32 = 1;
+
+/// A block in a ledger.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Position {
+    Newest,
+    Number(u64),
+    /// The latest config block.
+    Config,
+}
+
+/// Where a transaction was committed, and whether it is valid.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Commit {
+    pub block: u64,
+    pub code: ValidationCode,
+}
+
+/// The blocks of one channel at one node.
+pub struct Blocks {
+    pub(crate) grpc: Grpc,
+    pub(crate) signer: Arc<dyn Signer>,
+    pub(crate) method: &'static str,
+    pub(crate) channel: String,
+}
+
+impl Blocks {
+    /// One block. Fails with [`Error::NotFound`] if the node lacks it, or the channel.
+    pub async fn get(&self, position: Position) -> Result<Block> {
+        let newest = SeekPosition {
+            newest: Some(Empty {}),
+            specified: None,
+        };
+        let call = async {
+            let position = match position {
+                Position::Newest => newest,
+                Position::Number(number) => at(number),
+                Position::Config => at(self.one(newest).await?.last_config()?),
+            };
+            self.one(position).await
+        };
+        self.grpc.in_time(call).await
+    }
+
+    /// All blocks from number `first` on. The stream ends with an error, which is
+    /// [`Error::Timeout`] if the channel has had no new block for that long.
+    pub fn follow(&self, first: u64) -> BoxStream<'_, Result<Block>> {
+        Box::pin(stream::try_unfold(None, move |answers| {
+            self.grpc.in_time(async move {
+                let mut answers = match answers {
+                    Some(answers) => answers,
+                    None => self.seek_from(first).await?,
+                };
+                let block = required(next(&mut answers).await?.block, "block")?;
+                Ok(Some((block, Some(answers))))
+            })
+        }))
+    }
+
+    /// Searches filtered blocks from number `first` on.
+    pub(crate) async fn find(&self, transaction_id: &str, first: u64) -> Result<Commit> {
+        let call = async {
+            let mut answers = self.seek_from(first).await?;
+            loop {
+                let block = required(next(&mut answers).await?.filtered_block, "block")?;
+                let mut all = block.filtered_transactions.iter();
+                if let Some(found) = all.find(|it| it.txid == transaction_id) {
+                    return Ok(Commit {
+                        block: block.number,
+                        code: ValidationCode(found.tx_validation_code),
+                    });
+                }
+            }
+        };
+        self.grpc.in_time(call).await
+    }
+
+    async fn one(&self, position: SeekPosition) -> Result<Block> {
+        let mut answers = self
+            .seek(position.clone(), position, FAIL_IF_NOT_READY)
+            .await?;
+        required(next(&mut answers).await?.block, "block")
+    }
+
+    async fn seek_from(&self, first: u64) -> Result<Streaming<DeliverResponse>> {
+        self.seek(at(first), at(u64::MAX), BLOCK_UNTIL_READY).await
+    }
+
+    async fn seek(
+        &self,
+        start: SeekPosition,
+        stop: SeekPosition,
+        behavior: i32,
+    ) -> Result<Streaming<DeliverResponse>> {
+        let seek = SeekInfo {
+            start: Some(start),
+            stop: Some(stop),
+            behavior,
+            error_response: BEST_EFFORT,
+        };
+        let channel = ChannelHeader {
+            tls_cert_hash: self.grpc.endpoint.certificate_hash(),
+            ..channel_header(HEADER_TYPE_SEEK, &self.channel)
+        };
+        let payload = Payload {
+            header: Some(Header {
+                channel_header: channel.encode_to_vec(),
+                signature_header: signature_header(&*self.signer).encode_to_vec(),
+            }),
+            data: seek.encode_to_vec(),
+        };
+        self.grpc
+            .open(self.method, signed(&*self.signer, &payload)?)
+            .await
+    }
+}
+
+fn at(number: u64) -> SeekPosition {
+    SeekPosition {
+        newest: None,
+        specified: Some(SeekSpecified { number }),
+    }
+}
+
+async fn next(answers: &mut Streaming<DeliverResponse>) -> Result<DeliverResponse> {
+    let answer = grpc::next(answers).await?;
+    match answer.status {
+        Some(status) => Err(Error::from_status(status, "")),
+        None => Ok(answer),
+    }
+}

@@ -1,0 +1,137 @@
+//! How to reach one port of a node.
+
+use crate::{Error, Result};
+use futures_util::future::BoxFuture;
+use sha2::{Digest, Sha256};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::pem::PemObject;
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+
+/// A stream of bytes to and from a node.
+pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
+
+/// Opens connections to one port.
+pub trait Dialer: Send + Sync {
+    /// A new connection, without TLS. Fails with [`Error::NoRoute`] or [`Error::Connection`].
+    fn dial(&self) -> BoxFuture<'_, Result<Box<dyn Connection>>>;
+}
+
+impl Dialer for SocketAddr {
+    fn dial(&self) -> BoxFuture<'_, Result<Box<dyn Connection>>> {
+        Box::pin(async move {
+            let failed = |error| Error::from_transport(&error);
+            let stream = TcpStream::connect(self).await.map_err(failed)?;
+            stream.set_nodelay(true).map_err(failed)?;
+            Ok(Box::new(stream) as _)
+        })
+    }
+}
+
+/// A client certificate and its key, both as PEM.
+#[derive(Clone, Copy)]
+pub struct TlsIdentity<'a> {
+    pub certificate: &'a [u8],
+    pub key: &'a [u8],
+}
+
+/// The CAs that a client trusts, and the certificate that it presents.
+#[derive(Clone)]
+pub struct Tls {
+    config: ClientConfig,
+    certificate_hash: Vec<u8>,
+}
+
+impl Tls {
+    /// `roots` are certificates as PEM. Fails with [`Error::Credentials`].
+    pub fn new(roots: &[u8], identity: Option<TlsIdentity<'_>>) -> Result<Self> {
+        fn unusable(error: impl ToString) -> Error {
+            Error::Credentials(error.to_string())
+        }
+        let certificates = |pem| Vec::from_iter(CertificateDer::pem_slice_iter(pem).flatten());
+
+        let mut store = RootCertStore::empty();
+        store.add_parsable_certificates(certificates(roots));
+        if store.is_empty() {
+            return Err(unusable("no TLS root certificate"));
+        }
+        // ring has no post-quantum key exchange, but the alternative is a second, large C library.
+        #[allow(deprecated)]
+        let provider = crypto::ring::default_provider();
+        let builder = ClientConfig::builder_with_provider(provider.into())
+            .with_safe_default_protocol_versions()
+            .map_err(unusable)?
+            .with_root_certificates(store);
+
+        let Some(identity) = identity else {
+            return Ok(Self {
+                config: builder.with_no_client_auth(),
+                certificate_hash: Vec::new(),
+            });
+        };
+        let chain = certificates(identity.certificate);
+        // The parser's error could quote the key.
+        let key =
+            PrivateKeyDer::from_pem_slice(identity.key).map_err(|_| unusable("invalid TLS key"))?;
+        Ok(Self {
+            certificate_hash: chain.iter().take(1).flat_map(Sha256::digest).collect(),
+            config: builder
+                .with_client_auth_cert(chain, key)
+                .map_err(unusable)?,
+        })
+    }
+}
+
+/// One port of a node.
+#[derive(Clone)]
+pub struct Endpoint {
+    pub dialer: Arc<dyn Dialer>,
+    /// A name or an IP address in the node's TLS certificate.
+    pub host: String,
+    pub tls: Option<Tls>,
+    /// The limit for each call, including the time to connect.
+    pub timeout: Duration,
+}
+
+impl Endpoint {
+    /// `protocol` is the name for ALPN.
+    pub(crate) async fn connect(&self, protocol: &str) -> Result<Box<dyn Connection>> {
+        let plain = self.dialer.dial().await?;
+        let Some(tls) = &self.tls else {
+            return Ok(plain);
+        };
+
+        let name = ServerName::try_from(self.host.clone())
+            .map_err(|_| Error::Tls(format!("invalid host name `{}`", self.host)))?;
+        let mut config = tls.config.clone();
+        config.alpn_protocols = vec![protocol.into()];
+        match TlsConnector::from(Arc::new(config))
+            .connect(name, plain)
+            .await
+        {
+            Ok(stream) => Ok(Box::new(stream)),
+            Err(error) => Err(Error::from_transport(&error)),
+        }
+    }
+
+    /// With mutual TLS, signed requests must contain the SHA-256 of the client's certificate
+    /// (fabric `common/deliver/binding.go`).
+    pub(crate) fn certificate_hash(&self) -> Vec<u8> {
+        self.tls
+            .as_ref()
+            .map(|tls| tls.certificate_hash.clone())
+            .unwrap_or_default()
+    }
+
+    pub(crate) async fn in_time<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
+        let ended = tokio::time::timeout(self.timeout, call).await;
+        ended.map_err(|_| Error::Timeout(self.timeout))?
+    }
+}

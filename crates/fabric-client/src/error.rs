@@ -1,0 +1,187 @@
+//! The errors of calls. This is the only place that interprets Fabric's error texts.
+
+use crate::proto::rpc::gateway;
+use prost::Message;
+use std::time::Duration;
+use tokio_rustls::rustls::{self, CertificateError};
+use tonic::Code;
+
+/// The result of a call.
+pub type Result<T> = std::result::Result<T, Error>;
+
+/// Why a call failed. Texts come from the node, and may contain any character.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// The [`crate::Dialer`] could not try to connect. This says nothing about the node.
+    #[error("{0}")]
+    NoRoute(String),
+    /// The connection failed or broke. The node may have received the request.
+    #[error("the connection failed: {0}")]
+    Connection(String),
+    /// The node may have received the request.
+    #[error("no answer within {0:?}")]
+    Timeout(Duration),
+    #[error("its TLS certificate has expired")]
+    CertificateExpired,
+    #[error("its TLS certificate is from an unknown CA")]
+    UnknownAuthority,
+    #[error("TLS failed: {0}")]
+    Tls(String),
+    #[error("invalid answer: {0}")]
+    Malformed(String),
+    /// The caller's key or certificate cannot be used.
+    #[error("unusable key or certificate: {0}")]
+    Credentials(String),
+    /// The node does not accept the caller. Peers also say this about channels they do not have.
+    #[error("{0}")]
+    Denied(String),
+    /// An unknown channel, block, chaincode or approval.
+    #[error("{0}")]
+    NotFound(String),
+    /// The node already has the channel or the package.
+    #[error("{0}")]
+    AlreadyExists(String),
+    /// The node cannot serve the request now, for example without a quorum.
+    #[error("{0}")]
+    Unavailable(String),
+    /// The service is disabled, or this version of Fabric does not have it.
+    #[error("{0}")]
+    Unsupported(String),
+    /// The peer knows too few peers that can endorse.
+    #[error("{0}")]
+    NoEndorsers(String),
+    /// The chaincode ran, and returned this error.
+    #[error("{0}")]
+    Chaincode(String),
+    /// Any other answer that is not a success.
+    #[error("{0}")]
+    Refused(String),
+}
+
+type Variant = fn(String) -> Error;
+
+/// Parts of Fabric's texts, and what they mean. The first match counts.
+const TEXTS: &[(&str, Variant)] = &[
+    ("access denied", Error::Denied),
+    ("Failed to authorize invocation", Error::Denied),
+    ("already exists", Error::AlreadyExists),
+    ("already successfully installed", Error::AlreadyExists),
+    ("is not defined", Error::NotFound),
+    ("could not fetch approved chaincode", Error::NotFound),
+    ("No metadata was found for chaincode", Error::NotFound),
+    ("has been successfully", Error::NotFound),
+    ("Invalid chain ID", Error::NotFound),
+    ("Requested function", Error::Unsupported),
+    ("no combination of peers", Error::NoEndorsers),
+    ("no peers available to evaluate", Error::NoEndorsers),
+    ("failed constructing descriptor", Error::NoEndorsers),
+    ("failed to find any endorsing peers", Error::NoEndorsers),
+    ("failed to select a set of endorsers", Error::NoEndorsers),
+    ("SERVICE_UNAVAILABLE", Error::Unavailable),
+];
+
+impl Error {
+    /// Whether the same call may succeed later, or at another node.
+    pub fn is_transient(&self) -> bool {
+        matches!(
+            self,
+            Self::NoRoute(_) | Self::Connection(_) | Self::Timeout(_) | Self::Unavailable(_)
+        )
+    }
+
+    /// From a text of a peer or of a system chaincode.
+    pub(crate) fn from_text(text: String) -> Self {
+        let known = TEXTS.iter().find(|(part, _)| text.contains(part));
+        known.map_or(Self::Refused as Variant, |(_, variant)| *variant)(text)
+    }
+
+    /// From an HTTP status. `common.Status` has the same numbers.
+    pub(crate) fn from_status(status: i32, info: &str) -> Self {
+        let (variant, name): (Variant, &str) = match status {
+            401 | 403 => (Self::Denied, "access denied"),
+            404 => (Self::NotFound, "not found"),
+            503 => (Self::Unavailable, "service unavailable"),
+            _ => (Self::from_text, "refused"),
+        };
+        variant(match info {
+            "" => format!("{name} (status {status})"),
+            _ => info.to_owned(),
+        })
+    }
+
+    /// From an error of a connection, by its deepest cause.
+    pub(crate) fn from_transport(mut error: &(dyn std::error::Error + 'static)) -> Self {
+        loop {
+            if let Some(own) = error.downcast_ref::<Self>() {
+                return own.clone();
+            }
+            if let Some(tls) = error.downcast_ref::<rustls::Error>() {
+                return Self::from_tls(tls);
+            }
+            if error.downcast_ref().is_some_and(hyper::Error::is_parse) {
+                return Self::Malformed(error.to_string());
+            }
+
+            // `source` of an I/O error skips the error that it wraps.
+            let wrapped = error.downcast_ref().and_then(std::io::Error::get_ref);
+            match wrapped.map(|it| it as _).or(error.source()) {
+                Some(cause) => error = cause,
+                None => return Self::Connection(error.to_string()),
+            }
+        }
+    }
+
+    fn from_tls(error: &rustls::Error) -> Self {
+        use CertificateError::{BadSignature, Expired, ExpiredContext, UnknownIssuer};
+        use rustls::Error::{InvalidCertificate, InvalidMessage};
+        match error {
+            InvalidCertificate(Expired | ExpiredContext { .. }) => Self::CertificateExpired,
+            // Another CA with the same name gives a bad signature.
+            InvalidCertificate(UnknownIssuer | BadSignature) => Self::UnknownAuthority,
+            InvalidMessage(_) => Self::Malformed("the node does not speak TLS".to_owned()),
+            other => Self::Tls(other.to_string()),
+        }
+    }
+
+    pub(crate) fn from_grpc(status: tonic::Status) -> Self {
+        if let Some(cause) = std::error::Error::source(&status) {
+            return Self::from_transport(cause);
+        }
+
+        let details = gateway::Status::decode(status.details()).unwrap_or_default();
+        let mut text = status
+            .message()
+            .replace(", see attached details for more info", "");
+        for detail in details.details.into_iter().filter_map(|any| any.value) {
+            // fabric `internal/pkg/gateway/apiutils.go`, responseStatus.
+            let own = detail.message.strip_prefix("chaincode response ");
+            if let Some((_status, message)) = own.and_then(|rest| rest.split_once(", ")) {
+                return Self::Chaincode(message.to_owned());
+            }
+            text += &format!("; {}: {}", detail.address, detail.message);
+        }
+
+        match (status.code(), Self::from_text(text.clone())) {
+            (Code::Unimplemented, _) => Self::Unsupported(text),
+            (Code::PermissionDenied, _) => Self::Denied(text),
+            // tonic uses these for answers that it cannot decode.
+            (Code::Internal | Code::OutOfRange, _) => Self::Malformed(text),
+            (_, error @ (Self::NoEndorsers(_) | Self::NotFound(_))) => error,
+            // These do not prove that the request had no effect.
+            (Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled, _)
+            | (Code::Unknown, Self::Refused(_)) => Self::Unavailable(text),
+            (_, error) => error,
+        }
+    }
+}
+
+impl From<prost::DecodeError> for Error {
+    fn from(error: prost::DecodeError) -> Self {
+        Self::Malformed(error.to_string())
+    }
+}
+
+/// A part that an answer must have.
+pub(crate) fn required<T>(part: Option<T>, name: &str) -> Result<T> {
+    part.ok_or_else(|| Error::Malformed(format!("it has no {name}")))
+}

@@ -1,0 +1,89 @@
+//! gRPC calls with deadlines, on a connection that is replaced after a failure.
+
+use crate::{Endpoint, Error, Result};
+use hyper::http::uri::PathAndQuery;
+use hyper_util::rt::TokioIo;
+use prost::Message;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tonic::transport::{self, Channel};
+use tonic::{Request, Streaming};
+use tonic_prost::ProstCodec;
+
+/// The limit of Fabric's own clients (`internal/pkg/comm/config.go`).
+const MAX_MESSAGE_BYTES: usize = 100 << 20;
+
+/// Clones share the connection.
+#[derive(Clone)]
+pub(crate) struct Grpc {
+    pub endpoint: Endpoint,
+    channel: Arc<Mutex<Option<Channel>>>,
+}
+
+impl Grpc {
+    pub fn new(endpoint: Endpoint) -> Self {
+        Self {
+            endpoint,
+            channel: Arc::default(),
+        }
+    }
+
+    /// Sends one message, and returns the first answer.
+    pub async fn call<R>(&self, method: &'static str, request: impl Message + 'static) -> Result<R>
+    where
+        R: Message + Default + 'static,
+    {
+        self.in_time(async { next(&mut self.open(method, request).await?).await })
+            .await
+    }
+
+    /// Sends one message. This may wait for the first answer, so use it within [`Self::in_time`].
+    pub async fn open<R>(
+        &self,
+        method: &'static str,
+        request: impl Message + 'static,
+    ) -> Result<Streaming<R>>
+    where
+        R: Message + Default + 'static,
+    {
+        let channel = self.channel().get_or_insert_with(|| self.connect()).clone();
+        let mut client =
+            tonic::client::Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
+        client
+            .ready()
+            .await
+            .map_err(|error| Error::from_transport(&error))?;
+
+        let path = PathAndQuery::from_static(method);
+        let answers = client.server_streaming(Request::new(request), path, ProstCodec::default());
+        Ok(answers.await.map_err(Error::from_grpc)?.into_inner())
+    }
+
+    pub async fn in_time<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
+        let result = self.endpoint.in_time(call).await;
+        // A tunnel can stay open after the node behind it is gone.
+        if let Err(Error::Timeout(_) | Error::Connection(_)) = result {
+            *self.channel() = None;
+        }
+        result
+    }
+
+    fn channel(&self) -> MutexGuard<'_, Option<Channel>> {
+        self.channel.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn connect(&self) -> Channel {
+        let endpoint = self.endpoint.clone();
+        let connector = tower::service_fn(move |_| {
+            let endpoint = endpoint.clone();
+            async move { endpoint.connect("h2").await.map(TokioIo::new) }
+        });
+        // The dialer chooses the address, and nodes ignore this one.
+        transport::Endpoint::from_static("http://fabric").connect_with_connector_lazy(connector)
+    }
+}
+
+/// The next answer of a stream that must have one.
+pub(crate) async fn next<R>(answers: &mut Streaming<R>) -> Result<R> {
+    let answer = answers.message().await.map_err(Error::from_grpc)?;
+    answer.ok_or_else(|| Error::Connection("the node sent no answer".to_owned()))
+}

@@ -1,0 +1,98 @@
+//! HTTP requests with deadlines.
+
+use crate::{Endpoint, Error, Result};
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Bytes;
+use hyper::client::conn::http1::{self, SendRequest};
+use hyper::http::request::Builder;
+use hyper::{Request, StatusCode};
+use hyper_util::rt::TokioIo;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+/// Far more than the metrics of a node with hundreds of channels.
+const MAX_BODY_BYTES: usize = 64 << 20;
+
+pub(crate) struct Http {
+    endpoint: Endpoint,
+    idle: Option<SendRequest<Full<Bytes>>>,
+}
+
+pub(crate) struct Answer {
+    pub status: StatusCode,
+    pub body: Bytes,
+}
+
+impl Http {
+    pub fn new(endpoint: Endpoint) -> Self {
+        Self {
+            endpoint,
+            idle: None,
+        }
+    }
+
+    pub async fn get(&mut self, path: &str) -> Result<Answer> {
+        self.send(Request::get(path), Vec::new()).await
+    }
+
+    pub async fn send(&mut self, request: Builder, body: Vec<u8>) -> Result<Answer> {
+        let Self { endpoint, idle } = self;
+        let request = request
+            .header("host", &endpoint.host)
+            .body(body.into())
+            .map_err(|error| Error::Refused(error.to_string()))?;
+        let failed = |error: hyper::Error| Error::from_transport(&error);
+
+        let call = async {
+            let mut sender = idle.take();
+            if let Some(open) = &mut sender
+                && open.ready().await.is_err()
+            {
+                sender = None;
+            }
+            let mut sender = match sender {
+                Some(sender) => sender,
+                None => {
+                    let stream = TokioIo::new(endpoint.connect("http/1.1").await?);
+                    let (sender, connection) = http1::handshake(stream).await.map_err(failed)?;
+                    tokio::spawn(connection);
+                    sender
+                }
+            };
+
+            let (head, body) = sender
+                .send_request(request)
+                .await
+                .map_err(failed)?
+                .into_parts();
+            let body = Limited::new(body, MAX_BODY_BYTES).collect().await;
+            let body = body.map_err(|error| Error::from_transport(&*error))?;
+            *idle = Some(sender);
+            Ok(Answer {
+                status: head.status,
+                body: body.to_bytes(),
+            })
+        };
+        endpoint.in_time(call).await
+    }
+}
+
+impl Answer {
+    /// Turns an error status into an error.
+    pub fn success(self) -> Result<Self> {
+        #[derive(Default, Deserialize)]
+        struct Failure {
+            error: String,
+        }
+
+        if self.status.is_success() {
+            return Ok(self);
+        }
+        let Failure { error } = self.json().unwrap_or_default();
+        Err(Error::from_status(self.status.as_u16().into(), &error))
+    }
+
+    pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
+        serde_json::from_slice(&self.body).map_err(|error| Error::Malformed(error.to_string()))
+    }
+}

@@ -1,0 +1,101 @@
+//! The operations port of a node: version, health and metrics.
+
+use crate::http::Http;
+use crate::{Endpoint, Result};
+use hyper::StatusCode;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+
+/// A client of an operations port. With TLS, only metrics need a client certificate.
+pub struct Operations(Http);
+
+impl Operations {
+    /// Does not connect yet.
+    pub fn new(endpoint: Endpoint) -> Self {
+        Self(Http::new(endpoint))
+    }
+
+    /// The node's version of Fabric: `2.5.16`.
+    pub async fn version(&mut self) -> Result<String> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "PascalCase")]
+        struct Answer {
+            version: String,
+        }
+
+        let Answer { version } = self.0.get("/version").await?.success()?.json()?;
+        Ok(version.trim_start_matches('v').to_owned())
+    }
+
+    /// The health checks that fail, each as `component: reason`. An orderer with Kafka writes a
+    /// message to each channel's topic for this.
+    pub async fn failed_checks(&mut self) -> Result<Vec<String>> {
+        #[derive(Deserialize)]
+        struct Health {
+            failed_checks: Vec<Check>,
+        }
+        #[derive(Deserialize)]
+        struct Check {
+            component: String,
+            reason: String,
+        }
+
+        let answer = self.0.get("/healthz").await?;
+        if answer.status != StatusCode::SERVICE_UNAVAILABLE {
+            return answer.success().map(|_| Vec::new());
+        }
+        let checks = answer.json::<Health>()?.failed_checks.into_iter();
+        Ok(checks
+            .map(|it| format!("{}: {}", it.component, it.reason))
+            .collect())
+    }
+
+    /// Fails with [`crate::Error::NotFound`] unless the node's metrics provider is Prometheus.
+    pub async fn metrics(&mut self) -> Result<Metrics> {
+        let body = self.0.get("/metrics").await?.success()?.body;
+        Ok(Metrics(String::from_utf8_lossy(&body).into_owned()))
+    }
+}
+
+/// A node's metrics, in Prometheus' text format. They keep removed channels until it restarts.
+#[derive(Clone, Debug)]
+pub struct Metrics(String);
+
+impl Metrics {
+    /// The number of blocks, by channel.
+    pub fn heights(&self) -> BTreeMap<&str, u64> {
+        self.by_channel("ledger_blockchain_height").collect()
+    }
+
+    /// Whether the orderer is the leader, by channel. Solo, Kafka and followers report nothing.
+    pub fn leadership(&self) -> BTreeMap<&str, bool> {
+        let raft = self.by_channel("consensus_etcdraft_is_leader");
+        let all = raft.chain(self.by_channel("consensus_BFT_is_leader"));
+        all.map(|(channel, value)| (channel, value == 1)).collect()
+    }
+
+    /// How many Raft consenters the leader reaches, by channel; 0 without a leader. Fabric 1.4 does
+    /// not report it.
+    pub fn active_consenters(&self) -> BTreeMap<&str, u64> {
+        self.by_channel("consensus_etcdraft_active_nodes").collect()
+    }
+
+    fn by_channel(&self, metric: &'static str) -> impl Iterator<Item = (&str, u64)> {
+        self.0.lines().filter_map(move |line| {
+            let rest = line.strip_prefix(metric)?.strip_prefix("{channel=\"")?;
+            let (channel, value) = rest.split_once("\"} ")?;
+            Some((channel, value.parse::<f64>().ok()? as u64))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn heights_can_have_exponents() {
+        let metrics = Metrics("ledger_blockchain_height{channel=\"a\"} 1.234567e+06\n".into());
+        assert_eq!(metrics.heights()["a"], 1_234_567);
+    }
+}

@@ -1,0 +1,43 @@
+//! The gRPC port of an orderer.
+
+use crate::grpc::Grpc;
+use crate::proto::common::Envelope;
+use crate::proto::rpc::blocks::BroadcastResponse;
+use crate::{Blocks, Endpoint, Error, Result, Signer};
+use std::sync::Arc;
+
+/// A client of an orderer. Clones share the connection.
+#[derive(Clone)]
+pub struct Orderer {
+    grpc: Grpc,
+    signer: Arc<dyn Signer>,
+}
+
+impl Orderer {
+    /// Does not connect yet.
+    pub fn new(endpoint: Endpoint, signer: Arc<dyn Signer>) -> Self {
+        Self {
+            grpc: Grpc::new(endpoint),
+            signer,
+        }
+    }
+
+    /// Sends a transaction or a config update. Success does not promise that it gets into a block.
+    pub async fn broadcast(&self, envelope: &Envelope) -> Result<()> {
+        let method = "/orderer.AtomicBroadcast/Broadcast";
+        match self.grpc.call(method, envelope.clone()).await? {
+            BroadcastResponse { status: 200, .. } => Ok(()),
+            BroadcastResponse { status, info } => Err(Error::from_status(status, &info)),
+        }
+    }
+
+    /// Its blocks of a channel.
+    pub fn blocks(&self, channel: &str) -> Blocks {
+        Blocks {
+            grpc: self.grpc.clone(),
+            signer: self.signer.clone(),
+            method: "/orderer.AtomicBroadcast/Deliver",
+            channel: channel.to_owned(),
+        }
+    }
+}

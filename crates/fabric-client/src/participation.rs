@@ -1,0 +1,106 @@
+//! The channel participation API at an orderer's admin port, from Fabric 2.3 on (fabric
+//! `orderer/common/channelparticipation/restapi.go`).
+
+use crate::http::Http;
+use crate::{Endpoint, Result};
+use hyper::Request;
+use serde::Deserialize;
+use sha2::{Digest, Sha256};
+
+const CHANNELS: &str = "/participation/v1/channels";
+
+/// A client of an admin port. With TLS, the endpoint needs a client certificate.
+pub struct Participation(Http);
+
+/// An orderer's part in a channel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ChannelStatus {
+    pub consensus_relation: Relation,
+    pub status: State,
+    /// The number of its blocks.
+    pub height: u64,
+}
+
+/// Whether an orderer takes part in the consensus.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Relation {
+    Consenter,
+    Follower,
+    ConfigTracker,
+    /// Solo and Kafka.
+    Other,
+}
+
+/// Whether an orderer serves a channel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum State {
+    Active,
+    Onboarding,
+    Inactive,
+    Failed,
+}
+
+impl Participation {
+    /// Does not connect yet.
+    pub fn new(endpoint: Endpoint) -> Self {
+        Self(Http::new(endpoint))
+    }
+
+    /// The names of the orderer's channels, including a system channel.
+    pub async fn channels(&mut self) -> Result<Vec<String>> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct List {
+            system_channel: Option<Entry>,
+            // Required, but it can be null.
+            #[serde(deserialize_with = "Option::deserialize")]
+            channels: Option<Vec<Entry>>,
+        }
+        #[derive(Deserialize)]
+        struct Entry {
+            name: String,
+        }
+
+        let list: List = self.0.get(CHANNELS).await?.success()?.json()?;
+        let all = list
+            .channels
+            .into_iter()
+            .flatten()
+            .chain(list.system_channel);
+        Ok(all.map(|entry| entry.name).collect())
+    }
+
+    /// Fails with [`crate::Error::NotFound`] if the orderer has not joined the channel.
+    pub async fn channel(&mut self, name: &str) -> Result<ChannelStatus> {
+        self.0
+            .get(&format!("{CHANNELS}/{name}"))
+            .await?
+            .success()?
+            .json()
+    }
+
+    /// Joins the channel of an encoded config block, or fails with [`crate::Error::AlreadyExists`].
+    pub async fn join(&mut self, block: &[u8]) -> Result<ChannelStatus> {
+        // A block cannot contain its own digest.
+        let boundary = hex::encode(Sha256::digest(block));
+        let head = format!(
+            "--{boundary}\r\nContent-Disposition: form-data; name=\"config-block\"; filename=\"config.block\"\r\n\r\n"
+        );
+        let tail = format!("\r\n--{boundary}--\r\n");
+        let request = Request::post(CHANNELS).header(
+            "content-type",
+            format!("multipart/form-data; boundary={boundary}"),
+        );
+        let body = [head.as_bytes(), block, tail.as_bytes()].concat();
+        self.0.send(request, body).await?.success()?.json()
+    }
+
+    /// Leaves a channel, and deletes its ledger.
+    pub async fn remove(&mut self, name: &str) -> Result<()> {
+        let request = Request::delete(format!("{CHANNELS}/{name}"));
+        self.0.send(request, Vec::new()).await?.success().map(drop)
+    }
+}

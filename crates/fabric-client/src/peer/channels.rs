@@ -1,0 +1,39 @@
+//! The system chaincodes for channels (`cscc`) and ledgers (`qscc`).
+
+use crate::proto::configtx::Config;
+use crate::proto::rpc::peer::{BlockchainInfo, ChannelQueryResponse};
+use crate::{Error, Invocation, Peer, Position, Result};
+
+impl Peer {
+    /// The names of the channels that it has joined.
+    pub async fn channels(&self) -> Result<Vec<String>> {
+        let call = Invocation::new("", "cscc", &[b"GetChannels"]);
+        let ChannelQueryResponse { channels } = self.query(call).await?;
+        Ok(channels.into_iter().map(|it| it.channel_id).collect())
+    }
+
+    /// Joins the channel of an encoded genesis block, or fails with [`Error::AlreadyExists`]. Needs
+    /// an administrator.
+    pub async fn join(&self, block: &[u8]) -> Result<()> {
+        let call = Invocation::new("", "cscc", &[b"JoinChain", block]);
+        self.run(call).await.map(drop)
+    }
+
+    /// The number of its blocks in a channel. Fails with [`Error::NotFound`] if it has not joined.
+    pub async fn height(&self, channel: &str) -> Result<u64> {
+        let call = Invocation::new("", "qscc", &[b"GetChainInfo", channel.as_bytes()]);
+        Ok(self.query::<BlockchainInfo>(call).await?.height)
+    }
+
+    /// The current configuration of a channel, even if the peer has started from a snapshot.
+    pub async fn config(&self, channel: &str) -> Result<Config> {
+        let call = Invocation::new("", "cscc", &[b"GetChannelConfig", channel.as_bytes()]);
+        match self.query(call).await {
+            // Before Fabric 2.3.
+            Err(Error::Unsupported(_)) => {
+                self.blocks(channel).get(Position::Config).await?.config()
+            }
+            config => config,
+        }
+    }
+}

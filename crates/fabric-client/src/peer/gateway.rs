@@ -1,0 +1,45 @@
+//! The gateway, from Fabric 2.4 on: the peer calls other peers and the orderers for its client.
+//! Without it, calls fail with [`crate::Error::Unsupported`].
+
+use crate::error::required;
+use crate::proto::rpc::gateway::{EndorseResponse, EvaluateResponse, Request};
+use crate::{Peer, Proposal, Result, Transaction};
+
+impl Peer {
+    /// Runs a proposal on a peer that has the chaincode, and returns the chaincode's answer.
+    pub async fn evaluate(&self, proposal: &Proposal) -> Result<Vec<u8>> {
+        let answer: EvaluateResponse = self
+            .grpc
+            .call("/gateway.Gateway/Evaluate", request(proposal))
+            .await?;
+        Ok(required(answer.result, "result")?.payload)
+    }
+
+    /// Collects all endorsements that a proposal needs. Nothing is sent to orderers yet.
+    pub async fn prepare(&self, proposal: &Proposal) -> Result<Transaction> {
+        let answer: EndorseResponse = self
+            .grpc
+            .call("/gateway.Gateway/Endorse", request(proposal))
+            .await?;
+        let prepared = required(answer.prepared_transaction, "transaction")?;
+        proposal.complete(&*self.signer, &prepared)
+    }
+
+    /// Sends a transaction to the orderers. After a transient error, it may still be committed.
+    pub async fn submit(&self, transaction: &Transaction) -> Result<()> {
+        let request = Request {
+            transaction_id: transaction.id.clone(),
+            channel_id: transaction.channel.clone(),
+            signed: Some(transaction.envelope.clone()),
+        };
+        self.grpc.call("/gateway.Gateway/Submit", request).await
+    }
+}
+
+fn request(proposal: &Proposal) -> Request {
+    Request {
+        transaction_id: proposal.id.clone(),
+        channel_id: proposal.channel.clone(),
+        signed: Some(proposal.signed.clone()),
+    }
+}

@@ -1,0 +1,71 @@
+//! The chaincode lifecycle of Fabric 1.4 (`lscc`).
+
+use crate::proto::peer::{ChaincodeDeploymentSpec, ChaincodeSpec};
+use crate::proto::policies::SignaturePolicyEnvelope;
+use crate::proto::rpc::lifecycle::CollectionConfigPackage;
+use crate::proto::rpc::peer::{ChaincodeInfo, ChaincodeQueryResponse};
+use crate::{Invocation, Peer, Result};
+use prost::Message;
+
+impl Peer {
+    /// Installs an encoded `ChaincodeDeploymentSpec`. Needs an administrator.
+    pub async fn install_legacy(&self, package: &[u8]) -> Result<()> {
+        let call = Invocation::new("", "lscc", &[b"install", package]);
+        self.run(call).await.map(drop)
+    }
+
+    /// Its packages in the format of Fabric 1.4. Needs an administrator.
+    pub async fn installed_legacy(&self) -> Result<Vec<ChaincodeInfo>> {
+        let call = Invocation::new("", "lscc", &[b"getinstalledchaincodes"]);
+        Ok(self.query::<ChaincodeQueryResponse>(call).await?.chaincodes)
+    }
+
+    /// The chaincodes that are instantiated in a channel.
+    pub async fn instantiated(&self, channel: &str) -> Result<Vec<ChaincodeInfo>> {
+        let call = Invocation::new(channel, "lscc", &[b"getchaincodes"]);
+        Ok(self.query::<ChaincodeQueryResponse>(call).await?.chaincodes)
+    }
+}
+
+/// A version of a chaincode for a channel. Empty fields select Fabric's defaults.
+#[derive(Clone, Debug, Default)]
+pub struct Instantiation {
+    /// The language, the name, the version, and the arguments of `Init`.
+    pub spec: ChaincodeSpec,
+    pub policy: SignaturePolicyEnvelope,
+    pub endorsement_plugin: String,
+    pub validation_plugin: String,
+    pub collections: Option<CollectionConfigPackage>,
+}
+
+impl Invocation {
+    /// Starts the first version of a chaincode in a channel.
+    pub fn instantiate(channel: &str, chaincode: &Instantiation) -> Self {
+        call("deploy", channel, chaincode)
+    }
+
+    /// Replaces the version of a chaincode in a channel.
+    pub fn upgrade(channel: &str, chaincode: &Instantiation) -> Self {
+        call("upgrade", channel, chaincode)
+    }
+}
+
+/// fabric 1.4 `protos/utils/proputils.go`, createProposalFromCDS.
+fn call(function: &str, channel: &str, chaincode: &Instantiation) -> Invocation {
+    let deployment = ChaincodeDeploymentSpec {
+        chaincode_spec: Some(chaincode.spec.clone()),
+        code_package: Vec::new(),
+    };
+    let arguments = [
+        function.as_bytes(),
+        channel.as_bytes(),
+        &deployment.encode_to_vec(),
+        &chaincode.policy.encode_to_vec(),
+        chaincode.endorsement_plugin.as_bytes(),
+        chaincode.validation_plugin.as_bytes(),
+    ];
+    let mut call = Invocation::new(channel, "lscc", &arguments);
+    call.arguments
+        .extend(chaincode.collections.iter().map(Message::encode_to_vec));
+    call
+}

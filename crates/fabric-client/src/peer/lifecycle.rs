@@ -1,0 +1,129 @@
+//! The chaincode lifecycle of Fabric 2 and 3 (`_lifecycle`).
+
+use crate::proto::rpc::lifecycle::{
+    ApprovedResult, CheckCommitReadinessResult, CommittedResult, Definition, DefinitionQuery,
+    DefinitionResult, InstallChaincodeArgs, InstalledChaincode, InstalledChaincodes,
+};
+use crate::{Invocation, Peer, Result};
+use prost::Message;
+use std::collections::BTreeMap;
+
+/// Whether each organization of a channel has approved a definition, by MSP ID.
+pub type Approvals = BTreeMap<String, bool>;
+
+/// The definition that a channel uses.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Committed {
+    pub definition: Definition,
+    pub approvals: Approvals,
+}
+
+impl Peer {
+    /// Installs a package and returns its ID, or fails with [`crate::Error::AlreadyExists`]. Needs
+    /// an administrator.
+    pub async fn install(&self, package: Vec<u8>) -> Result<String> {
+        let arguments = InstallChaincodeArgs {
+            chaincode_install_package: package,
+        };
+        let call = call("", "InstallChaincode", &arguments);
+        Ok(self.query::<InstalledChaincode>(call).await?.package_id)
+    }
+
+    /// Its packages. Needs an administrator.
+    pub async fn installed(&self) -> Result<Vec<InstalledChaincode>> {
+        let all: InstalledChaincodes = self
+            .query(call("", "QueryInstalledChaincodes", &()))
+            .await?;
+        Ok(all.installed_chaincodes)
+    }
+
+    /// Fails with [`crate::Error::NotFound`] if the channel does not define the chaincode.
+    pub async fn committed(&self, channel: &str, name: &str) -> Result<Committed> {
+        let query = DefinitionQuery {
+            name: name.to_owned(),
+            sequence: 0,
+        };
+        let answer = self
+            .run(call(channel, "QueryChaincodeDefinition", &query))
+            .await?;
+        Ok(Committed {
+            definition: definition(query.name, &answer)?,
+            approvals: CommittedResult::decode(&*answer)?.approvals,
+        })
+    }
+
+    /// What the peer's organization has approved for a sequence, or [`crate::Error::NotFound`].
+    /// Needs an administrator, and Fabric 2.2.
+    pub async fn approved(&self, channel: &str, name: &str, sequence: i64) -> Result<Definition> {
+        let query = DefinitionQuery {
+            name: name.to_owned(),
+            sequence,
+        };
+        let answer = self
+            .run(call(channel, "QueryApprovedChaincodeDefinition", &query))
+            .await?;
+        Ok(Definition {
+            source: ApprovedResult::decode(&*answer)?.source,
+            ..definition(query.name, &answer)?
+        })
+    }
+
+    /// Who has approved a definition with the next sequence.
+    pub async fn commit_readiness(
+        &self,
+        channel: &str,
+        definition: &Definition,
+    ) -> Result<Approvals> {
+        let call = call(channel, "CheckCommitReadiness", &without_source(definition));
+        Ok(self
+            .query::<CheckCommitReadinessResult>(call)
+            .await?
+            .approvals)
+    }
+}
+
+impl Invocation {
+    /// Approves a definition. An administrator signs it, and a peer of that organization endorses it.
+    pub fn approve(channel: &str, definition: &Definition) -> Self {
+        call(channel, "ApproveChaincodeDefinitionForMyOrg", definition)
+    }
+
+    /// Commits a definition. Its endorsers must satisfy the channel's `LifecycleEndorsement`.
+    pub fn commit(channel: &str, definition: &Definition) -> Self {
+        call(
+            channel,
+            "CommitChaincodeDefinition",
+            &without_source(definition),
+        )
+    }
+}
+
+fn call(channel: &str, function: &str, arguments: &impl Message) -> Invocation {
+    Invocation::new(
+        channel,
+        "_lifecycle",
+        &[function.as_bytes(), &arguments.encode_to_vec()],
+    )
+}
+
+fn without_source(definition: &Definition) -> Definition {
+    Definition {
+        source: None,
+        ..definition.clone()
+    }
+}
+
+fn definition(name: String, answer: &[u8]) -> Result<Definition> {
+    let found = DefinitionResult::decode(answer)?;
+    Ok(Definition {
+        name,
+        sequence: found.sequence,
+        version: found.version,
+        endorsement_plugin: found.endorsement_plugin,
+        validation_plugin: found.validation_plugin,
+        validation_parameter: found.validation_parameter,
+        collections: found.collections,
+        init_required: found.init_required,
+        source: None,
+    })
+}

@@ -1,0 +1,95 @@
+//! The gRPC port of a peer. Each service and system chaincode has a file.
+
+mod channels;
+mod discovery;
+mod gateway;
+mod legacy;
+mod lifecycle;
+mod snapshots;
+
+pub use discovery::EndorserGroup;
+pub use legacy::Instantiation;
+pub use lifecycle::{Approvals, Committed};
+
+use crate::error::required;
+use crate::grpc::Grpc;
+use crate::proto::rpc::peer::ProposalResponse;
+use crate::{
+    Blocks, Commit, Endorsed, Endpoint, Error, Invocation, Proposal, Result, Signer, Transaction,
+};
+use prost::Message;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A client of a peer. Clones share the connection.
+#[derive(Clone)]
+pub struct Peer {
+    grpc: Grpc,
+    signer: Arc<dyn Signer>,
+}
+
+impl Peer {
+    /// Does not connect yet.
+    pub fn new(endpoint: Endpoint, signer: Arc<dyn Signer>) -> Self {
+        Self {
+            grpc: Grpc::new(endpoint),
+            signer,
+        }
+    }
+
+    /// The same client with another limit for each call.
+    pub fn with_timeout(mut self, timeout: Duration) -> Self {
+        self.grpc.endpoint.timeout = timeout;
+        self
+    }
+
+    /// Runs a proposal on this peer only. The chaincode's own errors are [`Error::Chaincode`].
+    pub async fn endorse(&self, proposal: &Proposal) -> Result<Endorsed> {
+        let method = "/protos.Endorser/ProcessProposal";
+        let answer: ProposalResponse = self.grpc.call(method, proposal.signed.clone()).await?;
+        let response = required(answer.response, "response")?;
+        match response.status {
+            200..400 => Ok(Endorsed {
+                result: response.payload,
+                payload: answer.payload,
+                endorsement: answer.endorsement,
+            }),
+            // The peer's own errors have the status 500, and no payload (fabric
+            // `core/endorser/endorser.go`).
+            500 if proposal.is_system || answer.payload.is_empty() => {
+                Err(Error::from_text(response.message))
+            }
+            _ => Err(Error::Chaincode(response.message)),
+        }
+    }
+
+    /// Its blocks of a channel.
+    pub fn blocks(&self, channel: &str) -> Blocks {
+        Blocks {
+            grpc: self.grpc.clone(),
+            signer: self.signer.clone(),
+            method: "/protos.Deliver/Deliver",
+            channel: channel.to_owned(),
+        }
+    }
+
+    /// Waits until the peer has committed a transaction. `height` is that of the channel before the
+    /// transaction was sent.
+    pub async fn wait_for_commit(&self, transaction: &Transaction, height: u64) -> Result<Commit> {
+        let filtered = Blocks {
+            method: "/protos.Deliver/DeliverFiltered",
+            ..self.blocks(&transaction.channel)
+        };
+        filtered.find(&transaction.id, height).await
+    }
+
+    /// Calls a system chaincode.
+    async fn run(&self, invocation: Invocation) -> Result<Vec<u8>> {
+        Ok(self.endorse(&invocation.sign(&*self.signer)?).await?.result)
+    }
+
+    /// Calls a system chaincode that returns a message.
+    async fn query<M: Message + Default>(&self, invocation: Invocation) -> Result<M> {
+        Ok(M::decode(&*self.run(invocation).await?)?)
+    }
+}

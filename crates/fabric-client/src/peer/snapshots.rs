@@ -1,0 +1,53 @@
+//! Ledger snapshots, from Fabric 2.3 on. All calls need an administrator.
+
+use crate::proto::common::Envelope;
+use crate::proto::rpc::peer::{
+    JoinBySnapshotStatus, QueryPendingSnapshotsResponse, SnapshotRequest,
+};
+use crate::signer::{signature_header, signed};
+use crate::{Invocation, Peer, Result};
+
+impl Peer {
+    /// Requests a snapshot after the block with this number; 0 means the newest block.
+    pub async fn request_snapshot(&self, channel: &str, block: u64) -> Result<()> {
+        let request = self.snapshot_request(channel, block)?;
+        self.grpc.call("/protos.Snapshot/Generate", request).await
+    }
+
+    /// Cancels a pending request.
+    pub async fn cancel_snapshot(&self, channel: &str, block: u64) -> Result<()> {
+        let request = self.snapshot_request(channel, block)?;
+        self.grpc.call("/protos.Snapshot/Cancel", request).await
+    }
+
+    /// The block numbers of requested snapshots that are not complete yet.
+    pub async fn pending_snapshots(&self, channel: &str) -> Result<Vec<u64>> {
+        let request = self.snapshot_request(channel, 0)?;
+        let answer: QueryPendingSnapshotsResponse = self
+            .grpc
+            .call("/protos.Snapshot/QueryPendings", request)
+            .await?;
+        Ok(answer.block_numbers)
+    }
+
+    /// Starts to join a channel from a snapshot, which is a folder on the peer's own disk.
+    pub async fn join_by_snapshot(&self, path: &str) -> Result<()> {
+        let call = Invocation::new("", "cscc", &[b"JoinChainBySnapshot", path.as_bytes()]);
+        self.run(call).await.map(drop)
+    }
+
+    /// Whether it is still importing a snapshot.
+    pub async fn is_joining_by_snapshot(&self) -> Result<bool> {
+        let call = Invocation::new("", "cscc", &[b"JoinBySnapshotStatus"]);
+        Ok(self.query::<JoinBySnapshotStatus>(call).await?.in_progress)
+    }
+
+    fn snapshot_request(&self, channel: &str, block_number: u64) -> Result<Envelope> {
+        let request = SnapshotRequest {
+            signature_header: Some(signature_header(&*self.signer)),
+            channel_id: channel.to_owned(),
+            block_number,
+        };
+        signed(&*self.signer, &request)
+    }
+}

@@ -1,0 +1,181 @@
+//! The way from a chaincode call to a transaction (fabric `protoutil/txutils.go`).
+
+use crate::block::{endorsed_action, outcome};
+use crate::error::required;
+use crate::proto::common::{
+    ChannelHeader, Envelope, HEADER_TYPE_ENDORSER_TRANSACTION, Header, Payload,
+};
+use crate::proto::peer::{
+    self, ChaincodeActionPayload, ChaincodeEndorsedAction, ChaincodeHeaderExtension, ChaincodeId,
+    ChaincodeInput, ChaincodeInvocationSpec, ChaincodeProposalPayload, ChaincodeSpec, Endorsement,
+    TransactionAction,
+};
+use crate::proto::rpc;
+use crate::signer::{channel_header, signature_header, signed};
+use crate::{Error, Result, Signer};
+use prost::Message;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+
+/// A call of a chaincode. It cannot be printed, because transient data is secret.
+#[derive(Clone, Default)]
+pub struct Invocation {
+    /// Empty for calls that concern the whole peer.
+    pub channel: String,
+    pub chaincode: String,
+    /// The function, and then its arguments.
+    pub arguments: Vec<Vec<u8>>,
+    /// Endorsers get this data, but the ledger does not.
+    pub transient: BTreeMap<String, Vec<u8>>,
+    /// Whether it is the first call of a definition that requires `Init`.
+    pub is_init: bool,
+}
+
+impl Invocation {
+    /// A call without transient data.
+    pub fn new(channel: &str, chaincode: &str, arguments: &[&[u8]]) -> Self {
+        Self {
+            channel: channel.to_owned(),
+            chaincode: chaincode.to_owned(),
+            arguments: arguments.iter().map(|it| it.to_vec()).collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Signs the call, with a new transaction ID.
+    pub fn sign(&self, signer: &dyn Signer) -> Result<Proposal> {
+        let creator = signature_header(signer);
+        let id = hex::encode(Sha256::digest([&*creator.nonce, &creator.creator].concat()));
+        let chaincode_id = Some(ChaincodeId {
+            name: self.chaincode.clone(),
+            ..ChaincodeId::default()
+        });
+        let extension = ChaincodeHeaderExtension {
+            chaincode_id: chaincode_id.clone(),
+            ..Default::default()
+        };
+        let channel = ChannelHeader {
+            tx_id: id.clone(),
+            extension: extension.encode_to_vec(),
+            ..channel_header(HEADER_TYPE_ENDORSER_TRANSACTION, &self.channel)
+        };
+        let header = Header {
+            channel_header: channel.encode_to_vec(),
+            signature_header: creator.encode_to_vec(),
+        };
+
+        let input = ChaincodeInput {
+            args: self.arguments.clone(),
+            is_init: self.is_init,
+            ..Default::default()
+        };
+        let chaincode_spec = Some(ChaincodeSpec {
+            chaincode_id,
+            input: Some(input),
+            ..Default::default()
+        });
+        let mut payload = ChaincodeProposalPayload {
+            input: ChaincodeInvocationSpec { chaincode_spec }.encode_to_vec(),
+            ..Default::default()
+        };
+        let public_payload = payload.encode_to_vec();
+        payload.transient_map.extend(self.transient.clone());
+
+        let proposal = rpc::peer::Proposal {
+            header: header.encode_to_vec(),
+            payload: payload.encode_to_vec(),
+        };
+        Ok(Proposal {
+            id,
+            channel: self.channel.clone(),
+            is_system: ["_lifecycle", "cscc", "lscc", "qscc"].contains(&&*self.chaincode),
+            signed: signed(signer, &proposal)?,
+            header,
+            public_payload,
+        })
+    }
+}
+
+/// A signed call. Sending it changes no ledger.
+pub struct Proposal {
+    /// The ID of its transaction.
+    pub id: String,
+    pub channel: String,
+    pub(crate) is_system: bool,
+    pub(crate) signed: Envelope,
+    header: Header,
+    /// Without the transient data.
+    public_payload: Vec<u8>,
+}
+
+/// One peer's answer to a proposal.
+#[derive(Clone, Debug)]
+pub struct Endorsed {
+    /// What the chaincode returned.
+    pub result: Vec<u8>,
+    pub(crate) payload: Vec<u8>,
+    pub(crate) endorsement: Option<Endorsement>,
+}
+
+/// An endorsed and signed transaction. Peers apply it at most once, however often it is sent.
+#[derive(Clone, Debug)]
+pub struct Transaction {
+    pub id: String,
+    pub channel: String,
+    /// What the chaincode returned.
+    pub result: Vec<u8>,
+    pub envelope: Envelope,
+}
+
+impl Proposal {
+    /// Combines endorsements. Fails if there are none, or if the peers computed different results.
+    pub fn transaction(&self, signer: &dyn Signer, answers: &[Endorsed]) -> Result<Transaction> {
+        let Some(first) = answers.first() else {
+            return Err(Error::NoEndorsers("no peer has endorsed it".to_owned()));
+        };
+        if answers.iter().any(|it| it.payload != first.payload) {
+            return Err(Error::Refused(
+                "the endorsing peers computed different results".to_owned(),
+            ));
+        }
+
+        let action = ChaincodeActionPayload {
+            chaincode_proposal_payload: self.public_payload.clone(),
+            action: Some(ChaincodeEndorsedAction {
+                proposal_response_payload: first.payload.clone(),
+                endorsements: answers
+                    .iter()
+                    .filter_map(|it| it.endorsement.clone())
+                    .collect(),
+            }),
+        };
+        let actions = vec![TransactionAction {
+            header: self.header.signature_header.clone(),
+            payload: action.encode_to_vec(),
+        }];
+        let payload = Payload {
+            header: Some(self.header.clone()),
+            data: peer::Transaction { actions }.encode_to_vec(),
+        };
+        Ok(Transaction {
+            id: self.id.clone(),
+            channel: self.channel.clone(),
+            result: first.result.clone(),
+            envelope: signed(signer, &payload)?,
+        })
+    }
+
+    /// Signs the endorsements that a gateway has collected. The header and the input are this
+    /// proposal's own, so that a gateway cannot get a signature for anything else.
+    pub(crate) fn complete(&self, signer: &dyn Signer, prepared: &Envelope) -> Result<Transaction> {
+        let action = endorsed_action(&Payload::decode(&*prepared.payload)?)?;
+        let action = required(action.action, "endorsement")?;
+        let result = outcome(&action)?.response.unwrap_or_default().payload;
+        let answers = action.endorsements.into_iter().map(|endorsement| Endorsed {
+            result: result.clone(),
+            payload: action.proposal_response_payload.clone(),
+            endorsement: Some(endorsement),
+        });
+        self.transaction(signer, &Vec::from_iter(answers))
+    }
+}
