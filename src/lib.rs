@@ -21,5 +21,8 @@ pub mod graph;
 pub mod render;
 pub mod output;
 pub mod cluster_config;
+pub mod reconcile;
+pub mod cluster;
+pub mod live;
 pub mod pipeline;
 pub mod cli;

@@ -12,6 +12,7 @@ mod stored;
 mod testing;
 mod update;
 
+pub use config::membership::Membership;
 pub use config::orgs::KnownRoots;
 pub use config::policy::endorsement;
 pub use config::update_file::Wrapping;

@@ -41,6 +41,22 @@ impl fmt::Display for Span {
     }
 }
 
+/// Reads a timeout: `30s`, `10m` or `1h`.
+pub fn timeout(text: &str) -> Result<std::time::Duration, &'static str> {
+    let seconds = [('s', 1), ('m', 60), ('h', 3600)]
+        .into_iter()
+        .find_map(|(unit, seconds)| {
+            text.strip_suffix(unit)?
+                .parse::<u32>()
+                .ok()?
+                .checked_mul(seconds)
+        });
+    let seconds = seconds
+        .filter(|it| *it > 0)
+        .ok_or("expected a duration such as `30s`, `10m` or `1h`")?;
+    Ok(std::time::Duration::from_secs(seconds.into()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

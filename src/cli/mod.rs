@@ -17,6 +17,7 @@ mod graph;
 mod images;
 mod import;
 mod init;
+mod live_args;
 mod man;
 mod message_args;
 mod output;
@@ -27,6 +28,7 @@ mod removed;
 mod render;
 mod report;
 mod show;
+mod status;
 mod table;
 mod template_args;
 mod templates;
@@ -75,6 +77,11 @@ enum Command {
     /// Check the project for problems without writing anything
     #[command(after_help = "Examples:\n  fabkube check\n  fabkube check --deny-warnings")]
     Check(check::Args),
+    /// Show whether the running network works, and the cause of each problem
+    ///
+    /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything could be checked.
+    #[command(after_help = "Examples:\n  fabkube status\n  fabkube status --wait --timeout 5m")]
+    Status(status::Args),
     /// Explain a problem code, such as FK0101, or print a guide
     Explain(explain::Args),
     /// Show the network: organizations, nodes, addresses and channels
@@ -91,13 +98,13 @@ enum Command {
         after_help = "Examples:\n  fabkube crypto generate\n  fabkube crypto list"
     )]
     Crypto(crypto::Command),
-    /// Create, inspect and update channel configurations
+    /// Read running channels; create, inspect and update their configurations
     #[command(
         subcommand,
         after_help = "Examples:\n  fabkube channel genesis\n  fabkube channel org Org1"
     )]
     Channel(channel::Command),
-    /// Create chaincode packages
+    /// Call chaincodes, follow their events, and create packages
     #[command(
         subcommand,
         after_help = "Examples:\n  fabkube chaincode package basic"
@@ -163,6 +170,7 @@ pub fn main() -> ExitCode {
         Command::Init(args) => args.run(&project),
         Command::Render(args) => args.run(&project),
         Command::Check(args) => args.run(&project),
+        Command::Status(args) => args.run(&project),
         Command::Explain(args) => args.run(),
         Command::Show(args) => args.run(&project),
         Command::Graph(args) => args.run(&project),

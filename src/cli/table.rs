@@ -1,5 +1,12 @@
 //! Text tables.
 
+/// Replaces control characters: certificates, ledgers and logs can contain any text, and it is
+/// printed to a terminal.
+pub fn printable(text: &str) -> String {
+    text.replace(['\t', '\n'], " ")
+        .replace(char::is_control, "?")
+}
+
 /// Rows under a heading, each column as wide as its widest cell.
 pub struct Table {
     rows: Vec<Vec<String>>,
@@ -12,10 +19,14 @@ impl Table {
         }
     }
 
-    /// Replaces control characters: foreign certificates can contain any name, and the table is printed to a terminal.
     pub fn row(&mut self, cells: &[String]) {
-        let plain = |cell: &String| cell.replace(char::is_control, "?");
-        self.rows.push(cells.iter().map(plain).collect());
+        self.rows
+            .push(cells.iter().map(|it| printable(it)).collect());
+    }
+
+    /// Whether it has only its heading.
+    pub fn is_empty(&self) -> bool {
+        self.rows.len() == 1
     }
 
     /// The text; no line ends in spaces.

@@ -32,6 +32,7 @@ mod tests;
 mod trace;
 mod unnamed;
 mod verify;
+mod wallet;
 
 pub use certificate::{Certificate, KeyKind, key_fingerprint};
 pub use check::check_of_others;
@@ -51,6 +52,7 @@ pub use signing_identity::{SigningIdentity, administrators};
 pub use trace::{issued, names_hosts_alone};
 pub use unnamed::note_unnamed;
 pub use verify::{Row, Subject, Verified, verify};
+pub use wallet::{Credentials, Wallet, wallets};
 
 use check::Check;
 use found::FoundOrg;

@@ -94,6 +94,18 @@ const OUTSIDE: &[&str] = &[
     "vault",
 ];
 
+/// Commands that need a running network.
+const LIVE: &[&str] = &[
+    "fabkube status",
+    "fabkube chaincode invoke",
+    "fabkube chaincode query",
+    "fabkube chaincode events",
+    "fabkube channel blocks",
+    "fabkube channel fetch",
+];
+
+const NO_CLUSTER: &str = "no cluster is configured";
+
 /// A command of a page, or a file that it has the reader write.
 struct Step {
     line: usize,
@@ -115,6 +127,10 @@ fn run_page(file: &str) {
     let stand_ins = write_stand_ins(outside.path(), has_cluster);
 
     let mut script = String::from("set -eo pipefail\n");
+    // Live commands check their arguments and the project before they look for a cluster.
+    script += &format!(
+        "offline() {{ said=$(KUBECONFIG=none KUBERNETES_SERVICE_PORT= \"$@\" 2>&1) || true; echo \"$said\"; [[ $said = *'{NO_CLUSTER}'* ]]; }}\n"
+    );
     // The reader has followed this link, and has set the image.
     if page.contains("#build-the-image-for-flow-update") {
         script += &format!(
@@ -125,7 +141,11 @@ fn run_page(file: &str) {
     for (i, step) in steps.iter().enumerate() {
         let out = outside.path().join(format!("{i}.out"));
         let is_refused = step.output.as_deref().is_some_and(shows_an_error);
-        let text = &step.script;
+        let mut text = step.script.clone();
+        for command in LIVE.iter().filter(|_| !has_cluster) {
+            text = text.replace(command, &format!("offline {command}"));
+        }
+        let is_refused = is_refused && text == step.script;
         script += &match is_refused {
             false => format!("{{\n{text}\n}} > {0} 2>&1\n", out.display()),
             true => format!(
@@ -160,7 +180,8 @@ fn run_page(file: &str) {
             !is_last || ended.status.success(),
             "{place} failed:\n{printed}"
         );
-        let has_stand_in = stand_ins.iter().any(|name| calls(&step.script, name));
+        let has_stand_in =
+            stand_ins.iter().any(|name| calls(&step.script, name)) || printed.contains(NO_CLUSTER);
         if let Some(shown) = step.output.as_deref().filter(|_| !has_stand_in) {
             assert!(
                 is_like(&printed, shown),

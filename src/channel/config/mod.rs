@@ -4,6 +4,7 @@ pub mod addresses;
 pub mod block;
 pub mod consensus;
 pub mod delta;
+pub mod membership;
 pub mod orgs;
 pub mod policy;
 pub mod update_file;

@@ -126,7 +126,7 @@ fn may_run(channel: &Channel, system: &str) -> Problem {
         "the genesis block of channel `{name}` was not found, but the channel may already be running, because this network had the system channel `{system}`"
     );
     Problem::new(Code::FK0418, message).at(&channel.place).help(format!(
-        "if the channel is running, fetch its genesis block with `peer channel fetch 0 {file} -c {name} -o ORDERER:7050`, and move it to `channel-artifacts`; if the channel is new, run `fabkube channel genesis --replace --channel {name}`"
+        "if the channel is running, fetch its genesis block with `fabkube channel fetch 0 --channel {name} -o {file}`, and move it to `channel-artifacts`; if the channel is new, run `fabkube channel genesis --replace --channel {name}`"
     ))
 }
 

@@ -59,7 +59,7 @@ impl Target {
 }
 
 impl Current {
-    /// Reads a config block, as written by `peer channel fetch config`.
+    /// Reads a config block, as written by `fabkube channel fetch config`.
     pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
         Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
     }
@@ -76,7 +76,7 @@ impl Current {
             Err(reason) => {
                 let message = format!("this is not a config block: {reason}");
                 problems.push(Problem::new(Code::FK0430, message).at(&place).help(
-                    "fetch the channel's latest config block: `peer channel fetch config current.block -c CHANNEL -o ORDERER:7050 --tls --cafile FILE`",
+                    "fetch the channel's latest config block: `fabkube channel fetch config --channel CHANNEL -o FILE`",
                 ));
                 Err(Stop::Reported)
             }
@@ -91,7 +91,7 @@ impl Current {
         let own = &self.channel;
         let message = format!("this block belongs to channel `{own}`, not to `{name}`");
         problems.push(Problem::new(Code::FK0405, message).at(&self.place).help(
-            format!("to update `{name}`, fetch its own config block with `peer channel fetch config`; to update `{own}`, remove `--channel`"),
+            format!("to update `{name}`, fetch its own config block with `fabkube channel fetch config`; to update `{own}`, remove `--channel`"),
         ));
         Err(Stop::Reported)
     }

@@ -1,5 +1,7 @@
-//! `fabkube chaincode`: chaincode packages and their IDs.
+//! `fabkube chaincode`: calls, events, packages and their IDs.
 
+mod call;
+mod events;
 mod id;
 mod package;
 
@@ -9,6 +11,19 @@ use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Send a transaction, wait for its commit, and print the chaincode's answer
+    ///
+    /// The transaction is sent only once. Exits with 0 only if it is committed and valid.
+    #[command(
+        after_help = "Examples:\n  fabkube chaincode invoke assets Create car Ada\n  fabkube chaincode invoke assets SetPrice car --org Org2 --transient price=100"
+    )]
+    Invoke(call::Call),
+    /// Print a chaincode's answer, without changing the ledger
+    #[command(after_help = "Examples:\n  fabkube chaincode query assets Read car")]
+    Query(call::Call),
+    /// Follow the events of a chaincode's valid transactions, as one JSON object per line
+    #[command(after_help = "Examples:\n  fabkube chaincode events assets --from 0")]
+    Events(events::Events),
     /// Create the package of a chaincode, for `peer lifecycle chaincode install`
     ///
     /// The same input always gives the same package. For Fabric 1.4, creates a package for `peer chaincode install`.
@@ -48,6 +63,9 @@ impl Choice {
 impl Command {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         match self {
+            Self::Invoke(args) => args.invoke(project),
+            Self::Query(args) => args.query(project),
+            Self::Events(args) => args.run(project),
             Self::Package(args) => args.run(project),
             Self::Id(args) => args.run(project),
         }

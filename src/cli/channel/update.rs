@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub struct Update {
-    /// The latest config block of the channel, from `peer channel fetch config`
+    /// The latest config block of the channel, from `fabkube channel fetch config`
     #[arg(long, value_name = "BLOCK")]
     from: PathBuf,
     /// Update the channel to the configuration in this block, not to your files

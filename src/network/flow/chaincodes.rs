@@ -302,13 +302,13 @@ fn check_commits(network: &Network, defined: &[Defined<'_>], problems: &mut Prob
 
 /// A chaincode, and a channel that it is defined in.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Defined<'n> {
+pub struct Defined<'n> {
     pub chaincode: &'n Chaincode,
     pub of: &'n ChaincodeChannel,
 }
 
 /// The definitions of the chosen chaincodes that are installed here. Each channel gets only the last version in the list.
-pub(super) fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defined<'n>> {
+pub fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defined<'n>> {
     let installed = chosen
         .iter()
         .filter(|chaincode| !chaincode.installs.is_empty());

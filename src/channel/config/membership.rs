@@ -1,0 +1,59 @@
+//! Who takes part in a running channel.
+
+use super::consensus::{BFT, ETCDRAFT, consenters, of_channel};
+use crate::crypto::key_fingerprint;
+use fabric_client::proto::configtx::Config;
+use fabric_client::proto::peer::AnchorPeers;
+use std::collections::BTreeMap;
+
+/// The consenters and the peer organizations in a channel's configuration.
+#[derive(Clone, Debug, Default)]
+pub struct Membership {
+    /// `OrdererType`.
+    pub consensus: String,
+    /// The fingerprint of each consenter's TLS key; empty if its certificate is invalid.
+    pub consenters: Vec<String>,
+    /// The number of anchor peers, by the name of the organization.
+    pub anchor_peers: BTreeMap<String, usize>,
+}
+
+impl Membership {
+    /// Missing and invalid values count as empty.
+    pub fn of(config: &Config) -> Self {
+        let Some(group) = &config.channel_group else {
+            return Self::default();
+        };
+        let keys = consenters(group)
+            .into_iter()
+            .map(|it| key_fingerprint(&it.server_tls_cert));
+        let orgs = group
+            .at(&["Application"])
+            .into_iter()
+            .flat_map(|it| it.groups.iter());
+        let anchor_peers = orgs.map(|(name, org)| {
+            let found: AnchorPeers = org.value("AnchorPeers").unwrap_or_default();
+            (name.clone(), found.anchor_peers.len())
+        });
+        Self {
+            consensus: of_channel(group).unwrap_or_default().r#type,
+            consenters: keys.map(Option::unwrap_or_default).collect(),
+            anchor_peers: anchor_peers.collect(),
+        }
+    }
+
+    /// Whether the consensus is Raft.
+    pub fn is_raft(&self) -> bool {
+        self.consensus == ETCDRAFT
+    }
+
+    /// How many consenters must agree; `None` for Solo and Kafka. For BFT, see fabric
+    /// `common/policies/bft.go`, ComputeBFTQuorum.
+    pub fn quorum(&self) -> Option<usize> {
+        let all = self.consenters.len();
+        match &*self.consensus {
+            ETCDRAFT => Some(all / 2 + 1),
+            BFT => Some((all + all.saturating_sub(1) / 3 + 1).div_ceil(2)),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! `fabkube chaincode invoke` and `query`.
+
+use crate::cli::duration;
+use crate::cli::live_args::CallerArgs;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::report;
+use crate::cli::table::printable;
+use crate::diag::{Code, Problem, Problems, Stop, names_or};
+use crate::live::{Caller, Failure, Outcome};
+use anyhow::anyhow;
+use fabric_client::{Commit, Error, Invocation, ValidationCode};
+use std::fmt;
+use std::io::{self, IsTerminal, Write};
+use std::time::Duration;
+
+#[derive(Debug, clap::Args)]
+pub struct Call {
+    /// The chaincode
+    name: String,
+    /// The function to call
+    function: String,
+    /// Its arguments; put `--` before those that begin with `-`
+    #[arg(value_name = "ARG", allow_negative_numbers = true)]
+    arguments: Vec<String>,
+    /// Private input that is not stored in the ledger; `KEY=@FILE` reads it from a file; repeatable
+    #[arg(long, value_name = "KEY=VALUE")]
+    transient: Vec<Transient>,
+    /// How long to wait for the chaincode, and then for the commit
+    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = duration::timeout)]
+    timeout: Duration,
+    #[command(flatten)]
+    caller: CallerArgs,
+}
+
+/// The text of `--transient`. It is secret, so clap must not parse it: its errors quote the value.
+#[derive(Clone)]
+struct Transient(String);
+
+impl From<String> for Transient {
+    fn from(text: String) -> Self {
+        Self(text)
+    }
+}
+
+impl fmt::Debug for Transient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Transient")
+    }
+}
+
+impl Transient {
+    fn read(&self) -> Result<(String, Vec<u8>), Stop> {
+        let wrong = |reason: &str| {
+            report::error(&format!(
+                "error: invalid `--transient`: {reason}\n  help: write `KEY=VALUE` without base64, or `KEY=@FILE`"
+            ));
+            Stop::Reported
+        };
+        // Fabric's `peer` takes a JSON object here.
+        let pair = self
+            .0
+            .split_once('=')
+            .filter(|(key, _)| !key.is_empty() && !key.starts_with('{'));
+        let (key, value) = pair.ok_or_else(|| wrong("it does not begin with a key and `=`"))?;
+        let value = match value.strip_prefix('@') {
+            Some(file) => {
+                crate::fs::read(file.as_ref()).map_err(|error| wrong(&error.to_string()))?
+            }
+            None => value.into(),
+        };
+        Ok((key.to_owned(), value))
+    }
+}
+
+impl Call {
+    pub(super) fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        self.run(project, async |caller, invocation| {
+            print_answer(&caller.query(invocation, self.timeout).await?)
+        })
+    }
+
+    pub(super) fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        self.run(project, async |caller, invocation| {
+            let note = |text: &str| report::line(&printable(text));
+            let Outcome { transaction, commit } = caller.invoke(invocation, self.timeout, note).await?;
+            let id = &transaction.id;
+            let Commit { block, code } = commit.map_err(|failure| {
+                anyhow!(
+                    "transaction {id} was sent, but its commit was not seen: {}\n  help: it may still be committed, so look for it with `fabkube channel blocks` before you repeat the call",
+                    printable(&failure.to_string())
+                )
+            })?;
+
+            let sender = &caller.user.certificate.common_name;
+            let outcome = format!("transaction {id} by {sender} is in block {block} of `{}`: {code}", caller.channel);
+            if code != ValidationCode::VALID {
+                return Err(anyhow!("{outcome}\n  help: it has changed nothing, so you can repeat the call"));
+            }
+            report::line(&outcome);
+            print_answer(&transaction.result)
+        })
+    }
+
+    fn run(
+        &self,
+        project: &ProjectArgs,
+        call: impl AsyncFnOnce(&Caller, &Invocation) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let transient = self
+            .transient
+            .iter()
+            .map(Transient::read)
+            .collect::<Result<_, _>>()?;
+        let arguments = Vec::from_iter(
+            [&self.function]
+                .into_iter()
+                .chain(&self.arguments)
+                .map(String::as_bytes),
+        );
+        self.caller.run(project, Some(&self.name), async |caller| {
+            let invocation = Invocation {
+                transient,
+                ..Invocation::new(&caller.channel, &self.name, &arguments)
+            };
+            let result = call(&caller, &invocation).await;
+            let failure = result
+                .as_ref()
+                .err()
+                .and_then(|it| it.downcast_ref::<Failure>());
+            if failure
+                .is_some_and(|it| matches!(it.error, Error::NotFound(_) | Error::NoEndorsers(_)))
+            {
+                project.reported(|problems| self.check_name(&caller, problems))?;
+            }
+            result
+        })
+    }
+
+    /// Runs only after a failed call, because a channel can have chaincodes that the files lack.
+    fn check_name(&self, caller: &Caller, problems: &mut Problems) -> Result<(), Stop> {
+        let mut known = Vec::from_iter(caller.live.network.chaincodes.iter().map(|it| &*it.name));
+        known.dedup();
+        if !known.contains(&&*self.name) {
+            let message = format!("unknown chaincode `{}` in `{}`", self.name, caller.channel);
+            let help = names_or(
+                "use one of",
+                &known,
+                "deploy it, as `fabkube explain chaincode` shows",
+            );
+            problems.push(Problem::new(Code::FK0601, message).help(help));
+        }
+        problems.stop_on_errors()
+    }
+}
+
+/// Pipes and files get the exact bytes, and terminals whole lines without control characters.
+fn print_answer(answer: &[u8]) -> anyhow::Result<()> {
+    let mut out = io::stdout().lock();
+    if out.is_terminal() {
+        for line in String::from_utf8_lossy(answer).lines() {
+            writeln!(out, "{}", printable(line))?;
+        }
+    } else {
+        out.write_all(answer)?;
+    }
+    Ok(out.flush()?)
+}

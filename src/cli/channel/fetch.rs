@@ -1,0 +1,62 @@
+//! `fabkube channel fetch`: one block of a running channel.
+
+use super::written;
+use crate::channel::Inspection;
+use crate::cli::live_args::CallerArgs;
+use crate::cli::output::check_output;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{print, report};
+use crate::diag::Place;
+use fabric_client::Position;
+use std::path::PathBuf;
+
+#[derive(Debug, clap::Args)]
+pub struct Fetch {
+    /// `config` for the current configuration, `newest`, `oldest`, or a block number
+    #[arg(default_value = "config", value_parser = position)]
+    block: Position,
+    /// Write the block to this new file, instead of printing it as JSON
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    caller: CallerArgs,
+}
+
+fn position(text: &str) -> Result<Position, &'static str> {
+    match text {
+        "config" => Ok(Position::Config),
+        "newest" => Ok(Position::Newest),
+        "oldest" => Ok(Position::Number(0)),
+        _ => text.parse().map(Position::Number).map_err(|_| "expected `config`, `newest`, `oldest` or a number; select the channel with `--channel`"),
+    }
+}
+
+impl Fetch {
+    pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        if let Some(file) = &self.output {
+            project.reported(|problems| check_output(file, "a block", problems))?;
+        }
+
+        self.caller.run(project, None, async |caller| {
+            let block = caller.block(self.block).await?;
+            let name = format!("block {} of `{}`", block.number(), caller.channel);
+            if let Some(file) = &self.output {
+                written(file, &block.to_bytes())?;
+                report::line(&format!("wrote {name} to {}", file.display()));
+                return Ok(());
+            }
+
+            let version = Some(caller.live.network.fabric_version);
+            let inspection = project.reported(|problems| {
+                Inspection::from_bytes(
+                    &block.to_bytes(),
+                    Place::option(&name),
+                    Some("common.Block"),
+                    version,
+                    problems,
+                )
+            })?;
+            print(&inspection.json())
+        })
+    }
+}

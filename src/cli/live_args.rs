@@ -1,0 +1,142 @@
+//! Options and errors of the commands that talk to the running network.
+
+use super::project_args::ProjectArgs;
+use super::report;
+use super::table::printable;
+use crate::cluster::{self, Cluster};
+use crate::crypto::Wallet;
+use crate::diag::{Severity, Stop};
+use crate::live::{Caller, Failure, Live};
+use crate::network::Network;
+use crate::pipeline::{self, SelectedCaller, WantedCaller};
+use crate::reconcile::status::Commands;
+use anyhow::anyhow;
+use fabric_client::Error;
+
+#[derive(Debug, clap::Args)]
+pub struct ClusterArgs {
+    /// The context in your kubeconfig (default: the current one)
+    #[arg(long, value_name = "NAME")]
+    context: Option<String>,
+}
+
+#[derive(Debug, clap::Args)]
+pub struct CallerArgs {
+    /// The channel, if there are several
+    #[arg(long, value_name = "NAME")]
+    channel: Option<String>,
+    /// Act for this organization, by name, Domain or MSP ID (default: the first in the channel)
+    #[arg(long, value_name = "ORG")]
+    org: Option<String>,
+    /// Sign as this user, such as `User1` or `Admin` (default: the organization's first user)
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+/// Reads the project. Its warnings are left to `check`: they would bury the command's result.
+pub fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
+    project.reported(|problems| {
+        let loaded = pipeline::wallets(&project.project(None), problems);
+        problems.retain(|problem| problem.severity == Severity::Error);
+        loaded
+    })
+}
+
+impl ClusterArgs {
+    /// Runs a command with access to the cluster, and adds remedies to its errors.
+    pub fn run(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let result =
+            runtime.block_on(async { command(Cluster::new(self.context.as_deref()).await?).await });
+        // A DNS lookup that hangs must not delay the exit.
+        runtime.shutdown_background();
+
+        result.map_err(|error| {
+            match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
+                (Some(error), _) => anyhow!(
+                    "{}\n  help: {}",
+                    printable(&error.to_string()),
+                    error.help()
+                ),
+                (_, Some(failure)) => explained(failure, &self.commands(project)),
+                _ => error,
+            }
+        })
+    }
+
+    /// Writes commands for the same project and cluster.
+    pub fn commands(&self, project: &ProjectArgs) -> Commands {
+        Commands {
+            fabkube_options: project.repeated(),
+            kubectl_options: self
+                .context
+                .iter()
+                .map(|it| format!(" --context {it}"))
+                .collect(),
+        }
+    }
+}
+
+impl CallerArgs {
+    /// Runs a command as the selected user. `chaincode` narrows the defaults.
+    pub fn run(
+        &self,
+        project: &ProjectArgs,
+        chaincode: Option<&str>,
+        command: impl AsyncFnOnce(Caller) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let (network, wallets) = load(project)?;
+        let wanted = WantedCaller {
+            channel: self.channel.as_deref(),
+            org: self.org.as_deref(),
+            user: self.user.as_deref(),
+            chaincode,
+        };
+        let SelectedCaller { channel, org, user } = project.reported(|problems| {
+            wanted.select(&network, &wallets).map_err(|problem| {
+                problems.push(*problem);
+                Stop::Reported
+            })
+        })?;
+
+        self.cluster.run(project, async |cluster| {
+            let live = Live {
+                network,
+                wallets,
+                cluster,
+            };
+            command(Caller {
+                live,
+                org,
+                user,
+                channel,
+            })
+            .await
+        })
+    }
+}
+
+/// Errors that the user's arguments cause end with exit code 1.
+fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
+    let (text, status) = (printable(&failure.to_string()), commands.status(""));
+    report::error(&match &failure.error {
+        Error::Chaincode(message) => format!("error: the chaincode failed: {}", printable(message)),
+        Error::NotFound(_) => {
+            format!("error: {text}\n  help: {status} lists the chaincodes, channels and heights")
+        }
+        Error::Denied(_) => format!(
+            "error: {text}\n  help: select another user with `--user` or `--org`; {} checks their certificates",
+            commands.fabkube("crypto verify")
+        ),
+        _ => return anyhow!("{text}\n  help: run {status} to find the cause"),
+    });
+    Stop::Reported.into()
+}

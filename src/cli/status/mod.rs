@@ -1,0 +1,168 @@
+//! `fabkube status`: whether the running network works, and why not.
+
+mod text;
+
+use super::live_args::{self, ClusterArgs};
+use super::project_args::ProjectArgs;
+use super::table::printable;
+use super::{duration, report};
+use crate::cluster;
+use crate::diag::Stop;
+use crate::live::{self, Live};
+use crate::reconcile::Desired;
+use crate::reconcile::status::{Cause, Commands, Health, Status};
+use anyhow::anyhow;
+use clap::ValueEnum;
+use serde::Serialize;
+use std::io::{self, IsTerminal, Write};
+use std::time::Duration;
+use time::OffsetDateTime;
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// The pause between two observations.
+const INTERVAL: Duration = Duration::from_secs(2);
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Keep running, and show the status again whenever it changes
+    #[arg(short, long, conflicts_with = "wait")]
+    watch: bool,
+    /// Wait until the network is healthy
+    #[arg(long)]
+    wait: bool,
+    /// How long `--wait` waits
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout, requires = "wait")]
+    timeout: Duration,
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    output: Format,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+}
+
+/// Computes the status of one network, as often as needed.
+struct Monitor {
+    live: Live,
+    desired: Desired,
+    commands: Commands,
+    format: Format,
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let (network, wallets) = live_args::load(project)?;
+        self.cluster.run(project, async |cluster| {
+            let monitor = Monitor {
+                desired: Desired::new(&network, &wallets),
+                live: Live {
+                    network,
+                    wallets,
+                    cluster,
+                },
+                commands: self.cluster.commands(project),
+                format: self.output,
+            };
+            let until = Instant::now() + self.timeout;
+            let mut status = monitor.status().await?;
+            if self.watch {
+                return monitor.watch(status).await;
+            }
+            if self.wait && timeout_at(until, monitor.wait(&mut status)).await.is_err() {
+                report::error(&format!(
+                    "the network is not healthy after {:?}",
+                    self.timeout
+                ));
+            }
+
+            let printed = print(&monitor.text(&status)?);
+            // A closed pipe must not turn a bad result into exit code 0.
+            match status.health {
+                Health::Healthy => printed,
+                Health::Unhealthy => Err(Stop::Reported.into()),
+                Health::Unknown => Err(anyhow!("not everything could be checked")),
+            }
+        })
+    }
+}
+
+impl Monitor {
+    async fn status(&self) -> Result<Status, cluster::Error> {
+        let observed = live::observe(&self.live, &self.desired).await?;
+        Ok(Status::new(
+            &self.desired,
+            &observed,
+            &self.commands,
+            OffsetDateTime::now_utc(),
+        ))
+    }
+
+    /// The next status. A cluster that has answered before may come back.
+    async fn next(&self) -> Status {
+        loop {
+            sleep(INTERVAL).await;
+            match self.status().await {
+                Ok(status) => return status,
+                Err(error) => report::error(&format!("warning: {}", printable(&error.to_string()))),
+            }
+        }
+    }
+
+    /// Updates `status` until it is healthy, or until waiting cannot help.
+    async fn wait(&self, status: &mut Status) {
+        let mut reported = None;
+        while status.health != Health::Healthy
+            && let Some(first) = status.problems.first()
+            && !matches!(
+                first.cause,
+                Cause::OtherNetwork | Cause::NoCredentials | Cause::NoAccess
+            )
+        {
+            if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {
+                report::line(&format!("waiting: {}", text::headline(first)));
+            }
+            *status = self.next().await;
+        }
+    }
+
+    async fn watch(&self, mut status: Status) -> anyhow::Result<()> {
+        let mut shown = String::new();
+        loop {
+            let text = self.text(&status)?;
+            if text != shown {
+                if self.format == Format::Text && io::stdout().is_terminal() {
+                    // Clears the screen.
+                    super::print("\x1b[H\x1b[2J")?;
+                }
+                print(&text)?;
+                shown = text;
+            }
+            status = self.next().await;
+        }
+    }
+
+    fn text(&self, status: &Status) -> serde_json::Result<String> {
+        #[derive(Serialize)]
+        struct Json<'a> {
+            context: &'a str,
+            #[serde(flatten)]
+            status: &'a Status,
+        }
+
+        let context = &self.live.cluster.context;
+        Ok(match self.format {
+            Format::Text => text::text(status, context),
+            Format::Json => serde_json::to_string_pretty(&Json { context, status })? + "\n",
+        })
+    }
+}
+
+/// Removes colors where they are not wanted.
+fn print(text: &str) -> anyhow::Result<()> {
+    Ok(anstream::stdout().write_all(text.as_bytes())?)
+}

@@ -1,0 +1,62 @@
+//! Connections to pods through the API server, without a local port.
+
+use super::Cluster;
+use fabric_client::{Connection, Dialer, Error};
+use futures_util::future::BoxFuture;
+use k8s_openapi::api::core::v1::Pod;
+use kube::Api;
+use kube::client::UpgradeConnectionError::ProtocolSwitch;
+use std::sync::Arc;
+
+/// Opens a port-forward for each connection, so it also reaches a pod that was replaced.
+struct Forward {
+    cluster: Cluster,
+    pods: Api<Pod>,
+    pod: String,
+    port: u16,
+}
+
+impl Cluster {
+    /// A dialer for a port of a pod.
+    pub fn forward(&self, namespace: &str, pod: String, port: u16) -> Arc<dyn Dialer> {
+        Arc::new(Forward {
+            cluster: self.clone(),
+            pods: Api::namespaced(self.client.clone(), namespace),
+            pod,
+            port,
+        })
+    }
+}
+
+impl Dialer for Forward {
+    fn dial(&self) -> BoxFuture<'_, fabric_client::Result<Box<dyn Connection>>> {
+        Box::pin(async move {
+            let opened = self.pods.portforward(&self.pod, &[self.port]).await;
+            let stream = opened
+                .map_err(|error| self.error(error))?
+                .take_stream(self.port);
+            let stream = stream
+                .ok_or_else(|| Error::NoRoute("the port-forward has no stream".to_owned()))?;
+            Ok(Box::new(stream) as _)
+        })
+    }
+}
+
+impl Forward {
+    fn error(&self, error: kube::Error) -> Error {
+        let kube::Error::UpgradeConnection(ProtocolSwitch(status)) = error else {
+            return Error::NoRoute(self.cluster.error(error).to_string());
+        };
+        let pod = format!(
+            "`{}/{}`",
+            self.pods.namespace().unwrap_or_default(),
+            self.pod
+        );
+        Error::NoRoute(match status.as_u16() {
+            401 => "the cluster does not accept the credentials in your kubeconfig".to_owned(),
+            403 => format!("no permission to `get` and `create` `pods/portforward` for {pod}"),
+            404 => format!("the pod {pod} does not run"),
+            _ => format!("the cluster refuses a port-forward to {pod}: {status}"),
+        })
+    }
+}

@@ -1,0 +1,182 @@
+//! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline.
+
+mod forward;
+mod logs;
+mod objects;
+mod workloads;
+
+use crate::reconcile::desired::Key;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use kube::api::{GetParams, ListParams};
+use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
+use kube::core::Request;
+use kube::{Client, Config};
+use serde::de::DeserializeOwned;
+use std::env;
+use std::time::Duration;
+
+/// The limit for each request to Kubernetes, and for each question to a node.
+pub const DEADLINE: Duration = Duration::from_secs(10);
+
+/// How many pods or nodes are asked at once.
+pub const CONCURRENCY: usize = 16;
+
+/// Why a request failed.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Error {
+    #[error("no cluster is configured: {0}")]
+    NoConfig(String),
+    #[error("cannot log in to the cluster: {0}")]
+    Login(String),
+    #[error("cannot reach the cluster at {server}: {reason}")]
+    Unreachable { server: String, reason: String },
+    #[error("{0}")]
+    Forbidden(String),
+    #[error("unexpected answer from the cluster: {0}")]
+    Unexpected(String),
+}
+
+impl Error {
+    /// The remedy.
+    pub fn help(&self) -> &'static str {
+        match self {
+            Self::NoConfig(_) => {
+                "set `KUBECONFIG` to the file that kubectl uses, and `--context` to a name in `kubectl config get-contexts`"
+            }
+            Self::Login(_) => {
+                "renew the credentials in your kubeconfig; unlike kubectl, fabkube needs client certificates of X.509 version 3, which have at least one extension"
+            }
+            Self::Forbidden(_) => {
+                "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
+            }
+            Self::Unreachable { .. } | Self::Unexpected(_) => {
+                "check that `kubectl get pods` works, or select another cluster with `--context`"
+            }
+        }
+    }
+}
+
+/// A Kubernetes cluster. Clones share their connections.
+#[derive(Clone)]
+pub struct Cluster {
+    /// The name of the context, or `in-cluster`.
+    pub context: String,
+    server: String,
+    client: Client,
+}
+
+impl Cluster {
+    /// Reads the kubeconfig, or uses the pod's own account if there is none. Does not connect yet.
+    pub async fn new(context: Option<&str>) -> Result<Self, Error> {
+        let file = kubeconfig().map_err(no_config)?;
+        let (context, config) = match context.map(str::to_owned).or(file.current_context.clone()) {
+            Some(context) if !context.is_empty() => {
+                let options = KubeConfigOptions {
+                    context: Some(context.clone()),
+                    ..KubeConfigOptions::default()
+                };
+                let config = Config::from_custom_kubeconfig(file, &options).await;
+                (context, config.map_err(no_config)?)
+            }
+            _ => {
+                let missing =
+                    Error::NoConfig("no kubeconfig with a current context was found".to_owned());
+                (
+                    "in-cluster".to_owned(),
+                    Config::incluster().map_err(|_| missing)?,
+                )
+            }
+        };
+        Ok(Self {
+            context,
+            server: config.cluster_url.to_string(),
+            client: Client::try_from(config).map_err(|error| Error::Login(error.to_string()))?,
+        })
+    }
+
+    /// The values in a Secret.
+    pub async fn secret(&self, key: &Key) -> Result<Vec<Vec<u8>>, Error> {
+        let request = Request::new(format!("/api/v1/namespaces/{}/secrets", key.namespace));
+        let request = request
+            .get(&key.name, &GetParams::default())
+            .map_err(unexpected)?;
+        let secret: objects::Secret =
+            parse(&self.in_time(self.client.request_text(request)).await?)?;
+        Ok(secret
+            .data
+            .values()
+            .flat_map(|it| STANDARD.decode(it))
+            .collect())
+    }
+
+    async fn list<T: DeserializeOwned>(
+        &self,
+        path: String,
+        selection: &ListParams,
+    ) -> Result<Vec<T>, Error> {
+        let request = Request::new(path).list(selection).map_err(unexpected)?;
+        let list: objects::List<T> =
+            parse(&self.in_time(self.client.request_text(request)).await?)?;
+        Ok(list.items)
+    }
+
+    async fn in_time<T>(&self, request: impl Future<Output = kube::Result<T>>) -> Result<T, Error> {
+        match tokio::time::timeout(DEADLINE, request).await {
+            Ok(answer) => answer.map_err(|error| self.error(error)),
+            Err(_) => Err(self.unreachable(format!("no answer within {DEADLINE:?}"))),
+        }
+    }
+
+    fn error(&self, error: kube::Error) -> Error {
+        match error {
+            kube::Error::Api(status) => match status.code {
+                401 => Error::Login(status.message),
+                403 => Error::Forbidden(status.message),
+                code => unexpected(format!("{:.200} (status {code})", status.message)),
+            },
+            kube::Error::Auth(error) => Error::Login(error.to_string()),
+            error => {
+                let causes =
+                    std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());
+                self.unreachable(causes.last().unwrap_or(&error).to_string())
+            }
+        }
+    }
+
+    fn unreachable(&self, reason: String) -> Error {
+        Error::Unreachable {
+            server: self.server.clone(),
+            reason,
+        }
+    }
+}
+
+/// Like kubectl, but unlike [`Kubeconfig::read`], this skips files that do not exist.
+fn kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
+    let paths = match env::var_os("KUBECONFIG").filter(|it| !it.is_empty()) {
+        Some(list) => Vec::from_iter(env::split_paths(&list)),
+        None => Vec::from_iter(env::home_dir().map(|home| home.join(".kube/config"))),
+    };
+    let mut files = paths.iter().filter(|path| path.exists());
+    files.try_fold(Kubeconfig::default(), |all, path| {
+        all.merge(Kubeconfig::read_from(path)?)
+    })
+}
+
+fn no_config(error: KubeconfigError) -> Error {
+    Error::NoConfig(match error {
+        KubeconfigError::LoadContext(name) => format!("unknown context `{name}`"),
+        // The parser's error quotes the file, which contains credentials.
+        KubeconfigError::Parse(_) => "the kubeconfig is not valid".to_owned(),
+        error => error.to_string(),
+    })
+}
+
+fn parse<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
+    serde_json::from_str(text).map_err(unexpected)
+}
+
+fn unexpected(reason: impl ToString) -> Error {
+    Error::Unexpected(reason.to_string())
+}

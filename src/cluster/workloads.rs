@@ -1,0 +1,276 @@
+//! Reads the workloads of a namespace, and finds out why pods do not run.
+
+use super::objects::{self, Claim, ContainerStatus, Event};
+use super::{CONCURRENCY, Cluster, Error};
+use crate::reconcile::desired::Key;
+use crate::reconcile::observed::{Pod, PodState, Workload};
+use futures_util::{StreamExt, stream};
+use kube::api::ListParams;
+use std::collections::BTreeMap;
+
+const SELECTOR: &str = "app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component!=flow";
+
+/// Reasons of waiting containers (kubernetes `pkg/kubelet/images/types.go`).
+const IMAGE_ERRORS: [&str; 4] = [
+    "ErrImagePull",
+    "ImagePullBackOff",
+    "ErrImageNeverPull",
+    "InvalidImageName",
+];
+
+impl Cluster {
+    /// The StatefulSets and Deployments that fabkube has rendered, with their pods.
+    pub async fn workloads(&self, namespace: &str) -> Result<BTreeMap<Key, Workload>, Error> {
+        let selection = ListParams::default().labels(SELECTOR);
+        let apps = |kind| {
+            self.list::<objects::Workload>(
+                format!("/apis/apps/v1/namespaces/{namespace}/{kind}"),
+                &selection,
+            )
+        };
+        let pods = self.list(format!("/api/v1/namespaces/{namespace}/pods"), &selection);
+        let (pods, sets, deployments) =
+            tokio::join!(pods, apps("statefulsets"), apps("deployments"));
+        let pods = &pods?;
+
+        let all = stream::iter(sets?.into_iter().chain(deployments?)).map(|found| async move {
+            let key = Key {
+                namespace: namespace.to_owned(),
+                name: found.metadata.name.clone(),
+            };
+            (key, self.workload(namespace, &found, pods).await)
+        });
+        Ok(all.buffer_unordered(CONCURRENCY).collect().await)
+    }
+
+    async fn workload(
+        &self,
+        namespace: &str,
+        found: &objects::Workload,
+        all: &[objects::Pod],
+    ) -> Workload {
+        let is_selected = |pod: &&objects::Pod| {
+            let mut selector = found.spec.selector.match_labels.iter();
+            selector.all(|(key, value)| pod.metadata.labels.get(key) == Some(value))
+                // Evicted pods of a Deployment stay after they are replaced.
+                && !matches!(&*pod.status.phase, "Failed" | "Succeeded")
+        };
+        let mut pods = Vec::new();
+        for selected in all.iter().filter(is_selected) {
+            let mut pod = read_pod(selected, found.status.update_revision.as_ref());
+            self.explain(namespace, selected, &mut pod).await;
+            pods.push(pod);
+        }
+
+        let mut failure = None;
+        if pods.is_empty() {
+            // Deployments have a condition for this, and StatefulSets an event.
+            failure = match found
+                .status
+                .conditions
+                .iter()
+                .find(|it| it.r#type == "ReplicaFailure")
+            {
+                Some(condition) => Some(condition.message.clone()),
+                None => self
+                    .last_event(namespace, &found.metadata.name, ",type=Warning")
+                    .await
+                    .map(|it| it.message),
+            };
+        }
+
+        let label = |name: &str| found.metadata.labels.get(name).map_or("", String::as_str);
+        let main = found.spec.template.spec.containers.first();
+        Workload {
+            network: label("app.kubernetes.io/instance").to_owned(),
+            is_node: matches!(label("app.kubernetes.io/component"), "peer" | "orderer"),
+            image: main.map(|it| it.image.clone()).unwrap_or_default(),
+            replicas: found.spec.replicas,
+            pods,
+            failure,
+        }
+    }
+
+    /// Adds what the pod's own status does not say. A failure here only costs details.
+    async fn explain(&self, namespace: &str, found: &objects::Pod, pod: &mut Pod) {
+        if let PodState::Crashing { container, .. } = &pod.state {
+            pod.details
+                .extend(self.last_words(namespace, &pod.name, container).await);
+        }
+        if matches!(pod.state, PodState::Starting | PodState::NotReady) && pod.details.is_empty() {
+            let event = self.last_event(namespace, &pod.name, ",type=Warning").await;
+            pod.details.extend(event.map(|it| it.message));
+        }
+        if !matches!(pod.state, PodState::Unschedulable | PodState::Starting) {
+            return;
+        }
+
+        for source in found
+            .spec
+            .volumes
+            .iter()
+            .flat_map(|it| &it.persistent_volume_claim)
+        {
+            let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
+            let selection =
+                ListParams::default().fields(&format!("metadata.name={}", source.claim_name));
+            let claims: Vec<Claim> = self.list(path, &selection).await.unwrap_or_default();
+            let Some(claim) = claims.into_iter().find(|it| it.status.phase != "Bound") else {
+                continue;
+            };
+            let event = self.last_event(namespace, &claim.metadata.name, "").await;
+            // Most classes bind a claim only after its pod has a machine.
+            if !event
+                .as_ref()
+                .is_some_and(|it| it.reason.starts_with("WaitFor"))
+            {
+                pod.details.splice(..0, event.map(|it| it.message));
+                pod.state = PodState::UnboundClaim {
+                    claim: claim.metadata.name,
+                };
+                return;
+            }
+        }
+    }
+
+    /// `filter` continues the field selector.
+    async fn last_event(&self, namespace: &str, name: &str, filter: &str) -> Option<Event> {
+        let selection =
+            ListParams::default().fields(&format!("involvedObject.name={name}{filter}"));
+        let events = self
+            .list(format!("/api/v1/namespaces/{namespace}/events"), &selection)
+            .await;
+        events
+            .ok()?
+            .into_iter()
+            .max_by_key(|it: &Event| it.last_timestamp.clone())
+    }
+}
+
+/// `revision` is the newest one of its StatefulSet.
+fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
+    let status = &pod.status;
+    let containers = || {
+        status
+            .init_container_statuses
+            .iter()
+            .chain(&status.container_statuses)
+    };
+    let condition = |name: &str, value: &str| {
+        status
+            .conditions
+            .iter()
+            .find(|it| it.r#type == name && it.status == value)
+    };
+    let main = pod.spec.containers.first().map(|it| &it.name);
+    let is_running = containers().any(|it| Some(&it.name) == main && it.state.running.is_some());
+
+    let state = if pod.metadata.deletion_timestamp.is_some() {
+        PodState::Stopping
+    } else if let Some(failure) = containers().find_map(failure) {
+        failure
+    } else if condition("PodScheduled", "False").is_some() {
+        PodState::Unschedulable
+    } else if !is_running {
+        PodState::Starting
+    } else if condition("Ready", "True").is_some() {
+        PodState::Ready
+    } else {
+        PodState::NotReady
+    };
+
+    let of_containers = containers().filter_map(|it| match &it.state.waiting {
+        Some(waiting) if waiting.reason == "CrashLoopBackOff" => it.last_state.terminated.as_ref(),
+        waiting => waiting.as_ref().or(it.state.terminated.as_ref()),
+    });
+    let messages = of_containers
+        .map(|it| &it.message)
+        .chain(condition("PodScheduled", "False").map(|it| &it.message));
+    Pod {
+        name: pod.metadata.name.clone(),
+        state,
+        is_running,
+        restarts: containers().fold(0, |sum, it| it.restart_count.saturating_add(sum)),
+        is_outdated: revision.is_some()
+            && pod.metadata.labels.get("controller-revision-hash") != revision,
+        details: messages
+            .filter(|it| !it.is_empty())
+            .take(1)
+            .cloned()
+            .collect(),
+    }
+}
+
+fn failure(status: &ContainerStatus) -> Option<PodState> {
+    let ended = match status.state.waiting.as_ref().map(|it| it.reason.as_str()) {
+        Some(reason) if IMAGE_ERRORS.contains(&reason) => {
+            return Some(PodState::NoImage {
+                image: status.image.clone(),
+            });
+        }
+        Some("CrashLoopBackOff" | "RunContainerError") => status.last_state.terminated.as_ref()?,
+        // Init containers end with 0.
+        _ => status
+            .state
+            .terminated
+            .as_ref()
+            .filter(|it| it.exit_code != 0)?,
+    };
+    let container = status.name.clone();
+    Some(match &*ended.reason {
+        "OOMKilled" => PodState::OutOfMemory { container },
+        _ => PodState::Crashing {
+            container,
+            exit_code: ended.exit_code,
+        },
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn state(sidecar: Value) -> PodState {
+        let pod = json!({
+            "spec": {"containers": [{"name": "peer"}]},
+            "status": {
+                "initContainerStatuses": [sidecar],
+                "containerStatuses": [{"name": "peer", "state": {"waiting": {"reason": "PodInitializing"}}}],
+            },
+        });
+        read_pod(&serde_json::from_value(pod).unwrap(), None).state
+    }
+
+    #[test]
+    fn a_failing_sidecar_explains_a_waiting_node() {
+        let pulling =
+            json!({"image": "db:0", "state": {"waiting": {"reason": "ImagePullBackOff"}}});
+        assert_eq!(
+            state(pulling),
+            PodState::NoImage {
+                image: "db:0".into()
+            }
+        );
+
+        let killed = json!({
+            "name": "db",
+            "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+            "lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137}},
+        });
+        assert_eq!(
+            state(killed),
+            PodState::OutOfMemory {
+                container: "db".into()
+            }
+        );
+    }
+
+    #[test]
+    fn a_finished_init_container_is_not_a_crash() {
+        assert_eq!(
+            state(json!({"state": {"terminated": {"exitCode": 0}}})),
+            PodState::Starting
+        );
+    }
+}

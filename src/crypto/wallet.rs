@@ -1,0 +1,105 @@
+//! The keys and certificates for calls to a running network. They are read as they are, without
+//! checks: a network with an expired certificate must still be visible.
+
+use super::Certificate;
+use super::found::{self, FoundMember};
+use super::inventory::{self, Entry};
+use super::plan::{Member, Usage};
+use super::signer::MessageSigner;
+use crate::diag::{Problems, Stop};
+use crate::network::Network;
+use crate::store::Store;
+use fabric_client::proto::msp::SerializedIdentity;
+use fabric_client::{Error, Signer, TlsIdentity};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// What the project has of one org.
+pub struct Wallet {
+    /// Fingerprints of the keys of its CAs and TLS CAs.
+    pub authorities: BTreeSet<String>,
+    /// The certificates of its TLS CAs, as PEM.
+    pub tls_roots: Vec<u8>,
+    pub certificates: Vec<Entry>,
+    /// The users who have a certificate and its key, by common name.
+    pub users: BTreeMap<String, Arc<Credentials>>,
+}
+
+/// The keys of a user. They cannot be printed.
+pub struct Credentials {
+    pub certificate: Certificate,
+    msp_id: String,
+    signer: MessageSigner,
+    tls: Option<(Certificate, Zeroizing<String>)>,
+}
+
+/// The wallets of all orgs, in their order. Generates nothing.
+pub fn wallets(
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<Vec<Wallet>, Stop> {
+    let found = found::read(network, store, problems)?;
+    let wallets = network.orgs.iter().zip(&found).map(|(org, found)| {
+        let users = Member::all(org)
+            .zip(&found.members)
+            .filter_map(|(member, found)| {
+                let Member::User(user) = member else {
+                    return None;
+                };
+                Some((
+                    user.common_name.clone(),
+                    Arc::new(Credentials::new(&org.msp_id, found)?),
+                ))
+            });
+        let [signing, tls] = Usage::BOTH.map(|usage| found.authorities(usage));
+        Wallet {
+            authorities: signing
+                .iter()
+                .chain(&tls)
+                .map(|it| it.key_fingerprint.clone())
+                .collect(),
+            tls_roots: tls.iter().flat_map(|it| it.block().into_bytes()).collect(),
+            certificates: inventory::entries(org, found, store),
+            users: users.collect(),
+        }
+    });
+    Ok(wallets.collect())
+}
+
+impl Credentials {
+    fn new(msp_id: &str, found: &FoundMember) -> Option<Self> {
+        let tls_key = found.tls.key().map(|key| key.pem().to_owned().into());
+        Some(Self {
+            certificate: found.identity.certificate()?.clone(),
+            msp_id: msp_id.to_owned(),
+            signer: MessageSigner::open(found.identity.key()?)?,
+            tls: found.tls.certificate().cloned().zip(tls_key),
+        })
+    }
+
+    /// The user's client certificate for mutual TLS, with its key.
+    pub fn tls(&self) -> Option<TlsIdentity<'_>> {
+        let (certificate, key) = self.tls.as_ref()?;
+        Some(TlsIdentity {
+            certificate: &certificate.pem,
+            key: key.as_bytes(),
+        })
+    }
+}
+
+impl Signer for Credentials {
+    fn identity(&self) -> SerializedIdentity {
+        SerializedIdentity {
+            mspid: self.msp_id.clone(),
+            id_bytes: self.certificate.block().into_bytes(),
+        }
+    }
+
+    fn sign(&self, message: &[u8]) -> fabric_client::Result<Vec<u8>> {
+        self.signer
+            .sign(message)
+            .map_err(|stop| Error::Credentials(stop.to_string()))
+    }
+}

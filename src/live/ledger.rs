@@ -1,0 +1,182 @@
+//! Reads a channel as one user, from whichever node of the user's org answers.
+
+use super::Live;
+use crate::crypto::Credentials;
+use crate::network::{Node, OrgId, Role};
+use fabric_client::proto::common::Block;
+use fabric_client::{Blocks, Error, Peer, Position};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// After the first node has answered, others get this long to show a higher ledger.
+const GRACE: Duration = Duration::from_millis(300);
+
+/// How long `follow` waits for a node to return.
+const OUTAGE: Duration = Duration::from_secs(120);
+
+/// The pause before a step is tried again.
+pub(super) const PAUSE: Duration = Duration::from_secs(1);
+
+/// A failed call, with the node that was called.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{node}: {error}")]
+pub struct Failure {
+    pub node: String,
+    pub error: Error,
+}
+
+/// Adds the node to its errors.
+pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
+    |error| Failure {
+        node: node.name.clone(),
+        error,
+    }
+}
+
+/// A user in a channel.
+pub struct Caller {
+    pub live: Live,
+    pub org: OrgId,
+    pub user: Arc<Credentials>,
+    pub channel: String,
+}
+
+/// A node that has the channel.
+pub(super) struct Source<'a> {
+    pub node: &'a Node,
+    pub height: u64,
+    /// `None` for an orderer.
+    pub peer: Option<Peer>,
+    blocks: Blocks,
+}
+
+impl Caller {
+    /// One block.
+    pub async fn block(&self, position: Position) -> Result<Block, Failure> {
+        let Source {
+            node,
+            height,
+            blocks,
+            ..
+        } = self.source().await?;
+        match position {
+            Position::Number(number) if number >= height => {
+                Err(at(node)(Error::NotFound(format!(
+                    "block {number} does not exist: the newest block of `{}` is {}",
+                    self.channel,
+                    height.saturating_sub(1)
+                ))))
+            }
+            _ => blocks.get(position).await.map_err(at(node)),
+        }
+    }
+
+    /// The number of blocks in the channel.
+    pub async fn height(&self) -> Result<u64, Failure> {
+        Ok(self.source().await?.height)
+    }
+
+    /// Passes on each block in a range once, in order, and waits for those that do not exist yet.
+    /// Continues at another node if one fails, and gives up after two minutes without any.
+    pub async fn follow<E: From<Failure>>(
+        &self,
+        mut range: std::ops::Range<u64>,
+        mut each: impl FnMut(&Block) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut seen = Instant::now();
+        while !range.is_empty() {
+            let source = match self.source().await {
+                Ok(source) => source,
+                Err(failure) if seen.elapsed() > OUTAGE => return Err(failure.into()),
+                Err(_) => {
+                    tokio::time::sleep(PAUSE).await;
+                    continue;
+                }
+            };
+
+            // A node refuses to start beyond its next block.
+            let mut blocks = source.blocks.follow(range.start.min(source.height));
+            while !range.is_empty()
+                && let Some(block) = blocks.next().await
+            {
+                match block {
+                    Ok(block) if block.number() < range.start => {}
+                    Ok(block) => {
+                        each(&block)?;
+                        range.start += 1;
+                    }
+                    // The channel is idle, or the node is frozen. The next round finds out.
+                    Err(Error::Timeout(_)) if range.start >= source.height => {}
+                    Err(error) if error.is_transient() && seen.elapsed() < OUTAGE => {
+                        tokio::time::sleep(PAUSE).await;
+                        break;
+                    }
+                    Err(error) => return Err(at(source.node)(error).into()),
+                }
+                seen = Instant::now();
+            }
+        }
+        Ok(())
+    }
+
+    /// The org's node with the highest ledger, among those that answer promptly.
+    pub(super) async fn source(&self) -> Result<Source<'_>, Failure> {
+        let org = self.live.network.org(self.org);
+        let answers = org
+            .nodes
+            .iter()
+            .map(|node| async move { self.ask(node).await.map_err(at(node)) });
+        let mut answers = FuturesUnordered::from_iter(answers);
+
+        let mut failure = Failure {
+            node: org.short_name.clone(),
+            error: Error::NotFound("it has no nodes".to_owned()),
+        };
+        let mut best = loop {
+            match answers.next().await.ok_or(failure)? {
+                Ok(source) => break source,
+                Err(failed) => failure = failed,
+            }
+        };
+
+        let until = tokio::time::Instant::now() + GRACE;
+        while let Ok(Some(answer)) = tokio::time::timeout_at(until, answers.next()).await {
+            if let Ok(source) = answer
+                && source.height > best.height
+            {
+                best = source;
+            }
+        }
+        Ok(best)
+    }
+
+    async fn ask<'a>(&self, node: &'a Node) -> fabric_client::Result<Source<'a>> {
+        let (height, blocks, peer) = match node.role {
+            Role::Peer => {
+                let peer = self.live.peer(node, &self.user)?;
+                (
+                    peer.height(&self.channel).await,
+                    peer.blocks(&self.channel),
+                    Some(peer),
+                )
+            }
+            Role::Orderer => {
+                let blocks = self.live.orderer(node, &self.user)?.blocks(&self.channel);
+                let newest = blocks.get(Position::Newest).await;
+                (newest.map(|it| it.number().saturating_add(1)), blocks, None)
+            }
+        };
+        let height = height.map_err(|error| match error {
+            Error::NotFound(_) => Error::NotFound(format!("it has not joined `{}`", self.channel)),
+            error => error,
+        })?;
+        Ok(Source {
+            node,
+            height,
+            peer,
+            blocks,
+        })
+    }
+}

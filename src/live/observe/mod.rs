@@ -1,0 +1,102 @@
+//! Asks the cluster and all nodes about their state. Changes nothing.
+
+mod channel;
+mod node;
+
+use super::Live;
+use crate::cluster::{self, CONCURRENCY};
+use crate::crypto::key_fingerprint;
+use crate::reconcile::{Desired, Observed};
+use futures_util::{StreamExt, stream};
+use node::Probe;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+/// How long nodes get to reach the highest ledger. In a busy channel, heights always differ.
+const CATCH_UP: Duration = Duration::from_secs(3);
+
+/// Observes the network. `desired` must be that of `live`. Fails only if the cluster does not
+/// answer; all other failures are part of the observation.
+pub async fn observe(live: &Live, desired: &Desired) -> Result<Observed, cluster::Error> {
+    let mut observed = objects(live, desired).await?;
+    if desired.orgs.iter().any(|org| observed.is_foreign(org)) {
+        return Ok(observed);
+    }
+
+    let running = live
+        .network
+        .nodes()
+        .zip(&desired.nodes)
+        .filter_map(|(node, wanted)| {
+            let pod = observed.workloads.get(&wanted.key)?.pods.first()?;
+            pod.is_running.then(|| Probe::new(live, node, wanted, pod))
+        });
+    let mut probes = concurrently(running).await;
+
+    let mut heights = BTreeMap::new();
+    for (channel, ledger) in probes.iter().flat_map(Probe::ledgers) {
+        let highest = heights.entry(channel.clone()).or_default();
+        *highest = ledger.height.max(*highest);
+    }
+    let (heights, until) = (&heights, Instant::now() + CATCH_UP);
+    concurrently(probes.iter_mut().map(|probe| async move {
+        probe.catch_up(heights, until).await;
+        probe.ask_chaincodes(desired).await;
+    }))
+    .await;
+
+    let channels = desired.channels.iter().filter_map(|wanted| {
+        let found = channel::observe(&probes, wanted, *heights.get(&wanted.name)?);
+        Some(async { (wanted.name.clone(), found.await) })
+    });
+    observed.channels.extend(concurrently(channels).await);
+    observed.nodes.extend(
+        probes
+            .into_iter()
+            .map(|it| (it.desired.key.clone(), it.found)),
+    );
+    Ok(observed)
+}
+
+/// What Kubernetes knows.
+async fn objects(live: &Live, desired: &Desired) -> Result<Observed, cluster::Error> {
+    let mut observed = Observed::default();
+    let namespaces = desired.namespaces();
+    let lists = namespaces
+        .into_iter()
+        .map(|it| async move { (it, live.cluster.workloads(it).await) });
+    let mut lists = stream::iter(lists).buffer_unordered(CONCURRENCY);
+    while let Some((namespace, list)) = lists.next().await {
+        match list {
+            Err(cluster::Error::Forbidden(reason)) => {
+                observed.hidden.insert(namespace.to_owned(), reason);
+            }
+            list => observed.workloads.extend(list?),
+        }
+    }
+
+    // Without the right to read Secrets, the nodes' TLS certificates reveal another network.
+    let secrets = desired.orgs.iter().map(|org| async {
+        let files = live.cluster.secret(&org.secret).await.ok()?;
+        Some((
+            org.secret.clone(),
+            files.iter().filter_map(|it| key_fingerprint(it)).collect(),
+        ))
+    });
+    observed
+        .authorities
+        .extend(concurrently(secrets).await.into_iter().flatten());
+    Ok(observed)
+}
+
+/// The results in the order of the tasks. A slow task does not delay the start of others.
+async fn concurrently<F: Future>(tasks: impl Iterator<Item = F>) -> Vec<F::Output> {
+    let numbered = tasks
+        .enumerate()
+        .map(|(index, task)| async move { (index, task.await) });
+    let results: BTreeMap<_, _> = stream::iter(numbered)
+        .buffer_unordered(CONCURRENCY)
+        .collect()
+        .await;
+    results.into_values().collect()
+}

@@ -1,0 +1,266 @@
+//! The questions to one node.
+
+use super::concurrently;
+use crate::live::{Live, pod};
+use crate::network::{self, Lifecycle, Listener, Role};
+use crate::reconcile::observed::{Fact, Ledger, Node, Pod, PodState, Runnable};
+use crate::reconcile::{Desired, desired};
+use fabric_client::{
+    Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
+};
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+type Ledgers = BTreeMap<String, Fact<Ledger>>;
+
+/// A running node, with its open connections and its answers so far.
+pub(super) struct Probe<'a> {
+    live: &'a Live,
+    node: &'a network::Node,
+    pub desired: &'a desired::Node,
+    pub client: Fact<Client>,
+    pub found: Node,
+}
+
+/// How a node is asked about its channels.
+pub(super) enum Client {
+    Peer(Peer),
+    Orderer(Orderer, Option<Box<Participation>>),
+    /// Without an administrator.
+    Anonymous(Operations),
+}
+
+impl<'a> Probe<'a> {
+    /// Asks for the node's version, health and ledgers.
+    pub async fn new(
+        live: &'a Live,
+        node: &'a network::Node,
+        desired: &'a desired::Node,
+        pod: &Pod,
+    ) -> Self {
+        let admin = live.admin(node.id.org());
+        let mut client = Client::new(live, node);
+        let (mut version, mut metrics, mut details) = (None, None, Vec::new());
+
+        // These answers are optional: users can disable metrics, or reserve them for Prometheus.
+        let operations = async {
+            let endpoint = live.endpoint(node, Listener::Operations, admin.clone().ok())?;
+            let mut operations = Operations::new(endpoint);
+            version = Some(operations.version().await?);
+            match node.role {
+                Role::Orderer => metrics = Some(operations.metrics().await?),
+                Role::Peer if pod.state == PodState::Ready => {}
+                Role::Peer => details = operations.failed_checks().await?,
+            }
+            Fact::Ok(())
+        };
+        let ledgers = async {
+            client
+                .as_mut()
+                .map_err(|it| it.clone())?
+                .ledgers(&desired.channels)
+                .await
+        };
+        let (mut ledgers, _) = tokio::join!(ledgers, operations);
+
+        if let (Ok(ledgers), Some(metrics)) = (&mut ledgers, &metrics) {
+            add_consensus(ledgers, metrics);
+        }
+        let anonymous = admin.err();
+        Self {
+            live,
+            node,
+            desired,
+            client,
+            found: Node {
+                version,
+                ledgers,
+                anonymous,
+                details,
+            },
+        }
+    }
+
+    /// The ledgers that were seen, by channel.
+    pub fn ledgers(&self) -> impl Iterator<Item = (&String, &Ledger)> {
+        let all = self.found.ledgers.iter().flatten();
+        all.filter_map(|(channel, ledger)| Some((channel, ledger.as_ref().ok()?)))
+    }
+
+    /// Asks again until the node has reached these heights, or the time is up.
+    pub async fn catch_up(&mut self, heights: &BTreeMap<String, u64>, until: Instant) {
+        let lags = |(channel, ledger): (&String, &Ledger)| {
+            self.desired.channels.contains(channel)
+                && !ledger.is_passive
+                && ledger.height < heights[channel]
+        };
+        let mut is_last = false;
+        while self.ledgers().any(lags) {
+            if is_last {
+                let (node, pod) = (self.node, pod(self.node));
+                let warning =
+                    self.live
+                        .cluster
+                        .last_warning(&node.namespace, &pod, node.role.as_str());
+                return self.found.details.extend(warning.await);
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+
+            let (Ok(client), Ok(ledgers)) = (&mut self.client, &mut self.found.ledgers) else {
+                return;
+            };
+            for (channel, newer) in client
+                .ledgers(&self.desired.channels)
+                .await
+                .unwrap_or_default()
+            {
+                if let (Some(Ok(known)), Ok(newer)) = (ledgers.get_mut(&channel), newer) {
+                    known.height = newer.height;
+                }
+            }
+            is_last = Instant::now() > until;
+        }
+    }
+
+    /// Asks a peer whether it can serve the chaincodes of its org.
+    pub async fn ask_chaincodes(&mut self, desired: &Desired) {
+        let (Ok(Client::Peer(peer)), Ok(ledgers)) = (&self.client, &mut self.found.ledgers) else {
+            return;
+        };
+        let joined = desired
+            .channels
+            .iter()
+            .filter(|it| matches!(ledgers.get(&it.name), Some(Ok(_))));
+        let wanted =
+            joined.flat_map(|channel| channel.chaincodes.iter().map(|it| (&channel.name, it)));
+        let wanted =
+            Vec::from_iter(wanted.filter(|(_, it)| it.orgs.contains(&self.desired.msp_id)));
+
+        let answers = concurrently(
+            wanted
+                .iter()
+                .map(|(channel, it)| runnable(peer, channel, it)),
+        )
+        .await;
+        for ((channel, chaincode), answer) in wanted.into_iter().zip(answers) {
+            if let Some(Ok(ledger)) = ledgers.get_mut(channel) {
+                ledger.chaincodes.insert(chaincode.name.clone(), answer);
+            }
+        }
+    }
+}
+
+impl Client {
+    fn new(live: &Live, node: &network::Node) -> Fact<Self> {
+        Ok(match (live.admin(node.id.org()), node.role) {
+            (Ok(admin), Role::Peer) => Self::Peer(live.peer(node, admin)?),
+            (Ok(admin), Role::Orderer) => {
+                let can_log_in = admin.tls().is_some() || live.network.tls == network::Tls::Off;
+                let endpoint = live
+                    .endpoint(node, Listener::Admin, Some(admin))
+                    .ok()
+                    .filter(|_| can_log_in);
+                Self::Orderer(
+                    live.orderer(node, admin)?,
+                    endpoint.map(|it| Box::new(Participation::new(it))),
+                )
+            }
+            (Err(_), _) => Self::Anonymous(Operations::new(live.endpoint(
+                node,
+                Listener::Operations,
+                None,
+            )?)),
+        })
+    }
+
+    /// `wanted` is for orderers that cannot list their channels.
+    async fn ledgers(&mut self, wanted: &[String]) -> Fact<Ledgers> {
+        let at = |height| Ledger {
+            height,
+            ..Ledger::default()
+        };
+        let mut ledgers = Ledgers::new();
+        match self {
+            Self::Peer(peer) => {
+                let channels = peer.channels().await?;
+                let heights = concurrently(channels.iter().map(|it| peer.height(it))).await;
+                ledgers.extend(
+                    channels
+                        .into_iter()
+                        .zip(heights.into_iter().map(|it| it.map(at))),
+                );
+            }
+            Self::Orderer(_, Some(admin)) => {
+                for channel in admin.channels().await? {
+                    let found = admin.channel(&channel).await?;
+                    let orders = matches!(
+                        found.consensus_relation,
+                        Relation::Consenter | Relation::Other
+                    );
+                    let is_passive = !orders || found.status != State::Active;
+                    ledgers.insert(
+                        channel,
+                        Ok(Ledger {
+                            is_passive,
+                            ..at(found.height)
+                        }),
+                    );
+                }
+            }
+            Self::Orderer(orderer, None) => {
+                for channel in wanted {
+                    match orderer.blocks(channel).get(Position::Newest).await {
+                        Err(Error::NotFound(_)) => continue,
+                        block => ledgers
+                            .insert(channel.clone(), Ok(at(block?.number().saturating_add(1)))),
+                    };
+                }
+            }
+            Self::Anonymous(operations) => {
+                let metrics = operations.metrics().await.map_err(|error| match error {
+                    Error::Denied(_) | Error::NotFound(_) => {
+                        Error::Credentials("its metrics are not public".to_owned())
+                    }
+                    error => error,
+                })?;
+                let heights = metrics.heights().into_iter();
+                ledgers
+                    .extend(heights.map(|(channel, height)| (channel.to_owned(), Ok(at(height)))));
+            }
+        }
+        Ok(ledgers)
+    }
+}
+
+fn add_consensus(ledgers: &mut Ledgers, metrics: &Metrics) {
+    let (leadership, active) = (metrics.leadership(), metrics.active_consenters());
+    for (channel, ledger) in ledgers {
+        if let Ok(ledger) = ledger {
+            ledger.is_leader = leadership.get(&**channel).copied();
+            ledger.has_leader = active.get(&**channel).map(|active| *active > 0);
+        }
+    }
+}
+
+async fn runnable(peer: &Peer, channel: &str, chaincode: &desired::Chaincode) -> Fact<Runnable> {
+    let installed = match chaincode.lifecycle {
+        Lifecycle::Instantiation => peer.installed_legacy().await?,
+        Lifecycle::Definition => {
+            let packages = peer.installed().await?.into_iter();
+            let uses = packages.filter_map(|mut it| it.references.remove(channel));
+            uses.flat_map(|it| it.chaincodes).collect()
+        }
+    };
+    if !installed
+        .iter()
+        .any(|it| it.name == chaincode.name && it.version == chaincode.version)
+    {
+        return Ok(Runnable::NoPackage);
+    }
+
+    match peer.endorsers(channel, &chaincode.name).await {
+        Ok(_) | Err(Error::Unsupported(_)) => Ok(Runnable::Yes),
+        Err(Error::NoEndorsers(_)) => Ok(Runnable::NoEndorsers),
+        Err(error) => Err(error),
+    }
+}

@@ -1,0 +1,268 @@
+//! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
+
+use super::ledger::{Caller, Failure, PAUSE, Source, at};
+use crate::network::{Node, Role};
+use crate::reconcile::desired::joins;
+use fabric_client::{
+    Commit, Endorsed, EndorserGroup, Error, Invocation, Peer, Proposal, Transaction,
+};
+use std::time::{Duration, Instant};
+
+/// How long peers of a new channel may take to find each other.
+const DISCOVERY: Duration = Duration::from_secs(30);
+
+/// A transaction that was sent to the orderers.
+pub struct Outcome {
+    pub transaction: Transaction,
+    /// After a failure, it is unknown whether the transaction is or will be committed.
+    pub commit: Result<Commit, Failure>,
+}
+
+/// The peer that a call starts at.
+struct Gateway<'a> {
+    node: &'a Node,
+    peer: Peer,
+    height: u64,
+    timeout: Duration,
+}
+
+impl Caller {
+    /// The chaincode's answer. No ledger changes.
+    pub async fn query(
+        &self,
+        invocation: &Invocation,
+        timeout: Duration,
+    ) -> Result<Vec<u8>, Failure> {
+        let Gateway { node, peer, .. } = self.gateway(timeout).await?;
+        let proposal = invocation.sign(&*self.user).map_err(at(node))?;
+        let answer = match peer.evaluate(&proposal).await {
+            Err(Error::Unsupported(_)) => peer.endorse(&proposal).await.map(|it| it.result),
+            answer => answer,
+        };
+        answer.map_err(at(node))
+    }
+
+    /// Sends one transaction, and waits for its commit. An error means that no orderer has accepted
+    /// it. `timeout` limits the endorsement and the commit, each. `note` reports long waits.
+    pub async fn invoke(
+        &self,
+        invocation: &Invocation,
+        timeout: Duration,
+        note: fn(&str),
+    ) -> Result<Outcome, Failure> {
+        let gateway = self.gateway(timeout).await?;
+        let proposal = invocation.sign(&*self.user).map_err(at(gateway.node))?;
+
+        let until = Instant::now() + DISCOVERY.min(timeout);
+        let mut waiting = Some("waiting until the peer has found enough endorsers");
+        let transaction = loop {
+            let endorsed = match gateway.peer.prepare(&proposal).await {
+                Err(Error::Unsupported(_)) => self.endorse(&gateway, invocation, &proposal).await,
+                prepared => prepared.map_err(at(gateway.node)),
+            };
+            match endorsed {
+                Err(Failure {
+                    error: Error::NoEndorsers(_),
+                    ..
+                }) if Instant::now() < until => {
+                    waiting.take().map(note);
+                    tokio::time::sleep(PAUSE).await;
+                }
+                endorsed => break endorsed?,
+            }
+        };
+
+        let until = Instant::now() + timeout;
+        let sent = match gateway.peer.submit(&transaction).await {
+            Err(Error::Unsupported(_)) => self.broadcast(&transaction, gateway.node).await,
+            sent => sent.map_err(at(gateway.node)),
+        };
+        if let Err(failure) = &sent {
+            if is_refusal(&failure.error) {
+                return Err(failure.clone());
+            }
+            note(&format!(
+                "{failure}; waiting, because an orderer may have received transaction {}",
+                transaction.id
+            ));
+        }
+
+        let commit = self.wait(gateway, &transaction, until).await;
+        Ok(Outcome {
+            transaction,
+            commit: commit.map_err(|failure| sent.err().unwrap_or(failure)),
+        })
+    }
+
+    async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, Failure> {
+        let Source {
+            node, height, peer, ..
+        } = self.source().await?;
+        let peer = peer
+            .ok_or_else(|| at(node)(Error::Unsupported("orderers run no chaincodes".to_owned())))?;
+        Ok(Gateway {
+            node,
+            peer: peer.with_timeout(timeout),
+            height,
+            timeout,
+        })
+    }
+
+    /// Waits for the commit, at other peers if this one fails.
+    async fn wait<'a>(
+        &'a self,
+        mut gateway: Gateway<'a>,
+        transaction: &Transaction,
+        until: Instant,
+    ) -> Result<Commit, Failure> {
+        let (first, timeout) = (gateway.height, gateway.timeout);
+        loop {
+            let left = until.saturating_duration_since(Instant::now());
+            let peer = gateway
+                .peer
+                .clone()
+                .with_timeout(left.clamp(PAUSE, crate::cluster::DEADLINE));
+            match peer
+                .wait_for_commit(transaction, first.min(gateway.height))
+                .await
+            {
+                Err(error) if error.is_transient() && Instant::now() < until => {}
+                Err(Error::Timeout(_)) => return Err(at(gateway.node)(Error::Timeout(timeout))),
+                commit => return commit.map_err(at(gateway.node)),
+            }
+            tokio::time::sleep(PAUSE).await;
+            gateway = self.gateway(timeout).await.unwrap_or(gateway);
+        }
+    }
+
+    /// Collects endorsements from the project's peers, as discovery says.
+    async fn endorse(
+        &self,
+        gateway: &Gateway<'_>,
+        invocation: &Invocation,
+        proposal: &Proposal,
+    ) -> Result<Transaction, Failure> {
+        let layouts = gateway
+            .peer
+            .endorsers(&self.channel, &invocation.chaincode)
+            .await;
+        let mut layouts = match layouts {
+            Ok(layouts) => layouts,
+            Err(error) => {
+                // Discovery gives the same error for an unknown chaincode; the peer knows better.
+                gateway
+                    .peer
+                    .endorse(proposal)
+                    .await
+                    .map_err(at(gateway.node))?;
+                return Err(at(gateway.node)(error));
+            }
+        };
+        // Transient data reaches as few other orgs as possible.
+        let others = |layout: &Vec<EndorserGroup>| {
+            layout
+                .iter()
+                .filter(|it| !has_org(it, gateway.node))
+                .count()
+        };
+        layouts.sort_by_key(others);
+        if !invocation.transient.is_empty() {
+            layouts.truncate(1);
+        }
+
+        let mut endorsed = Ok(Vec::new());
+        for layout in &layouts {
+            endorsed = self.endorse_layout(gateway, layout, proposal).await;
+            if matches!(
+                endorsed,
+                Ok(_)
+                    | Err(Failure {
+                        error: Error::Chaincode(_),
+                        ..
+                    })
+            ) {
+                break;
+            }
+        }
+        proposal
+            .transaction(&*self.user, &endorsed?)
+            .map_err(at(gateway.node))
+    }
+
+    async fn endorse_layout(
+        &self,
+        gateway: &Gateway<'_>,
+        layout: &[EndorserGroup],
+        proposal: &Proposal,
+    ) -> Result<Vec<Endorsed>, Failure> {
+        let mut unused = self.nodes(Role::Peer);
+        unused.sort_by_key(|node| node.id != gateway.node.id);
+        let mut answers = Vec::new();
+        for group in layout.iter().flat_map(|it| (0..it.needed).map(move |_| it)) {
+            let reason = "peers of other companies must endorse, and fabkube reaches them only through the gateway of Fabric 2.4 or later";
+            let mut failure = at(gateway.node)(Error::Unsupported(reason.to_owned()));
+            loop {
+                let node = unused.remove(
+                    unused
+                        .iter()
+                        .position(|it| has_org(group, it))
+                        .ok_or(failure)?,
+                );
+                let peer = self.live.peer(node, &self.user).map_err(at(node))?;
+                match peer.with_timeout(gateway.timeout).endorse(proposal).await {
+                    Ok(answer) => break answers.push(answer),
+                    Err(error @ Error::Chaincode(_)) => return Err(at(node)(error)),
+                    Err(error) => failure = at(node)(error),
+                }
+            }
+        }
+        Ok(answers)
+    }
+
+    /// Tries the next orderer only if the last one certainly did not accept the transaction.
+    async fn broadcast(&self, transaction: &Transaction, peer: &Node) -> Result<(), Failure> {
+        let reason = "the orderers belong to other companies, and fabkube reaches them only through the gateway of Fabric 2.4 or later";
+        let mut failure = at(peer)(Error::Unsupported(reason.to_owned()));
+        for node in self.nodes(Role::Orderer) {
+            let orderer = self.live.orderer(node, &self.user).map_err(at(node))?;
+            let error = match orderer
+                .blocks(&self.channel)
+                .get(fabric_client::Position::Newest)
+                .await
+            {
+                Ok(_) | Err(Error::Denied(_)) => {
+                    match orderer.broadcast(&transaction.envelope).await {
+                        Err(error @ Error::Unavailable(_)) => error,
+                        sent => return sent.map_err(at(node)),
+                    }
+                }
+                Err(error) => error,
+            };
+            failure = at(node)(Error::Refused(error.to_string()));
+        }
+        Err(failure)
+    }
+
+    /// The project's nodes in the channel.
+    fn nodes(&self, role: Role) -> Vec<&Node> {
+        let network = &self.live.network;
+        let channel = network.channel(&self.channel);
+        let is_member = |node: &Node| channel.is_none_or(|it| joins(network, node.id.org(), it));
+        network
+            .nodes()
+            .filter(|node| node.role == role && is_member(node))
+            .collect()
+    }
+}
+
+fn has_org(group: &EndorserGroup, node: &Node) -> bool {
+    group.peers.iter().any(|peer| peer.mspid == node.msp_id)
+}
+
+/// Whether an error of sending proves that the transaction will not be committed.
+fn is_refusal(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::Denied(_) | Error::Refused(_) | Error::Unsupported(_)
+    )
+}

@@ -1,0 +1,176 @@
+//! Prepares commands that talk to the running network. Generates nothing.
+
+use super::network;
+use crate::crypto::{self, Credentials, Wallet};
+use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use crate::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Purpose, User};
+use crate::project::Project;
+use crate::reconcile::desired::joins;
+use crate::store::{Generate, Store};
+use std::sync::Arc;
+
+/// The network of a project, and the wallets of its orgs.
+pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
+    let network = network(project, Purpose::Deployment, problems)?;
+    let store = Store::open(&project.crypto_store(), Generate::Never);
+    let wallets = crypto::wallets(&network, &store, problems)?;
+    Ok((network, wallets))
+}
+
+/// The options that say who calls, and where.
+#[derive(Clone, Copy, Debug)]
+pub struct WantedCaller<'a> {
+    pub channel: Option<&'a str>,
+    pub org: Option<&'a str>,
+    /// `User1`, or `User1@org1.example.com`.
+    pub user: Option<&'a str>,
+    /// The chaincode that is called. It need not be in network.yaml.
+    pub chaincode: Option<&'a str>,
+}
+
+/// A user in a channel.
+pub struct SelectedCaller {
+    pub channel: String,
+    pub org: OrgId,
+    pub user: Arc<Credentials>,
+}
+
+impl WantedCaller<'_> {
+    /// Fills in the defaults: the only possible channel, and its first user whose key exists.
+    pub fn select(
+        self,
+        network: &Network,
+        wallets: &[Wallet],
+    ) -> Result<SelectedCaller, Box<Problem>> {
+        let channel = self.channel(network)?;
+        let orgs = self.orgs(network, channel)?;
+        let all = || {
+            orgs.iter()
+                .flat_map(|org| org.users.iter().map(|user| (org.id, user)))
+        };
+        let is_meant = |user: &User| {
+            let short = user.common_name.split('@').next().unwrap_or_default();
+            self.user.is_none_or(|name| {
+                [short, &user.common_name]
+                    .iter()
+                    .any(|it| it.eq_ignore_ascii_case(name))
+            })
+        };
+
+        let users = Vec::from_iter(all().filter(|(_, user)| is_meant(user)));
+        let Some((_, first)) = users.first() else {
+            let name = self.user.unwrap_or_default();
+            let known = all().map(|(_, user)| &user.common_name);
+            return Err(wrong_option(
+                "--user",
+                format!("unknown user `{name}`"),
+                known,
+            ));
+        };
+        let with_key = users.iter().find_map(|&(org, user)| {
+            let user = wallets[org.index()].users.get(&user.common_name)?.clone();
+            Some(SelectedCaller {
+                channel: channel.name.clone(),
+                org,
+                user,
+            })
+        });
+        with_key.ok_or_else(|| {
+            let message = format!("the private key of `{}` was not found", first.common_name);
+            let help = "copy it into `crypto-config`; for a new network or user, `fabkube render` generates it";
+            Problem::new(Code::FK0307, message).help(help).into()
+        })
+    }
+
+    fn channel(self, network: &Network) -> Result<&Channel, Box<Problem>> {
+        let all = network.channels.iter();
+        if let Some(name) = self.channel {
+            let unknown = || {
+                wrong_option(
+                    "--channel",
+                    format!("unknown channel `{name}`"),
+                    all.map(|it| &it.name),
+                )
+            };
+            return network.channel(name).ok_or_else(unknown);
+        }
+
+        let mut possible =
+            Vec::from_iter(all.filter(|it| it.begins_with != Beginning::SystemBlock));
+        let has_chaincode = |channel: &&Channel| !self.running(network, channel).is_empty();
+        if possible.iter().any(has_chaincode) {
+            possible.retain(has_chaincode);
+        }
+        match possible[..] {
+            [only] => Ok(only),
+            _ => Err(wrong_option(
+                "--channel",
+                "no channel is selected".to_owned(),
+                possible.iter().map(|it| &it.name),
+            )),
+        }
+    }
+
+    /// The possible orgs: first those that run the chaincode, last the ordering orgs.
+    fn orgs<'n>(
+        self,
+        network: &'n Network,
+        channel: &Channel,
+    ) -> Result<Vec<&'n Org>, Box<Problem>> {
+        let mut members = Vec::from_iter(network.orgs.iter().filter(|org| {
+            joins(network, org.id, channel)
+                && !org.nodes.is_empty()
+                && (org.kind == OrgKind::Peer || self.chaincode.is_none())
+        }));
+        let running = self.running(network, channel);
+        members.sort_by_key(|org| (!running.contains(&org.id), org.kind != OrgKind::Peer));
+
+        let is_meant = |org: &&Org| {
+            self.org
+                .is_none_or(|name| org.is_called(name) || org.name.eq_ignore_ascii_case(name))
+        };
+        let meant = Vec::from_iter(members.iter().copied().filter(is_meant));
+        if meant.is_empty() {
+            let name = self
+                .org
+                .map(|name| format!(" `{name}`"))
+                .unwrap_or_default();
+            let message = format!("no organization{name} has peers in `{}`", channel.name);
+            return Err(wrong_option(
+                "--org",
+                message,
+                members.iter().map(|it| &it.short_name),
+            ));
+        }
+        Ok(meant)
+    }
+
+    /// The orgs that run the chaincode in a channel.
+    fn running(self, network: &Network, channel: &Channel) -> Vec<OrgId> {
+        let versions = network
+            .chaincodes
+            .iter()
+            .filter(|it| Some(&*it.name) == self.chaincode);
+        let uses = versions
+            .flat_map(|it| &it.channels)
+            .filter(|it| it.name == channel.name);
+        uses.flat_map(|it| it.orgs.clone()).collect()
+    }
+}
+
+fn wrong_option<'a>(
+    option: &str,
+    message: String,
+    known: impl Iterator<Item = &'a String>,
+) -> Box<Problem> {
+    let known = Vec::from_iter(known.map(String::as_str));
+    let help = names_or(
+        &format!("use `{option}` with one of"),
+        &known,
+        "add a channel with one of your peer organizations to network.yaml",
+    );
+    Problem::new(Code::FK0601, message)
+        .at(&Place::option(option))
+        .help(help)
+        .into()
+}

@@ -1,0 +1,219 @@
+//! What the files say should run. It contains no secrets.
+
+use crate::crypto::{EntryRole, Usage, Wallet};
+use crate::network::flow::chaincodes::{Defined, defined, is_installed};
+use crate::network::{self, Beginning, Lifecycle, Network, OrgId, Role};
+use std::collections::BTreeSet;
+use std::fmt;
+use time::OffsetDateTime;
+
+/// The network in the files. Lists are in the user's order.
+#[derive(Clone, Debug)]
+pub struct Desired {
+    pub name: String,
+    pub orgs: Vec<Org>,
+    /// All StatefulSets and Deployments, including those of nodes.
+    pub workloads: Vec<Workload>,
+    pub nodes: Vec<Node>,
+    pub channels: Vec<Channel>,
+    pub certificates: Vec<Certificate>,
+}
+
+/// Identifies an object of a known kind. It prints as its name.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Key {
+    pub namespace: String,
+    pub name: String,
+}
+
+impl From<&network::Workload> for Key {
+    fn from(workload: &network::Workload) -> Self {
+        Self {
+            namespace: workload.namespace.clone(),
+            name: workload.name.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.name.fmt(f)
+    }
+}
+
+/// An organization.
+#[derive(Clone, Debug)]
+pub struct Org {
+    /// The Secret with its root certificates.
+    pub secret: Key,
+    /// Fingerprints of the keys of its CAs; empty if the project has none yet.
+    pub authorities: BTreeSet<String>,
+}
+
+/// A StatefulSet or a Deployment.
+#[derive(Clone, Debug)]
+pub struct Workload {
+    pub key: Key,
+    /// Of its main container.
+    pub image: String,
+}
+
+/// A peer or an orderer.
+#[derive(Clone, Debug)]
+pub struct Node {
+    pub key: Key,
+    pub role: Role,
+    pub msp_id: String,
+    pub common_name: String,
+    /// The fingerprint of its TLS key, by which channels know a consenter.
+    pub tls_key: Option<String>,
+    /// The channels that it joins.
+    pub channels: Vec<String>,
+}
+
+/// A channel.
+#[derive(Clone, Debug)]
+pub struct Channel {
+    pub name: String,
+    pub chaincodes: Vec<Chaincode>,
+}
+
+/// A chaincode in one channel.
+#[derive(Clone, Debug)]
+pub struct Chaincode {
+    pub name: String,
+    pub version: String,
+    /// `None` if fabkube counts.
+    pub sequence: Option<u64>,
+    pub lifecycle: Lifecycle,
+    /// The MSP IDs of the orgs whose peers run it.
+    pub orgs: Vec<String>,
+    pub servers: Vec<Key>,
+}
+
+/// A certificate in the project.
+#[derive(Clone, Debug)]
+pub struct Certificate {
+    /// The common name of its holder.
+    pub holder: String,
+    pub role: EntryRole,
+    pub expires: OffsetDateTime,
+}
+
+impl Desired {
+    /// `wallets` are in the order of the network's orgs.
+    pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
+        let orgs = network.orgs.iter().zip(wallets).map(|(org, wallet)| Org {
+            secret: Key {
+                namespace: org.namespace.clone(),
+                name: org.secrets.msp.clone(),
+            },
+            authorities: wallet.authorities.clone(),
+        });
+
+        let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
+        let stopped = servers.filter(|server| server.replicas == 0);
+        let stopped = BTreeSet::from_iter(stopped.map(|server| Key::from(&server.workload)));
+        let kafka = network.kafka.iter();
+        let workloads = (network.orgs.iter().flat_map(network::Org::workloads))
+            .chain(kafka.flat_map(|it| [&it.pods.workload, &it.zookeeper.pods.workload]))
+            .map(|it| Workload {
+                key: it.into(),
+                image: it.image.reference.clone(),
+            })
+            .filter(|it| !stopped.contains(&it.key));
+
+        let installed = Vec::from_iter(
+            network
+                .chaincodes
+                .iter()
+                .filter(|it| is_installed(network, it)),
+        );
+        let channels = network.channels.iter().map(|channel| Channel {
+            name: channel.name.clone(),
+            chaincodes: (defined(&installed, Some(&channel.name)).into_iter())
+                .filter(|it| {
+                    it.chaincode.lifecycle == Lifecycle::Instantiation
+                        || channel.takes_definitions()
+                })
+                .map(|it| chaincode(network, it))
+                .collect(),
+        });
+
+        let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
+        let certificates = entries.filter_map(|entry| {
+            Some(Certificate {
+                holder: entry.name.clone(),
+                role: entry.role,
+                expires: entry.certificate.as_ref()?.not_after,
+            })
+        });
+
+        Self {
+            name: network.name.clone(),
+            orgs: orgs.collect(),
+            workloads: workloads.collect(),
+            nodes: network
+                .nodes()
+                .map(|it| node(network, it, &wallets[it.id.org().index()]))
+                .collect(),
+            channels: channels.collect(),
+            certificates: certificates.collect(),
+        }
+    }
+
+    /// The namespaces of all workloads.
+    pub fn namespaces(&self) -> BTreeSet<&str> {
+        self.workloads.iter().map(|it| &*it.key.namespace).collect()
+    }
+
+    /// The nodes that join a channel.
+    pub fn members<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Node> {
+        self.nodes
+            .iter()
+            .filter(|node| node.channels.contains(&channel.name))
+    }
+}
+
+/// Whether the nodes of an org have a channel's ledger.
+pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool {
+    let orders = |channel: &network::Channel| channel.config.is_ordered_by(org);
+    let mut system = network
+        .channels
+        .iter()
+        .filter(|it| it.begins_with == Beginning::SystemBlock);
+    let inherits_orderers = channel.config.orderer_orgs().is_empty();
+    channel.members.contains(&org) || orders(channel) || inherits_orderers && system.any(orders)
+}
+
+fn node(network: &Network, node: &network::Node, wallet: &Wallet) -> Node {
+    let channels = network
+        .channels
+        .iter()
+        .filter(|it| joins(network, node.id.org(), it));
+    let mut entries = wallet.certificates.iter();
+    let tls = entries.find(|it| it.usage == Usage::Tls && it.name == node.common_name);
+    Node {
+        key: Key::from(&node.workload),
+        role: node.role,
+        msp_id: node.msp_id.clone(),
+        common_name: node.common_name.clone(),
+        tls_key: tls.and_then(|it| Some(it.certificate.as_ref()?.key_fingerprint.clone())),
+        channels: channels.map(|it| it.name.clone()).collect(),
+    }
+}
+
+fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chaincode {
+    let orgs = || of.orgs.iter().map(|org| network.org(*org));
+    let servers = orgs()
+        .flat_map(|org| &org.chaincodes)
+        .filter(|it| it.chaincode == chaincode.name && it.version == chaincode.version);
+    Chaincode {
+        name: chaincode.name.clone(),
+        version: chaincode.version.clone(),
+        sequence: chaincode.sequence,
+        lifecycle: chaincode.lifecycle,
+        orgs: orgs().map(|org| org.msp_id.clone()).collect(),
+        servers: servers.map(|it| Key::from(&it.workload)).collect(),
+    }
+}

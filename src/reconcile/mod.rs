@@ -1,0 +1,9 @@
+//! Compares the network in the files ([`Desired`]) with the one that runs ([`Observed`]). Both are
+//! plain data, and nothing here does I/O.
+
+pub mod desired;
+pub mod observed;
+pub mod status;
+
+pub use desired::Desired;
+pub use observed::Observed;

@@ -1,0 +1,173 @@
+//! What was seen in the cluster and at the nodes. A failed question never means "absent".
+
+use super::desired::{self, Key};
+use fabric_client::Approvals;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A fact, or why it is unknown.
+pub type Fact<T> = Result<T, fabric_client::Error>;
+
+/// The running network.
+#[derive(Clone, Debug, Default)]
+pub struct Observed {
+    /// All workloads that fabkube has rendered into the network's namespaces, for any network.
+    pub workloads: BTreeMap<Key, Workload>,
+    /// Namespaces whose workloads could not be read, each with the reason.
+    pub hidden: BTreeMap<String, String>,
+    /// Fingerprints of the CAs' keys in each org's Secret, if it exists and can be read.
+    pub authorities: BTreeMap<Key, BTreeSet<String>>,
+    /// The nodes whose main container runs.
+    pub nodes: BTreeMap<Key, Node>,
+    /// The channels that at least one node has.
+    pub channels: BTreeMap<String, Channel>,
+}
+
+impl Observed {
+    /// A node's ledger of a channel, if it was seen.
+    pub fn ledger(&self, node: &desired::Node, channel: &str) -> Option<&Ledger> {
+        let ledgers = self.nodes.get(&node.key)?.ledgers.as_ref().ok()?;
+        ledgers.get(channel)?.as_ref().ok()
+    }
+
+    /// Whether the cluster has this org with other CAs than the project.
+    pub fn is_foreign(&self, org: &desired::Org) -> bool {
+        let found = self.authorities.get(&org.secret);
+        found.is_some_and(|found| !found.is_empty() && found.is_disjoint(&org.authorities))
+    }
+}
+
+/// A StatefulSet or a Deployment.
+#[derive(Clone, Debug, Default)]
+pub struct Workload {
+    /// The name of the network that it belongs to.
+    pub network: String,
+    /// Whether it is a peer or an orderer.
+    pub is_node: bool,
+    /// Of the main container in its pod template.
+    pub image: String,
+    pub replicas: u32,
+    pub pods: Vec<Pod>,
+    /// If it has no pods, why Kubernetes cannot create them.
+    pub failure: Option<String>,
+}
+
+impl Workload {
+    /// Whether a pod is ready, and is not being deleted.
+    pub fn is_ready(&self) -> bool {
+        self.pods.iter().any(|pod| pod.state == PodState::Ready)
+    }
+}
+
+/// A pod.
+#[derive(Clone, Debug, Default)]
+pub struct Pod {
+    pub name: String,
+    pub state: PodState,
+    /// Whether its main container runs.
+    pub is_running: bool,
+    /// Of all its containers.
+    pub restarts: u32,
+    /// Whether its StatefulSet has changed since the pod was created.
+    pub is_outdated: bool,
+    /// The event or the log lines that explain its state.
+    pub details: Vec<String>,
+}
+
+/// The state of a pod, by the cause that comes first.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum PodState {
+    #[default]
+    Ready,
+    /// All containers run, but a probe fails.
+    NotReady,
+    Starting,
+    Stopping,
+    Unschedulable,
+    UnboundClaim {
+        claim: String,
+    },
+    NoImage {
+        image: String,
+    },
+    Crashing {
+        container: String,
+        exit_code: i32,
+    },
+    OutOfMemory {
+        container: String,
+    },
+}
+
+/// The answers of a peer or an orderer.
+#[derive(Clone, Debug)]
+pub struct Node {
+    /// Of Fabric.
+    pub version: Option<String>,
+    /// The channels that it has joined.
+    pub ledgers: Fact<BTreeMap<String, Fact<Ledger>>>,
+    /// Why no administrator could ask it. Its ledgers are then those in its metrics.
+    pub anonymous: Option<String>,
+    /// Failed health checks, or the last warning in its log if it lags.
+    pub details: Vec<String>,
+}
+
+/// One channel at one node.
+#[derive(Clone, Debug, Default)]
+pub struct Ledger {
+    /// The number of its blocks.
+    pub height: u64,
+    /// `None` without metrics, and for nodes that take no part in Raft or BFT.
+    pub is_leader: Option<bool>,
+    /// Whether a Raft consenter knows a leader, if it reports that.
+    pub has_leader: Option<bool>,
+    /// Whether an orderer says that it does not order this channel.
+    pub is_passive: bool,
+    /// The desired chaincodes that this peer should run, by name.
+    pub chaincodes: BTreeMap<String, Fact<Runnable>>,
+}
+
+/// Whether a peer can serve the clients of a chaincode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Runnable {
+    Yes,
+    /// It lacks the package that its org has approved.
+    NoPackage,
+    /// It knows too few other peers for the endorsement policy.
+    NoEndorsers,
+}
+
+/// A channel, as its most advanced nodes have it.
+#[derive(Clone, Debug, Default)]
+pub struct Channel {
+    /// The highest ledger when the observation began. Nodes had some seconds to reach it.
+    pub height: u64,
+    /// `None` if no node could be asked.
+    pub config: Option<Fact<crate::channel::Membership>>,
+    /// The desired chaincodes by name, if a peer could be asked.
+    pub chaincodes: BTreeMap<String, Fact<Chaincode>>,
+}
+
+/// The definitions of a chaincode in a channel.
+#[derive(Clone, Debug, Default)]
+pub struct Chaincode {
+    pub committed: Option<Definition>,
+    /// The next one, if the files want another definition and an org of theirs has approved it.
+    pub pending: Option<Definition>,
+}
+
+/// A chaincode definition.
+#[derive(Clone, Debug, Default, serde::Serialize)]
+pub struct Definition {
+    pub version: String,
+    /// Fabric 1.4 has neither sequences nor approvals.
+    pub sequence: Option<u64>,
+    pub approvals: Approvals,
+}
+
+impl Definition {
+    /// Whether it has the version in the files, and at least their sequence.
+    pub fn is(&self, desired: &desired::Chaincode) -> bool {
+        self.version == desired.version
+            && (self.sequence.is_none() || self.sequence >= desired.sequence)
+    }
+}

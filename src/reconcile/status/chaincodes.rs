@@ -1,0 +1,151 @@
+//! The definition, the approvals, the packages and the endorsers of a chaincode.
+
+use super::{Cause, Diagnosis};
+use crate::diag::first;
+use crate::reconcile::desired::{Chaincode, Channel};
+use crate::reconcile::observed::{self, Definition, Runnable, Workload};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// A chaincode of network.yaml in one channel.
+#[derive(Clone, Debug, Serialize)]
+pub struct ChaincodeStatus {
+    pub name: String,
+    pub channel: String,
+    /// The definition that the channel uses.
+    pub committed: Option<Definition>,
+    /// The definition in the files, while it waits for approvals or for its commit.
+    pub pending: Option<Definition>,
+    /// Whether each server is ready, by name.
+    pub servers: BTreeMap<String, bool>,
+}
+
+impl Diagnosis<'_> {
+    pub(super) fn chaincode(
+        &mut self,
+        channel: &Channel,
+        chaincode: &Chaincode,
+    ) -> ChaincodeStatus {
+        let of_channel = self.observed.channels.get(&channel.name);
+        let found = match of_channel.and_then(|it| it.chaincodes.get(&chaincode.name)) {
+            Some(Ok(found)) => {
+                self.definition(channel, chaincode, found);
+                found.clone()
+            }
+            Some(Err(error)) => {
+                self.unreadable(&chaincode.name, "the chaincode's definition", error);
+                observed::Chaincode::default()
+            }
+            None => observed::Chaincode::default(),
+        };
+
+        let is_ready = |key| {
+            self.observed
+                .workloads
+                .get(key)
+                .is_some_and(Workload::is_ready)
+        };
+        ChaincodeStatus {
+            name: chaincode.name.clone(),
+            channel: channel.name.clone(),
+            committed: found.committed,
+            pending: found.pending,
+            servers: chaincode
+                .servers
+                .iter()
+                .map(|key| (key.name.clone(), is_ready(key)))
+                .collect(),
+        }
+    }
+
+    fn definition(
+        &mut self,
+        channel: &Channel,
+        chaincode: &Chaincode,
+        found: &observed::Chaincode,
+    ) {
+        let committed = found.committed.as_ref().filter(|it| it.is(chaincode));
+        // After the commit, only orgs that run the chaincode need their approval.
+        let matters = |org: &&String| committed.is_none() || chaincode.orgs.contains(org);
+        let approvals = committed
+            .or(found.pending.as_ref())
+            .into_iter()
+            .flat_map(|it| &it.approvals);
+        let missing = Vec::from_iter(approvals.filter(|it| !it.1).map(|it| it.0).filter(matters));
+        let what = format!("version {} in `{}`", chaincode.version, channel.name);
+
+        if !missing.is_empty() {
+            let message = format!("{what} lacks the approval of {}", first(5, missing.iter()));
+            let help = match self
+                .desired
+                .nodes
+                .iter()
+                .any(|node| missing.contains(&&node.msp_id))
+            {
+                true => self.run_flow("chaincodes"),
+                false => "ask these companies to approve the same definition".to_owned(),
+            };
+            self.findings
+                .add(&chaincode.name, Cause::NotApproved.finding(message, help));
+        } else if committed.is_some() {
+            self.peers(channel, chaincode);
+        } else if !chaincode
+            .servers
+            .iter()
+            .any(|it| self.findings.has_error(&it.name))
+        {
+            let mut finding = Cause::NotCommitted.finding(
+                format!("{what} is not committed"),
+                self.run_flow("chaincodes"),
+            );
+            if let Some(Definition {
+                version, sequence, ..
+            }) = &found.committed
+            {
+                finding.message += &format!(": the channel has version {version}");
+                finding
+                    .message
+                    .extend(sequence.map(|it| format!(", sequence {it}")));
+                finding
+                    .help
+                    .insert_str(0, "if your files are the newer ones, ");
+            }
+            self.findings.add(&chaincode.name, finding);
+        }
+    }
+
+    /// Checks that each peer can serve the clients of a committed chaincode.
+    fn peers(&mut self, channel: &Channel, chaincode: &Chaincode) {
+        let mut isolated = Vec::new();
+        for node in self.desired.members(channel) {
+            let ledger = self.observed.ledger(node, &channel.name);
+            match ledger.and_then(|it| it.chaincodes.get(&chaincode.name)) {
+                _ if self.findings.has_error(&node.key.name) => {}
+                None | Some(Ok(Runnable::Yes)) => {}
+                Some(Ok(Runnable::NoEndorsers)) => isolated.push(node),
+                Some(Ok(Runnable::NoPackage)) => {
+                    let message = format!(
+                        "the package of the chaincode `{}` is not installed",
+                        chaincode.name
+                    );
+                    self.findings.add(
+                        &node.key,
+                        Cause::NoPackage.finding(message, self.run_flow("chaincodes")),
+                    );
+                }
+                Some(Err(error)) => self.failure(node, error),
+            }
+        }
+
+        if !isolated.is_empty() && !self.findings.has_error(&channel.name) {
+            let message = format!(
+                "too few endorsers in `{}` are known to {}, so transactions fail there",
+                channel.name,
+                first(3, isolated.iter().map(|node| &node.key.name))
+            );
+            let help = "peers need half a minute to find each other; after that, check that the anchor peers run, and that each organization in the endorsement policy has a peer with the chaincode";
+            self.findings
+                .add(&chaincode.name, Cause::NoEndorsers.finding(message, help));
+        }
+    }
+}

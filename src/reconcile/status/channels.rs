@@ -1,0 +1,206 @@
+//! The quorum, the leader, the heights and the anchor peers of a channel.
+
+use super::{Cause, Diagnosis};
+use crate::channel::Membership;
+use crate::diag::{count, first};
+use crate::reconcile::desired::{Channel, Node};
+use crate::reconcile::observed::Ledger;
+use fabric_client::Error;
+use serde::Serialize;
+
+/// A channel.
+#[derive(Clone, Debug, Serialize)]
+pub struct ChannelStatus {
+    pub name: String,
+    /// `OrdererType` of the running channel.
+    pub consensus: Option<String>,
+    /// Known if it is an orderer of this project that has metrics.
+    pub leader: Option<String>,
+    /// Only for Raft and BFT.
+    pub quorum: Option<Quorum>,
+    pub height: Option<u64>,
+    /// The nodes that should have it.
+    pub nodes: Vec<LedgerStatus>,
+}
+
+/// Numbers of consenters.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct Quorum {
+    pub consenters: usize,
+    pub needed: usize,
+    pub up: usize,
+    /// Those of other companies, and those that could not be asked.
+    pub unknown: usize,
+}
+
+/// A channel at one node.
+#[derive(Clone, Debug, Serialize)]
+pub struct LedgerStatus {
+    pub name: String,
+    pub height: Option<u64>,
+    /// In blocks.
+    pub lag: Option<u64>,
+}
+
+impl Diagnosis<'_> {
+    pub(super) fn channel(&mut self, channel: &Channel) -> ChannelStatus {
+        let (desired, observed) = (self.desired, self.observed);
+        let found = observed.channels.get(&channel.name);
+        let config = match found.and_then(|it| it.config.as_ref()) {
+            Some(Err(error)) => {
+                self.unreadable(&channel.name, "the channel's configuration", error);
+                None
+            }
+            config => config.and_then(|it| it.as_ref().ok()),
+        };
+
+        let leads = |node: &&Node| {
+            observed
+                .ledger(node, &channel.name)
+                .and_then(|it| it.is_leader)
+                == Some(true)
+        };
+        let leader = desired.members(channel).find(leads);
+        let quorum = config.and_then(|config| self.quorum(channel, config));
+        if let Some(config) = config {
+            self.anchor_peers(channel, config);
+        }
+
+        ChannelStatus {
+            name: channel.name.clone(),
+            consensus: config.map(|it| it.consensus.clone()),
+            leader: leader.map(|node| node.key.name.clone()),
+            quorum,
+            height: found.map(|it| it.height),
+            nodes: desired
+                .members(channel)
+                .map(|node| self.ledger(node, &channel.name))
+                .collect(),
+        }
+    }
+
+    /// Reports a fact that no node has answered.
+    pub(super) fn unreadable(&mut self, subject: &String, what: &str, error: &Error) {
+        let finding = Cause::Unreadable.finding(
+            format!("cannot read {what}"),
+            "try again; if access is denied, add administrators to `Readers` and `Writers` in configtx.yaml",
+        );
+        self.findings
+            .add(subject, finding.with_details(&[error.to_string()]));
+    }
+
+    fn ledger(&mut self, node: &Node, channel: &str) -> LedgerStatus {
+        let ledger = self.observed.ledger(node, channel);
+        let both = ledger.zip(self.observed.channels.get(channel));
+        let lag = both.map(|(ledger, channel)| channel.height.saturating_sub(ledger.height));
+
+        // Orderers that are not consenters fetch blocks only now and then.
+        if let Some(lag @ 1..) = lag.filter(|_| ledger.is_some_and(|it| !it.is_passive)) {
+            let logs = self
+                .commands
+                .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
+            let finding = Cause::Lagging.finding(
+                format!("lags {} behind in `{channel}`", count(lag as usize, "block")),
+                format!("wait if the lag shrinks; otherwise the node cannot fetch or store blocks: see {logs}"),
+            );
+            let details = &self.observed.nodes[&node.key].details;
+            self.findings.add(&node.key, finding.with_details(details));
+        }
+        LedgerStatus {
+            name: node.key.name.clone(),
+            height: ledger.map(|it| it.height),
+            lag,
+        }
+    }
+
+    fn quorum(&mut self, channel: &Channel, config: &Membership) -> Option<Quorum> {
+        let (consenters, needed) = (config.consenters.len(), config.quorum()?);
+        let is_consenter = |node: &&Node| {
+            node.tls_key
+                .as_ref()
+                .is_some_and(|key| config.consenters.contains(key))
+        };
+        let (mut up, mut down) = (Vec::new(), Vec::new());
+        for node in self.desired.members(channel).filter(is_consenter) {
+            match self.observed.ledger(node, &channel.name) {
+                Some(ledger) if ledger.is_passive => {
+                    let logs = self
+                        .commands
+                        .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
+                    let message = format!(
+                        "a consenter of `{}` that does not order its blocks",
+                        channel.name
+                    );
+                    self.findings.add(
+                        &node.key,
+                        Cause::Lagging.finding(
+                            message,
+                            format!("wait until it has caught up, or see {logs}"),
+                        ),
+                    );
+                    down.push(&node.key.name);
+                }
+                Some(ledger) => up.push(ledger),
+                None if self.is_hidden(node) => {}
+                None => down.push(&node.key.name),
+            }
+        }
+        let unknown = consenters.saturating_sub(up.len() + down.len());
+
+        let knows_no_leader = |it: &&Ledger| {
+            it.is_leader == Some(false) && (unknown == 0 || it.has_leader == Some(false))
+        };
+        if up.len() + unknown < needed {
+            let message = format!(
+                "quorum is lost, so no transaction commits: {needed} of {consenters} consenters are needed, but {} down",
+                match down.len() {
+                    1 => "1 is".to_owned(),
+                    down => format!("{down} are"),
+                }
+            );
+            let help = format!("correct the problems of {}", first(5, down.iter()));
+            self.findings
+                .add(&channel.name, Cause::NoQuorum.finding(message, help));
+        } else if config.is_raft() && !up.is_empty() && up.iter().all(knows_no_leader) {
+            let help = "an election takes some seconds; if it takes longer, the orderers' logs say which consenters they cannot reach";
+            self.findings.add(
+                &channel.name,
+                Cause::NoLeader.finding(
+                    "the orderers have no leader, so no transaction commits",
+                    help,
+                ),
+            );
+        }
+        Some(Quorum {
+            consenters,
+            needed,
+            up: up.len(),
+            unknown,
+        })
+    }
+
+    /// Whether the node may be working, although nothing is known about its ledgers.
+    fn is_hidden(&self, node: &Node) -> bool {
+        let ledgers = self.observed.nodes.get(&node.key).map(|it| &it.ledgers);
+        self.observed.hidden.contains_key(&node.key.namespace)
+            || matches!(
+                ledgers,
+                Some(Err(Error::NoRoute(_)
+                    | Error::Credentials(_)
+                    | Error::Denied(_)))
+            )
+    }
+
+    /// One anchor peer is enough for all orgs to find each other.
+    fn anchor_peers(&mut self, channel: &Channel, config: &Membership) {
+        if config.anchor_peers.len() > 1 && config.anchor_peers.values().all(|it| *it == 0) {
+            let message = "no organization has anchor peers, so applications and private data cannot reach the peers of other organizations";
+            let help = format!(
+                "add `AnchorPeers: [{{Host: peer0.<Domain>, Port: 7051}}]` to each organization in configtx.yaml, and run {}",
+                self.commands.apply("flow update")
+            );
+            self.findings
+                .add(&channel.name, Cause::NoAnchorPeers.finding(message, help));
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Problems that Kubernetes shows: other networks, missing workloads, and pods that do not run.
+
+use super::{Cause, Diagnosis, Finding};
+use crate::reconcile::desired::{self, Key};
+use crate::reconcile::observed::{Pod, PodState};
+use fabric_client::Error;
+use std::collections::BTreeSet;
+
+impl Diagnosis<'_> {
+    /// Whether the cluster has this project's network. If not, nothing else is worth reporting.
+    pub(super) fn is_deployed(&mut self) -> bool {
+        let Self {
+            desired,
+            observed,
+            commands,
+            findings,
+        } = self;
+        for (namespace, reason) in &observed.hidden {
+            let help =
+                "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`";
+            let finding = Cause::NoAccess.finding("cannot read this namespace", help);
+            findings.add(
+                namespace,
+                finding.with_details(std::slice::from_ref(reason)),
+            );
+        }
+
+        let orgs = desired.orgs.iter().filter(|it| observed.is_foreign(it));
+        let nodes = observed
+            .nodes
+            .iter()
+            .filter(|(_, it)| matches!(it.ledgers, Err(Error::UnknownAuthority)));
+        let foreign = Vec::from_iter(orgs.map(|it| &it.secret).chain(nodes.map(|it| it.0)));
+        for key in &foreign {
+            let finding = Cause::OtherNetwork.finding(
+                "this namespace contains another project's network: its CAs are not in your `crypto-config`",
+                "select the right project with `-C`, namespace with `-n`, or cluster with `--context`; applying these files here would replace the keys of the running network",
+            );
+            findings.add(&key.namespace, finding);
+        }
+        if !foreign.is_empty() {
+            return false;
+        }
+        if desired
+            .workloads
+            .iter()
+            .any(|it| observed.workloads.contains_key(&it.key))
+        {
+            return true;
+        }
+
+        for namespace in desired.namespaces() {
+            let mut all = observed.workloads.iter();
+            let finding = match all.find(|(key, it)| key.namespace == namespace && it.is_node) {
+                Some((key, other)) => Cause::OtherNetwork.finding(
+                    format!("this namespace has none of your nodes, but another project's network `{}`, with nodes such as `{key}`", other.network),
+                    "select the right project with `-C`, namespace with `-n`, or cluster with `--context`",
+                ),
+                None if observed.hidden.contains_key(namespace) => continue,
+                None => Cause::NotDeployed.finding(
+                    "the network is not deployed in this namespace",
+                    format!("run {}, or select another namespace with `-n`", commands.deploy()),
+                ),
+            };
+            findings.add(&namespace, finding);
+        }
+        false
+    }
+
+    pub(super) fn workloads(&mut self) {
+        for workload in &self.desired.workloads {
+            for finding in self.workload(workload) {
+                self.findings.add(&workload.key, finding);
+            }
+        }
+
+        let known = BTreeSet::from_iter(self.desired.nodes.iter().map(|it| &it.key));
+        for (key, found) in &self.observed.workloads {
+            if found.is_node && found.network == self.desired.name && !known.contains(key) {
+                let help =
+                    "update your files; or remove the node, as `fabkube explain growth` shows";
+                self.findings.add(
+                    key,
+                    Cause::NotInFiles.finding("in the cluster, but not in your files", help),
+                );
+            }
+        }
+    }
+
+    fn workload(&self, desired: &desired::Workload) -> Vec<Finding> {
+        let key = &desired.key;
+        let deploy = || format!("run {}", self.commands.deploy());
+        let found = match self.observed.workloads.get(key) {
+            None if self.observed.hidden.contains_key(&key.namespace) => return Vec::new(),
+            None => return vec![Cause::NotDeployed.finding("not deployed", deploy())],
+            Some(found) => found,
+        };
+        if found.replicas == 0 {
+            let help = format!("if no backup or restore is in progress, {}", deploy());
+            return vec![Cause::NotRunning.finding("scaled to 0 pods", help)];
+        }
+        if found.pods.is_empty() {
+            let events = self.commands.kubectl(&key.namespace, "get events");
+            let finding =
+                Cause::NotRunning.finding("Kubernetes has created no pod", format!("see {events}"));
+            return vec![finding.with_details(found.failure.as_slice())];
+        }
+
+        let is_replaced = |pod: &Pod| pod.state == PodState::Stopping && found.is_ready();
+        let pods = found.pods.iter().filter(|pod| !is_replaced(pod));
+        let mut findings = Vec::from_iter(pods.filter_map(|pod| self.pod(key, pod)));
+        if found.image != desired.image {
+            let message = format!(
+                "deployed with the image `{}`, but your files say `{}`",
+                found.image, desired.image
+            );
+            findings.push(Cause::Outdated.finding(message, deploy()));
+        }
+        findings
+    }
+
+    fn pod(&self, key: &Key, pod: &Pod) -> Option<Finding> {
+        let kubectl = |verb: &str| {
+            self.commands
+                .kubectl(&key.namespace, &format!("{verb} {}", pod.name))
+        };
+        let deploy = self.commands.deploy();
+        let mut finding = match &pod.state {
+            PodState::Ready | PodState::NotReady => {
+                let help = format!("restart the nodes one by one: {}", self.commands.apply("flow roll"));
+                return pod.is_outdated.then(|| Cause::Outdated.finding("the pod still has its old settings", help));
+            }
+            PodState::Starting => Cause::NotRunning.finding("the pod has not started yet", format!("wait, or see {}", kubectl("describe pod"))),
+            PodState::Stopping => {
+                return Some(Cause::NotRunning.finding("the pod is stopping", "wait until Kubernetes has replaced it"));
+            }
+            PodState::Unschedulable => Cause::Unschedulable.finding(
+                "no machine can run the pod",
+                format!("add or label machines; or change `resources`, `nodeSelector` or `podAntiAffinity` in values.yaml, and run {deploy}"),
+            ),
+            PodState::UnboundClaim { claim } => Cause::UnboundClaim.finding(
+                "the pod's volume claim is not bound",
+                format!(
+                    "see {}; `storage.className` in values.yaml must be a class in `kubectl get storageclass`, and `fabkube explain settings` shows how to change it",
+                    self.commands.kubectl(&key.namespace, &format!("describe pvc {claim}"))
+                ),
+            ),
+            PodState::NoImage { image } => Cause::NoImage.finding(
+                format!("cannot pull the image `{image}`"),
+                format!("push or load this image; or correct its name or `image.pullSecrets` in your files, and run {deploy}"),
+            ),
+            PodState::Crashing { container, exit_code } => Cause::Crashing.finding(
+                format!("the container `{container}` crashes with exit code {exit_code}"),
+                format!("correct what its log reports ({}), and run {deploy}", kubectl(&format!("logs -c {container}"))),
+            ),
+            PodState::OutOfMemory { container } => Cause::Crashing.finding(
+                format!("the container `{container}` ran out of memory"),
+                format!("raise its `resources.limits.memory`, and run {deploy}"),
+            ),
+        };
+        if pod.is_outdated {
+            finding.help = format!(
+                "the pod still has its old settings: run {}",
+                kubectl("delete pod")
+            );
+        }
+        Some(finding.with_details(&pod.details))
+    }
+
+    /// Reports running pods that are not ready, unless another finding says why.
+    pub(super) fn unexplained_pods(&mut self) {
+        for desired::Workload { key, .. } in &self.desired.workloads {
+            let mut pods = self
+                .observed
+                .workloads
+                .get(key)
+                .into_iter()
+                .flat_map(|it| &it.pods);
+            if let Some(pod) = pods.find(|pod| pod.state == PodState::NotReady)
+                && !self.findings.has_error(&key.name)
+            {
+                let logs = self
+                    .commands
+                    .kubectl(&key.namespace, &format!("logs {}", pod.name));
+                let checks = self.observed.nodes.get(key).map(|node| &node.details);
+                let details = checks.filter(|it| !it.is_empty()).unwrap_or(&pod.details);
+                let finding = Cause::NotReady.finding(
+                    "the pod runs, but is not ready",
+                    format!("wait, or see {logs}"),
+                );
+                self.findings.add(key, finding.with_details(details));
+            }
+        }
+    }
+}
