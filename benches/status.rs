@@ -1,0 +1,64 @@
+//! `cargo bench --bench status` measures `status` for the running, healthy network of the project in
+//! `FABKUBE_BENCH_PROJECT`. In turn, `kubectl exec … peer` asks each peer for its version, channels
+//! and heights, which is only a part of what `status` asks.
+
+#![allow(clippy::unwrap_used, clippy::print_stdout)]
+
+mod shared;
+
+use serde_json::Value;
+use shared::{beside, figures, seconds};
+use std::process::Command;
+
+fn main() {
+    let Some(project) = std::env::var_os("FABKUBE_BENCH_PROJECT") else {
+        return println!("status: skipped, because FABKUBE_BENCH_PROJECT is not set");
+    };
+    let mut status = Command::new(env!("CARGO_BIN_EXE_fabkube"));
+    status.args(["status", "-o", "json", "-C"]).arg(project);
+    let mut questions =
+        questions(&serde_json::from_slice(&status.output().unwrap().stdout).unwrap());
+
+    let pair = |_| {
+        (
+            seconds(&mut status),
+            questions.iter_mut().map(seconds).sum::<f64>(),
+        )
+    };
+    let (ours, theirs): (Vec<f64>, Vec<f64>) = (0..shared::runs()).map(pair).unzip();
+    println!(
+        "status {}{}",
+        figures(&ours),
+        beside(&ours, "kubectl exec", &theirs)
+    );
+}
+
+fn questions(status: &Value) -> Vec<Command> {
+    let list = |value: &Value| value.as_array().unwrap().clone();
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let mut commands = Vec::new();
+    for peer in list(&status["nodes"])
+        .iter()
+        .filter(|it| it["role"] == "peer")
+    {
+        let mut ask = |question: &str| {
+            let (namespace, name) = (text(&peer["namespace"]), text(&peer["name"]));
+            let mut command = Command::new("kubectl");
+            command.args(
+                format!("exec -n {namespace} {name}-0 -c peer -- peer {question}").split(' '),
+            );
+            commands.push(command);
+        };
+        ask("version");
+        ask("channel list");
+        for channel in list(&status["channels"]) {
+            if list(&channel["nodes"])
+                .iter()
+                .any(|it| it["name"] == peer["name"])
+            {
+                ask(&format!("channel getinfo -c {}", text(&channel["name"])));
+            }
+        }
+    }
+    commands
+}
