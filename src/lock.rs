@@ -161,6 +161,22 @@ impl Lock {
         self.chaincodes.keys().filter_map(|key| key.split_once('/'))
     }
 
+    /// The first server of an org for one version of a chaincode, with its key. `org` is the org's
+    /// folder. All these servers have the same package.
+    pub fn server(
+        &self,
+        namespace: &str,
+        org: &str,
+        chaincode: &str,
+        version: &str,
+    ) -> Option<(&String, &ServerLock)> {
+        let prefix = Self::deployed_key(namespace, "");
+        self.chaincodes.iter().find(|(key, known)| {
+            key.starts_with(&prefix)
+                && (&*known.org, &*known.chaincode, &*known.version) == (org, chaincode, version)
+        })
+    }
+
     /// The key of a chaincode server or a deployed org.
     pub fn deployed_key(namespace: &str, name: &str) -> String {
         format!("{namespace}/{name}")

@@ -5,7 +5,7 @@ use super::source;
 use crate::crypto::PublicMaterial;
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::lock::{self, Lock, ServerLock};
-use crate::network::{Chaincode, ChaincodeServer, Content, Network};
+use crate::network::{Chaincode, ChaincodeServer, Content, Network, Org};
 use std::collections::BTreeMap;
 
 /// How many hex digits of a package ID become the revision.
@@ -26,21 +26,31 @@ impl PackageIds {
     /// Gives a new revision to the servers in `lock` whose package has changed, and returns whether
     /// there are any. A server answers for only one package, and a peer that waits for a missing
     /// server commits no blocks. So the new package needs a server with another name.
-    pub fn revise(&self, lock: &mut Lock) -> bool {
-        let mut revisions = BTreeMap::new();
-        for ((namespace, name), id) in &self.0 {
-            let known = lock.chaincodes.get(&Lock::deployed_key(namespace, name));
-            if let Some(known) = known.filter(|known| known.package != *id) {
-                revisions.insert(known.package.clone(), &id[id.len() - REVISION_DIGITS..]);
+    ///
+    /// A later version with indexes has a revision from the start: the lock file does not know the
+    /// servers of `render --frozen`, nor those of a version that is being restored.
+    pub fn revise(&self, network: &Network, lock: &mut Lock) -> bool {
+        let before = lock.clone();
+        for org in &network.orgs {
+            let is_deployed = before
+                .deployed
+                .contains_key(&Lock::deployed_key(&org.namespace, &org.name));
+            for server in &org.chaincodes {
+                let mut new = self.entry(org, server);
+                let key = Lock::deployed_key(&server.namespace, &server.name);
+                let (key, is_revised) =
+                    match before.server(&org.namespace, &new.org, &new.chaincode, &new.version) {
+                        Some((key, known)) => (key.clone(), known.package != new.package),
+                        None => (key, is_deployed && has_indexes(network, server)),
+                    };
+                if is_revised {
+                    new.revision =
+                        new.package[new.package.len().saturating_sub(REVISION_DIGITS)..].to_owned();
+                    lock.chaincodes.insert(key, new);
+                }
             }
         }
-
-        for known in lock.chaincodes.values_mut() {
-            if let Some(revision) = revisions.get(&known.package) {
-                known.revision = (*revision).to_owned();
-            }
-        }
-        !revisions.is_empty()
+        *lock != before
     }
 
     /// Replaces the servers of this deployment in the lock file.
@@ -48,20 +58,33 @@ impl PackageIds {
         lock.chaincodes.retain(|key, _| !network.has_key(key));
         for org in &network.orgs {
             for server in &org.chaincodes {
-                let known = ServerLock {
-                    org: lock::key(&org.dir()),
-                    chaincode: server.chaincode.clone(),
-                    version: server.version.clone(),
-                    revision: server.revision.clone(),
-                    image: server.image.reference.clone(),
-                    package: self.of(server).unwrap_or_default().to_owned(),
-                    tls: server.tls.is_some(),
-                };
-                lock.chaincodes
-                    .insert(Lock::deployed_key(&server.namespace, &server.name), known);
+                let key = Lock::deployed_key(&server.namespace, &server.name);
+                lock.chaincodes.insert(key, self.entry(org, server));
             }
         }
     }
+
+    fn entry(&self, org: &Org, server: &ChaincodeServer) -> ServerLock {
+        ServerLock {
+            org: lock::key(&org.dir()),
+            chaincode: server.chaincode.clone(),
+            version: server.version.clone(),
+            revision: server.revision.clone(),
+            image: server.image.reference.clone(),
+            package: self.of(server).unwrap_or_default().to_owned(),
+            tls: server.tls.is_some(),
+        }
+    }
+}
+
+fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
+    let is_its = |it: &&Chaincode| it.name == server.chaincode && it.version == server.version;
+    let mut installs = network
+        .chaincodes
+        .iter()
+        .filter(is_its)
+        .flat_map(|it| &it.installs);
+    installs.any(|it| it.content.indexes().is_some())
 }
 
 /// Packs the chaincodes of all servers, only for their IDs. Servers with TLS need `public`.

@@ -5,6 +5,7 @@ use crate::diag::Place;
 use crate::input::choices::Language;
 use crate::yaml::{Spanned, Value};
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// A chaincode in one version.
@@ -145,6 +146,8 @@ pub struct ChaincodeServer {
     /// Called `<org>-cc-<name>-<version>`.
     #[serde(flatten)]
     pub workload: Workload,
+    /// For all its objects.
+    pub annotations: BTreeMap<String, String>,
     pub chaincode: String,
     pub version: String,
     /// The suffix of its name if the package has changed within this version, otherwise empty.

@@ -68,7 +68,7 @@ pub fn packages(
 /// Gives a new revision to the servers in `lock` whose package has changed, and returns whether
 /// there are any. The network must then be resolved again.
 pub(super) fn revise(project: &Project, network: &Network, lock: &mut Lock) -> Result<bool, Stop> {
-    if lock.chaincodes.is_empty() {
+    if lock.deployed.is_empty() || network.chaincodes.is_empty() {
         return Ok(false);
     }
 
@@ -86,7 +86,7 @@ pub(super) fn revise(project: &Project, network: &Network, lock: &mut Lock) -> R
     });
     match ids {
         Err(Stop::Reported) => Ok(false),
-        ids => Ok(ids?.revise(lock)),
+        ids => Ok(ids?.revise(network, lock)),
     }
 }
 

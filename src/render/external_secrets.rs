@@ -27,13 +27,18 @@ pub fn replace(
 fn external(secret: &Object, settings: &ExternalSecrets) -> Result<Object, String> {
     let data = secret.value();
     let labels = data.get("metadata").and_then(|data| data.get("labels"));
+    let annotations = data
+        .get("metadata")
+        .and_then(|data| data.get("annotations"));
+    let mut annotations = json!(annotations.and_then(Value::as_mapping));
+    // The operator reads the store again when this changes.
+    annotations["checksum/data"] = json!(hex::encode(Sha256::digest(secret.text())));
     let external = json!({
         "apiVersion": "external-secrets.io/v1",
         "kind": "ExternalSecret",
         "metadata": {
             "name": secret.name, "namespace": secret.namespace, "labels": labels,
-            // The operator reads the store again when this changes.
-            "annotations": { "checksum/data": hex::encode(Sha256::digest(secret.text())) },
+            "annotations": annotations,
         },
         "spec": {
             "secretStoreRef": { "name": settings.store, "kind": settings.kind },

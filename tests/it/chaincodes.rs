@@ -110,6 +110,24 @@ fn a_changed_package_gets_a_new_server() {
     expect_new_servers();
 }
 
+#[test]
+fn a_version_that_is_not_in_the_lock_file_also_keeps_its_server() {
+    let project = with(BASIC, "");
+    project.run(&["render"]).ok();
+    project.replace("network.yaml", BASIC, NEXT);
+    let servers = |args: &[&str]| deployments(&parsed(&project.run(args).ok().stdout));
+    let before = servers(&["render", "--frozen"]);
+
+    project.write(
+        "cc/META-INF/statedb/couchdb/indexes/a.json",
+        r#"{"index": {"fields": ["a"]}}"#,
+    );
+    project.replace("network.yaml", "name: basic,", "name: basic, path: cc,");
+    let after = servers(&["render", "--frozen"]);
+    assert_ne!(before, after);
+    assert_eq!(servers(&["render"]), after);
+}
+
 /// The manifest of a server's Deployment.
 fn server(project: &Project, name: &str) -> String {
     let objects = render(project, &["-f", "values.yaml", "-f", "own.yaml"]);

@@ -28,7 +28,7 @@ pub fn dind(cx: &Context<'_>, org: &OrgDraft, own: &DindSettings) -> Docker {
     }
     let dind = Dind {
         image: settings::image(cx, &own.image, cx.version.docker_tag()),
-        resources: settings::resources(&own.resources),
+        resources: settings::resources(cx, &own.resources),
         storage: given(&own.storage.size).then(|| settings::storage(cx, &own.storage)),
     };
     Docker {

@@ -14,7 +14,7 @@ mod servers;
 use crate::diag::{Code, Problem, names_or};
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
-use crate::lock::{self, Lock};
+use crate::lock;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
@@ -81,11 +81,7 @@ pub fn build(
 /// The revision of an org's servers for one version of a chaincode, from the lock file.
 fn revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> &'a str {
     let folder = lock::key(&org.kind.dir(&org.domain));
-    let namespace = Lock::deployed_key(&org.namespace, "");
-    let found = cx.lock.chaincodes.iter().find(|(key, known)| {
-        key.starts_with(&namespace)
-            && (&*known.org, &*known.chaincode, &*known.version) == (&*folder, name, version)
-    });
+    let found = cx.lock.server(&org.namespace, &folder, name, version);
     found.map_or("", |(_, known)| &known.revision)
 }
 

@@ -14,6 +14,7 @@ use crate::network::{
     Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image, OrgId, Reach, names,
 };
 use crate::yaml::Spanned;
+use std::collections::BTreeMap;
 
 /// The variables with the package ID, as Fabric's Go samples and its libraries for Java and Node call them.
 const OF_PACKAGE: [&str; 3] = [
@@ -30,6 +31,14 @@ const LOGGING: [(&str, &str); 3] = [
         "format",
         "%{color}%{time:2006-01-02 15:04:05.000 MST} [%{module}] %{shortfunc} -> %{level:.4s} %{id:03x}%{color:reset} %{message}",
     ),
+];
+
+/// Stops Argo CD, Helm and Flux from deleting a server that is no longer rendered: channels use it
+/// until its successor is approved.
+const KEEP: [(&str, &str); 3] = [
+    ("argocd.argoproj.io/sync-options", "Prune=false"),
+    ("helm.sh/resource-policy", "keep"),
+    ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 ];
 
 /// Where a server's TLS key and certificate are mounted.
@@ -154,8 +163,18 @@ impl Servers<'_> {
             }),
             ..pod::Base::new(labels, self.image.clone())
         };
+        let mut workload = pod::workload(self.cx, &name, &org.namespace, of_pod, base);
+        let annotations =
+            BTreeMap::from(KEEP.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        let of_account = &mut workload.template.pod.service_account_annotations;
+        *of_account = annotations
+            .clone()
+            .into_iter()
+            .chain(of_account.clone())
+            .collect();
         ChaincodeServer {
-            workload: pod::workload(self.cx, &name, &org.namespace, of_pod, base),
+            workload,
+            annotations,
             chaincode: self.chaincode.name.clone(),
             version: self.chaincode.version.clone(),
             revision: revision.to_owned(),
@@ -184,8 +203,11 @@ impl Servers<'_> {
         env.extend(self.logging_env(org));
         for level in [&own.extra_env, &self.entry.extra_env] {
             for variable in pod::env(self.cx, level, &reserved) {
-                env.retain(|known| known.name != variable.name);
-                env.push(variable);
+                // In place, because later variables can refer to it.
+                match env.iter_mut().find(|known| known.name == variable.name) {
+                    Some(known) => *known = variable,
+                    None => env.push(variable),
+                }
             }
         }
         env

@@ -119,7 +119,7 @@ fn of_chaincodes(cx: &Context<'_>, orgs: &[Org], known: &[Namespace]) -> Vec<Nam
     }
     let limits = Limits {
         name: names::chaincodes_of_k8s(&cx.network),
-        resources: settings::resources(&cx.inputs.values.settings.chaincode.resources),
+        resources: settings::resources(cx, &cx.inputs.values.settings.chaincode.resources),
     };
     let of_jobs = |name: &str| Namespace {
         limits: Some(limits.clone()),

@@ -88,7 +88,7 @@ pub fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> Po
         labels: base.labels,
         image: base.image,
         pull_secrets: settings::pull_secrets(cx),
-        resources: settings::resources(&settings.resources),
+        resources: settings::resources(cx, &settings.resources),
         node_selector: texts(&settings.node_selector),
         tolerations: settings::tolerations(&settings.tolerations),
     }

@@ -10,6 +10,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::{FabricVersion, Image, Resources, Storage, Toleration, addresses, names};
 use crate::yaml::{Choice, Ordered, Spanned, Variants};
+use std::collections::BTreeMap;
 
 /// Reports a required setting that is empty.
 pub fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
@@ -243,7 +244,32 @@ pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
 }
 
 /// Requests and limits.
-pub fn resources(settings: &ResourceSettings) -> Resources {
+pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
+    // Requests and limits can come from different levels. The last entry for a resource wins.
+    let requests = BTreeMap::from_iter(
+        settings
+            .requests
+            .iter()
+            .map(|(name, it)| (name.as_str(), it)),
+    );
+    for (name, request) in requests {
+        if let Some((_, limit)) = settings.limits.iter().rfind(|it| it.0.value == name)
+            && quantity(request)
+                .zip(quantity(limit))
+                .is_some_and(|(request, limit)| request > limit)
+        {
+            let message = format!(
+                "the request of `{request}` for `{name}` is above its limit of `{limit}`, so Kubernetes refuses the pod"
+            );
+            let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
+            cx.report(
+                Problem::new(Code::FK0774, message)
+                    .at(&request.place)
+                    .at(&limit.place)
+                    .help(help),
+            );
+        }
+    }
     Resources {
         requests: pod::texts(&settings.requests),
         limits: pod::texts(&settings.limits),

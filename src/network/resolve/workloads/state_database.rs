@@ -40,7 +40,7 @@ pub fn state_database(
             secret: secret.to_owned(),
             port: port::COUCHDB,
             storage: settings::storage(cx, &couchdb.storage),
-            resources: settings::resources(&couchdb.resources),
+            resources: settings::resources(cx, &couchdb.resources),
         }),
     }
 }

@@ -15,5 +15,6 @@ metadata:
     org: org1
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
 automountServiceAccountToken: false

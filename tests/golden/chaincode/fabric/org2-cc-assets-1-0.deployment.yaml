@@ -15,6 +15,7 @@ metadata:
     org: org2
   annotations:
     argocd.argoproj.io/sync-options: Prune=false
+    helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   replicas: 1
