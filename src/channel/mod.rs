@@ -17,6 +17,7 @@ pub use config::orgs::KnownRoots;
 pub use config::policy::endorsement;
 pub use config::update_file::Wrapping;
 pub use encode::creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time};
+pub use encode::definition::definition;
 pub use encode::deployment::deployment;
 pub use encode::genesis::genesis_block;
 pub use encode::input::{Encoding, Hosts};

@@ -5,7 +5,6 @@ use fabric_client::{Connection, Dialer, Error};
 use futures_util::future::BoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
-use kube::client::UpgradeConnectionError::ProtocolSwitch;
 use std::sync::Arc;
 
 /// Opens a port-forward for each connection, so it also reaches a pod that was replaced.
@@ -44,19 +43,17 @@ impl Dialer for Forward {
 
 impl Forward {
     fn error(&self, error: kube::Error) -> Error {
-        let kube::Error::UpgradeConnection(ProtocolSwitch(status)) = error else {
-            return Error::NoRoute(self.cluster.error(error).to_string());
-        };
         let pod = format!(
             "`{}/{}`",
             self.pods.namespace().unwrap_or_default(),
             self.pod
         );
-        Error::NoRoute(match status.as_u16() {
-            401 => "the cluster does not accept the credentials in your kubeconfig".to_owned(),
-            403 => format!("no permission to `get` and `create` `pods/portforward` for {pod}"),
-            404 => format!("the pod {pod} does not run"),
-            _ => format!("the cluster refuses a port-forward to {pod}: {status}"),
+        Error::NoRoute(match error {
+            kube::Error::Api(status) if status.code == 403 => {
+                format!("no permission to `get` and `create` `pods/portforward` for {pod}")
+            }
+            kube::Error::Api(status) if status.code == 404 => format!("the pod {pod} does not run"),
+            error => self.cluster.error(error).to_string(),
         })
     }
 }

@@ -9,11 +9,13 @@ use crate::reconcile::desired::Key;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kube::api::{GetParams, ListParams};
+use kube::client::AuthError;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::core::Request;
 use kube::{Client, Config};
 use serde::de::DeserializeOwned;
 use std::env;
+use std::io::IsTerminal;
 use std::time::Duration;
 
 /// The limit for each request to Kubernetes, and for each question to a node.
@@ -91,7 +93,7 @@ impl Cluster {
         Ok(Self {
             context,
             server: config.cluster_url.to_string(),
-            client: Client::try_from(config).map_err(|error| Error::Login(error.to_string()))?,
+            client: log_in(config).await?,
         })
     }
 
@@ -135,7 +137,9 @@ impl Cluster {
                 403 => Error::Forbidden(status.message),
                 code => unexpected(format!("{:.200} (status {code})", status.message)),
             },
-            kube::Error::Auth(error) => Error::Login(error.to_string()),
+            // Tokens are renewed within the client's stack of services.
+            kube::Error::Service(error) if error.is::<AuthError>() => login_error(&*error),
+            kube::Error::Auth(error) => login_error(&error),
             error => {
                 let causes =
                     std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());
@@ -150,6 +154,41 @@ impl Cluster {
             reason,
         }
     }
+}
+
+/// Runs the exec plug-in, if there is one. In a terminal, it may wait for the user.
+async fn log_in(config: Config) -> Result<Client, Error> {
+    let limit = DEADLINE
+        * if std::io::stdin().is_terminal() {
+            30
+        } else {
+            2
+        };
+    let client = tokio::task::spawn_blocking(|| {
+        Client::try_from(config).map_err(|error| match &error {
+            kube::Error::Auth(error) => login_error(error),
+            error => login_error(error),
+        })
+    });
+    match tokio::time::timeout(limit, client).await {
+        Ok(client) => client.map_err(unexpected)?,
+        Err(_) => Err(Error::Login(format!(
+            "the exec plug-in did not end within {limit:?}"
+        ))),
+    }
+}
+
+/// kube's own texts contain the arguments, the variables and the output of exec plug-ins.
+fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
+    Error::Login(match error.downcast_ref() {
+        Some(AuthError::AuthExecRun { out, .. }) => {
+            format!("the exec plug-in failed ({})", out.status)
+        }
+        Some(AuthError::AuthExecParse(_)) => {
+            "the exec plug-in printed no valid credentials".to_owned()
+        }
+        _ => error.to_string(),
+    })
 }
 
 /// Like kubectl, but unlike [`Kubeconfig::read`], this skips files that do not exist.

@@ -55,27 +55,13 @@ pub(super) struct Source<'a> {
 impl Caller {
     /// One block.
     pub async fn block(&self, position: Position) -> Result<Block, Failure> {
-        let Source {
-            node,
-            height,
-            blocks,
-            ..
-        } = self.source().await?;
-        match position {
-            Position::Number(number) if number >= height => {
-                Err(at(node)(Error::NotFound(format!(
-                    "block {number} does not exist: the newest block of `{}` is {}",
-                    self.channel,
-                    height.saturating_sub(1)
-                ))))
-            }
-            _ => blocks.get(position).await.map_err(at(node)),
-        }
+        let Source { node, blocks, .. } = self.source(Some(position)).await?;
+        blocks.get(position).await.map_err(at(node))
     }
 
     /// The number of blocks in the channel.
     pub async fn height(&self) -> Result<u64, Failure> {
-        Ok(self.source().await?.height)
+        Ok(self.source(None).await?.height)
     }
 
     /// Passes on each block in a range once, in order, and waits for those that do not exist yet.
@@ -86,10 +72,13 @@ impl Caller {
         mut each: impl FnMut(&Block) -> Result<(), E>,
     ) -> Result<(), E> {
         let mut seen = Instant::now();
+        let mut missing = None;
         while !range.is_empty() {
-            let source = match self.source().await {
+            let source = match self.source(missing).await {
                 Ok(source) => source,
-                Err(failure) if seen.elapsed() > OUTAGE => return Err(failure.into()),
+                Err(failure) if missing.is_some() || seen.elapsed() > OUTAGE => {
+                    return Err(failure.into());
+                }
                 Err(_) => {
                     tokio::time::sleep(PAUSE).await;
                     continue;
@@ -106,6 +95,10 @@ impl Caller {
                     Ok(block) => {
                         each(&block)?;
                         range.start += 1;
+                        missing = None;
+                    }
+                    Err(Error::NotFound(_)) if missing.is_none() => {
+                        missing = Some(Position::Number(range.start))
                     }
                     // The channel is idle, or the node is frozen. The next round finds out.
                     Err(Error::Timeout(_)) if range.start >= source.height => {}
@@ -121,13 +114,14 @@ impl Caller {
         Ok(())
     }
 
-    /// The org's node with the highest ledger, among those that answer promptly.
-    pub(super) async fn source(&self) -> Result<Source<'_>, Failure> {
+    /// The org's node with the highest ledger, among those that answer promptly and have the
+    /// `needed` block. A peer that has started from a snapshot lacks older blocks.
+    pub(super) async fn source(&self, needed: Option<Position>) -> Result<Source<'_>, Failure> {
         let org = self.live.network.org(self.org);
         let answers = org
             .nodes
             .iter()
-            .map(|node| async move { self.ask(node).await.map_err(at(node)) });
+            .map(|node| async move { self.ask(node, needed).await.map_err(at(node)) });
         let mut answers = FuturesUnordered::from_iter(answers);
 
         let mut failure = Failure {
@@ -152,7 +146,11 @@ impl Caller {
         Ok(best)
     }
 
-    async fn ask<'a>(&self, node: &'a Node) -> fabric_client::Result<Source<'a>> {
+    async fn ask<'a>(
+        &self,
+        node: &'a Node,
+        needed: Option<Position>,
+    ) -> fabric_client::Result<Source<'a>> {
         let (height, blocks, peer) = match node.role {
             Role::Peer => {
                 let peer = self.live.peer(node, &self.user)?;
@@ -172,6 +170,15 @@ impl Caller {
             Error::NotFound(_) => Error::NotFound(format!("it has not joined `{}`", self.channel)),
             error => error,
         })?;
+        if let Some(position) = needed
+            && let Err(Error::NotFound(_)) = blocks.get(position).await
+        {
+            let newest = height.saturating_sub(1);
+            return Err(Error::NotFound(match position {
+                Position::Number(number) if number > newest => format!("block {number} does not exist: the newest block of `{}` is {newest}", self.channel),
+                _ => "it has started from a snapshot, and lacks older blocks; ask the orderers with `--org`".to_owned(),
+            }));
+        }
         Ok(Source {
             node,
             height,

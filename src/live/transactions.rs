@@ -97,7 +97,7 @@ impl Caller {
     async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, Failure> {
         let Source {
             node, height, peer, ..
-        } = self.source().await?;
+        } = self.source(None).await?;
         let peer = peer
             .ok_or_else(|| at(node)(Error::Unsupported("orderers run no chaincodes".to_owned())))?;
         Ok(Gateway {
@@ -167,6 +167,10 @@ impl Caller {
         };
         layouts.sort_by_key(others);
         if !invocation.transient.is_empty() {
+            if layouts.len() > 1 && others(&layouts[0]) > 0 {
+                let reason = "the policy lets several other organizations endorse, and only the gateway of Fabric 2.4 or later knows which may see the transient data";
+                return Err(at(gateway.node)(Error::Unsupported(reason.to_owned())));
+            }
             layouts.truncate(1);
         }
 
@@ -219,26 +223,24 @@ impl Caller {
         Ok(answers)
     }
 
-    /// Tries the next orderer only if the last one certainly did not accept the transaction.
+    /// Sends the transaction to the first orderer that works, and to no other.
     async fn broadcast(&self, transaction: &Transaction, peer: &Node) -> Result<(), Failure> {
         let reason = "the orderers belong to other companies, and fabkube reaches them only through the gateway of Fabric 2.4 or later";
         let mut failure = at(peer)(Error::Unsupported(reason.to_owned()));
         for node in self.nodes(Role::Orderer) {
             let orderer = self.live.orderer(node, &self.user).map_err(at(node))?;
-            let error = match orderer
-                .blocks(&self.channel)
-                .get(fabric_client::Position::Newest)
-                .await
-            {
-                Ok(_) | Err(Error::Denied(_)) => {
-                    match orderer.broadcast(&transaction.envelope).await {
-                        Err(error @ Error::Unavailable(_)) => error,
-                        sent => return sent.map_err(at(node)),
-                    }
+            match orderer.blocks(&self.channel).is_served().await {
+                Ok(true) | Err(Error::Denied(_)) => {
+                    return orderer
+                        .broadcast(&transaction.envelope)
+                        .await
+                        .map_err(at(node));
                 }
-                Err(error) => error,
-            };
-            failure = at(node)(Error::Refused(error.to_string()));
+                Ok(false) => {
+                    failure = at(node)(Error::Refused("it cannot order blocks now".to_owned()))
+                }
+                Err(error) => failure = at(node)(Error::Refused(error.to_string())),
+            }
         }
         Err(failure)
     }

@@ -82,6 +82,13 @@ pub struct Collection {
     /// `None` if the user did not decide.
     #[serde(skip)]
     pub member_only_read: Option<bool>,
+    pub member_only_write: bool,
+    /// To how many other peers an endorser sends the data.
+    pub max_peers: i32,
+    /// After how many blocks the data is deleted; 0 keeps it.
+    pub block_to_live: u64,
+    /// `None`: the policy of the chaincode.
+    pub endorsement: Option<Endorsement>,
     /// Where the user wrote it.
     #[serde(skip)]
     pub place: Place,

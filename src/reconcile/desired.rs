@@ -3,6 +3,7 @@
 use crate::crypto::{EntryRole, Usage, Wallet};
 use crate::network::flow::chaincodes::{Defined, defined, is_installed};
 use crate::network::{self, Beginning, Lifecycle, Network, OrgId, Role};
+use fabric_client::proto::rpc::lifecycle::Definition;
 use std::collections::BTreeSet;
 use std::fmt;
 use time::OffsetDateTime;
@@ -75,6 +76,8 @@ pub struct Node {
 #[derive(Clone, Debug)]
 pub struct Channel {
     pub name: String,
+    /// Those of this project.
+    pub consenters: Vec<Key>,
     pub chaincodes: Vec<Chaincode>,
 }
 
@@ -82,9 +85,8 @@ pub struct Channel {
 #[derive(Clone, Debug)]
 pub struct Chaincode {
     pub name: String,
-    pub version: String,
-    /// `None` if fabkube counts.
-    pub sequence: Option<u64>,
+    /// Its sequence is 0 if fabkube counts.
+    pub definition: Definition,
     pub lifecycle: Lifecycle,
     /// The MSP IDs of the orgs whose peers run it.
     pub orgs: Vec<String>,
@@ -131,6 +133,9 @@ impl Desired {
         );
         let channels = network.channels.iter().map(|channel| Channel {
             name: channel.name.clone(),
+            consenters: (channel.config.consenters().iter())
+                .filter_map(|it| Some(Key::from(&network.node(it.node()?).workload)))
+                .collect(),
             chaincodes: (defined(&installed, Some(&channel.name)).into_iter())
                 .filter(|it| {
                     it.chaincode.lifecycle == Lifecycle::Instantiation
@@ -210,8 +215,7 @@ fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chain
         .filter(|it| it.chaincode == chaincode.name && it.version == chaincode.version);
     Chaincode {
         name: chaincode.name.clone(),
-        version: chaincode.version.clone(),
-        sequence: chaincode.sequence,
+        definition: crate::channel::definition(chaincode, of),
         lifecycle: chaincode.lifecycle,
         orgs: orgs().map(|org| org.msp_id.clone()).collect(),
         servers: servers.map(|it| Key::from(&it.workload)).collect(),

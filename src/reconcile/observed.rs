@@ -2,6 +2,7 @@
 
 use super::desired::{self, Key};
 use fabric_client::Approvals;
+use fabric_client::proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A fact, or why it is unknown.
@@ -118,7 +119,7 @@ pub struct Ledger {
     pub height: u64,
     /// `None` without metrics, and for nodes that take no part in Raft or BFT.
     pub is_leader: Option<bool>,
-    /// Whether a Raft consenter knows a leader, if it reports that.
+    /// Whether an orderer knows a leader. Only Raft consenters ever deny it.
     pub has_leader: Option<bool>,
     /// Whether an orderer says that it does not order this channel.
     pub is_passive: bool,
@@ -162,12 +163,64 @@ pub struct Definition {
     /// Fabric 1.4 has neither sequences nor approvals.
     pub sequence: Option<u64>,
     pub approvals: Approvals,
+    /// All its fields; `None` in Fabric 1.4.
+    #[serde(skip)]
+    pub content: Option<lifecycle::Definition>,
 }
 
 impl Definition {
-    /// Whether it has the version in the files, and at least their sequence.
+    /// From a peer's answers.
+    pub fn new(content: lifecycle::Definition, approvals: Approvals) -> Self {
+        Self {
+            version: content.version.clone(),
+            sequence: content.sequence.try_into().ok(),
+            approvals,
+            content: Some(content),
+        }
+    }
+
+    /// The first key of network.yaml in which it differs from the files.
+    pub fn difference(&self, desired: &desired::Chaincode) -> Option<&'static str> {
+        let wanted = &desired.definition;
+        if self.version != wanted.version {
+            return Some("version");
+        }
+
+        let found = self.content.as_ref()?;
+        let collections = |of: &lifecycle::Definition| {
+            let all = of
+                .collections
+                .clone()
+                .unwrap_or_default()
+                .config
+                .into_iter();
+            BTreeMap::from_iter(
+                all.filter_map(|it| it.static_collection_config)
+                    .map(|it| (it.name.clone(), it)),
+            )
+        };
+        let differences = [
+            ("sequence", found.sequence < wanted.sequence),
+            (
+                "policy",
+                found.validation_parameter != wanted.validation_parameter,
+            ),
+            ("collections", collections(found) != collections(wanted)),
+            ("initRequired", found.init_required != wanted.init_required),
+            (
+                "endorsementPlugin",
+                found.endorsement_plugin != wanted.endorsement_plugin,
+            ),
+            (
+                "validationPlugin",
+                found.validation_plugin != wanted.validation_plugin,
+            ),
+        ];
+        differences.iter().find(|it| it.1).map(|it| it.0)
+    }
+
+    /// Whether it is the definition in the files.
     pub fn is(&self, desired: &desired::Chaincode) -> bool {
-        self.version == desired.version
-            && (self.sequence.is_none() || self.sequence >= desired.sequence)
+        self.difference(desired).is_none()
     }
 }

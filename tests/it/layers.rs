@@ -344,6 +344,7 @@ const CHANNEL: &[&str] = &[
     "encode::genesis",
     "encode::creation",
     "encode::organization",
+    "encode::definition",
     "encode::deployment",
     "encode::compatibility",
     "encode::preflight",

@@ -52,6 +52,7 @@ mod namespaces;
 mod network_policies;
 mod nulls;
 mod networks;
+mod live;
 mod messages;
 mod node_ous;
 mod node_ports;

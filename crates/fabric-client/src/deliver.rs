@@ -16,8 +16,9 @@ const HEADER_TYPE_SEEK: i32 = 5;
 /// `SeekInfo.SeekBehavior`.
 const BLOCK_UNTIL_READY: i32 = 0;
 const FAIL_IF_NOT_READY: i32 = 1;
-/// `SeekInfo.SeekErrorResponse`: orderers also answer while they have no leader.
+/// `SeekInfo.SeekErrorResponse`: whether orderers also answer while they have no leader.
 const BEST_EFFORT: i32 = 1;
+const STRICT: i32 = 0;
 
 /// A block in a ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,9 +55,9 @@ impl Blocks {
             let position = match position {
                 Position::Newest => newest,
                 Position::Number(number) => at(number),
-                Position::Config => at(self.one(newest).await?.last_config()?),
+                Position::Config => at(self.one(only(newest)).await?.last_config()?),
             };
-            self.one(position).await
+            self.one(only(position)).await
         };
         self.grpc.in_time(call).await
     }
@@ -94,29 +95,33 @@ impl Blocks {
         self.grpc.in_time(call).await
     }
 
-    async fn one(&self, position: SeekPosition) -> Result<Block> {
-        let mut answers = self
-            .seek(position.clone(), position, FAIL_IF_NOT_READY)
-            .await?;
-        required(next(&mut answers).await?.block, "block")
+    /// Whether the node serves the channel. Orderers stop when they have lost their Raft leader or
+    /// their Kafka brokers.
+    pub async fn is_served(&self) -> Result<bool> {
+        let seek = SeekInfo {
+            error_response: STRICT,
+            ..only(at(0))
+        };
+        match self.grpc.in_time(self.one(seek)).await {
+            Err(Error::Unavailable(_)) => Ok(false),
+            block => block.map(|_| true),
+        }
+    }
+
+    async fn one(&self, seek: SeekInfo) -> Result<Block> {
+        required(next(&mut self.seek(seek).await?).await?.block, "block")
     }
 
     async fn seek_from(&self, first: u64) -> Result<Streaming<DeliverResponse>> {
-        self.seek(at(first), at(u64::MAX), BLOCK_UNTIL_READY).await
+        self.seek(SeekInfo {
+            stop: Some(at(u64::MAX)),
+            behavior: BLOCK_UNTIL_READY,
+            ..only(at(first))
+        })
+        .await
     }
 
-    async fn seek(
-        &self,
-        start: SeekPosition,
-        stop: SeekPosition,
-        behavior: i32,
-    ) -> Result<Streaming<DeliverResponse>> {
-        let seek = SeekInfo {
-            start: Some(start),
-            stop: Some(stop),
-            behavior,
-            error_response: BEST_EFFORT,
-        };
+    async fn seek(&self, seek: SeekInfo) -> Result<Streaming<DeliverResponse>> {
         let channel = ChannelHeader {
             tls_cert_hash: self.grpc.endpoint.certificate_hash(),
             ..channel_header(HEADER_TYPE_SEEK, &self.channel)
@@ -131,6 +136,15 @@ impl Blocks {
         self.grpc
             .open(self.method, signed(&*self.signer, &payload)?)
             .await
+    }
+}
+
+fn only(position: SeekPosition) -> SeekInfo {
+    SeekInfo {
+        start: Some(position.clone()),
+        stop: Some(position),
+        behavior: FAIL_IF_NOT_READY,
+        error_response: BEST_EFFORT,
     }
 }
 

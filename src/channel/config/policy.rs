@@ -39,6 +39,11 @@ fn of_signatures(policy: &SignaturePolicyEnvelope) -> Policy {
 /// The endorsement policy in a chaincode's definition. By default, peers use the channel's own policy (fabric
 /// `core/chaincode/lifecycle/lifecycle.go`, SetChaincodeDefinitionDefaults).
 pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
+    application_policy(endorsement).encode_to_vec()
+}
+
+/// The same as a message.
+pub fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
     let mut policy = ApplicationPolicy::default();
     match endorsement {
         Some(Endorsement::Signature(network::Policy::Signature(rule))) => {
@@ -52,7 +57,7 @@ pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
                 Some("/Channel/Application/Endorsement".to_owned());
         }
     }
-    policy.encode_to_vec()
+    policy
 }
 
 /// A signature policy that needs no signature (fabric `common/policydsl`, `AcceptAllPolicy`).

@@ -2,6 +2,7 @@
 //! transactions.
 
 pub mod creation;
+pub mod definition;
 pub mod deployment;
 pub mod genesis;
 pub mod groups;

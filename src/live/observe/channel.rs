@@ -6,7 +6,6 @@ use crate::channel::Membership;
 use crate::network::Lifecycle;
 use crate::reconcile::desired;
 use crate::reconcile::observed::{Chaincode, Channel, Definition, Fact};
-use fabric_client::proto::rpc::lifecycle;
 use fabric_client::{Approvals, Error, Peer, Position};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,7 +78,7 @@ async fn chaincode(
     match peer.committed(channel, &desired.name).await {
         Ok(committed) => {
             next = committed.definition.sequence.saturating_add(1);
-            found.committed = Some(definition(committed.definition, committed.approvals));
+            found.committed = Some(Definition::new(committed.definition, committed.approvals));
         }
         Err(Error::NotFound(_)) => {}
         Err(error) => return Err(error),
@@ -95,21 +94,18 @@ async fn chaincode(
             .map(|it| it.approved(channel, &desired.name, next)),
     )
     .await;
-    if let Some(approved) = approved
+    let mut approved = approved
         .into_iter()
         .flatten()
-        .find(|it| it.version == desired.version)
-        && let Ok(approvals) = peer.commit_readiness(channel, &approved).await
+        .map(|it| Definition::new(it, Approvals::new()));
+    if let Some(pending) = approved.find(|it| it.is(desired))
+        && let Some(content) = &pending.content
+        && let Ok(approvals) = peer.commit_readiness(channel, content).await
     {
-        found.pending = Some(definition(approved, approvals));
+        found.pending = Some(Definition {
+            approvals,
+            ..pending
+        });
     }
     Ok(found)
-}
-
-fn definition(found: lifecycle::Definition, approvals: Approvals) -> Definition {
-    Definition {
-        version: found.version,
-        sequence: found.sequence.try_into().ok(),
-        approvals,
-    }
 }

@@ -63,8 +63,8 @@ impl<'a> Probe<'a> {
         };
         let (mut ledgers, _) = tokio::join!(ledgers, operations);
 
-        if let (Ok(ledgers), Some(metrics)) = (&mut ledgers, &metrics) {
-            add_consensus(ledgers, metrics);
+        if let (Ok(ledgers), Ok(client)) = (&mut ledgers, &client) {
+            add_consensus(ledgers, client, metrics.as_ref()).await;
         }
         let anonymous = admin.err();
         Self {
@@ -109,13 +109,15 @@ impl<'a> Probe<'a> {
             let (Ok(client), Ok(ledgers)) = (&mut self.client, &mut self.found.ledgers) else {
                 return;
             };
-            for (channel, newer) in client
-                .ledgers(&self.desired.channels)
-                .await
-                .unwrap_or_default()
-            {
-                if let (Some(Ok(known)), Ok(newer)) = (ledgers.get_mut(&channel), newer) {
-                    known.height = newer.height;
+            let newer = match client.ledgers(&self.desired.channels).await {
+                Ok(newer) => newer,
+                failed => return self.found.ledgers = failed,
+            };
+            for (channel, newer) in newer {
+                match (ledgers.get_mut(&channel), newer) {
+                    (Some(Ok(known)), Ok(newer)) => known.height = newer.height,
+                    (Some(known), failed @ Err(_)) => *known = failed,
+                    _ => {}
                 }
             }
             is_last = Instant::now() > until;
@@ -232,14 +234,19 @@ impl Client {
     }
 }
 
-fn add_consensus(ledgers: &mut Ledgers, metrics: &Metrics) {
-    let (leadership, active) = (metrics.leadership(), metrics.active_consenters());
-    for (channel, ledger) in ledgers {
-        if let Ok(ledger) = ledger {
-            ledger.is_leader = leadership.get(&**channel).copied();
-            ledger.has_leader = active.get(&**channel).map(|active| *active > 0);
-        }
-    }
+async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&Metrics>) {
+    let leadership = &metrics.map(Metrics::leadership).unwrap_or_default();
+    let active = &metrics.map(Metrics::active_consenters).unwrap_or_default();
+    concurrently(ledgers.iter_mut().map(|(channel, ledger)| async move {
+        let Ok(ledger) = ledger else { return };
+        ledger.is_leader = leadership.get(&**channel).copied();
+        ledger.has_leader = match (active.get(&**channel), client) {
+            (Some(active), _) => Some(*active > 0),
+            (None, Client::Orderer(orderer, _)) => orderer.blocks(channel).is_served().await.ok(),
+            (None, _) => None,
+        };
+    }))
+    .await;
 }
 
 async fn runnable(peer: &Peer, channel: &str, chaincode: &desired::Chaincode) -> Fact<Runnable> {
@@ -253,7 +260,7 @@ async fn runnable(peer: &Peer, channel: &str, chaincode: &desired::Chaincode) ->
     };
     if !installed
         .iter()
-        .any(|it| it.name == chaincode.name && it.version == chaincode.version)
+        .any(|it| it.name == chaincode.name && it.version == chaincode.definition.version)
     {
         return Ok(Runnable::NoPackage);
     }

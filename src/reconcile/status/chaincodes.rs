@@ -72,7 +72,10 @@ impl Diagnosis<'_> {
             .into_iter()
             .flat_map(|it| &it.approvals);
         let missing = Vec::from_iter(approvals.filter(|it| !it.1).map(|it| it.0).filter(matters));
-        let what = format!("version {} in `{}`", chaincode.version, channel.name);
+        let what = format!(
+            "version {} in `{}`",
+            chaincode.definition.version, channel.name
+        );
 
         if !missing.is_empty() {
             let message = format!("{what} lacks the approval of {}", first(5, missing.iter()));
@@ -98,14 +101,22 @@ impl Diagnosis<'_> {
                 format!("{what} is not committed"),
                 self.run_flow("chaincodes"),
             );
-            if let Some(Definition {
-                version, sequence, ..
-            }) = &found.committed
+            if let Some(other) = &found.committed
+                && let Some(key) = other.difference(chaincode)
             {
-                finding.message += &format!(": the channel has version {version}");
-                finding
-                    .message
-                    .extend(sequence.map(|it| format!(", sequence {it}")));
+                finding.message = format!(
+                    "the definition in `{}` differs from your files in `{key}`",
+                    channel.name
+                );
+                // The flow does not compare the content of collections.
+                let next = other.sequence.unwrap_or(0).saturating_add(1);
+                let written = chaincode.definition.sequence.unsigned_abs();
+                if written < next && (written > 0 || key == "collections") {
+                    finding.help.insert_str(
+                        0,
+                        &format!("write `sequence: {next}` in network.yaml, and "),
+                    );
+                }
                 finding
                     .help
                     .insert_str(0, "if your files are the newer ones, ");

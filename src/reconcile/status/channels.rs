@@ -120,6 +120,18 @@ impl Diagnosis<'_> {
                 .as_ref()
                 .is_some_and(|key| config.consenters.contains(key))
         };
+        for node in self.desired.members(channel).filter(|it| !is_consenter(it)) {
+            if channel.consenters.contains(&node.key) && !self.findings.has_error(&node.key.name) {
+                let message = format!(
+                    "a consenter in your files, but `{}` does not have its TLS key",
+                    channel.name
+                );
+                let help = format!("run {}", self.commands.apply("flow update"));
+                self.findings
+                    .add(&node.key, Cause::NotConsenter.finding(message, help));
+            }
+        }
+
         let (mut up, mut down) = (Vec::new(), Vec::new());
         for node in self.desired.members(channel).filter(is_consenter) {
             match self.observed.ledger(node, &channel.name) {
@@ -147,8 +159,10 @@ impl Diagnosis<'_> {
         }
         let unknown = consenters.saturating_sub(up.len() + down.len());
 
-        let knows_no_leader = |it: &&Ledger| {
-            it.is_leader == Some(false) && (unknown == 0 || it.has_leader == Some(false))
+        let knows_no_leader = |it: &&Ledger| match it.is_leader {
+            Some(true) => false,
+            Some(false) if unknown == 0 => true,
+            _ => it.has_leader == Some(false),
         };
         if up.len() + unknown < needed {
             let message = format!(

@@ -41,6 +41,7 @@ pub enum Cause {
     NotRunning,
     NoAnswer,
     NotJoined,
+    NotConsenter,
     NoLeader,
     Lagging,
     NoAnchorPeers,

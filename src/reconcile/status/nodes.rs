@@ -85,29 +85,31 @@ impl Diagnosis<'_> {
 
     fn not_joined(&self, node: &Node, channels: &[&String]) -> Finding {
         let names = first(3, channels.iter().map(|it| format!("`{it}`")));
-        // A consenter that has forgotten its votes cannot simply join again.
-        let has_voted = |channel: &&String| {
-            let found = self
-                .observed
-                .channels
-                .get(*channel)
-                .filter(|it| it.height > 1);
-            found.is_some_and(|it| match &it.config {
-                Some(Ok(config)) => node
-                    .tls_key
-                    .as_ref()
-                    .is_some_and(|key| config.consenters.contains(key)),
-                _ => true,
-            })
-        };
-        if node.role == Role::Orderer && channels.iter().any(has_voted) {
-            let replace = self
-                .commands
-                .apply(&format!("flow update --replace {}", node.common_name));
-            return Cause::NotJoined.finding(
-                format!("a consenter of {names} without its ledger"),
-                format!("run {replace}; if most orderers have lost their volumes, see `fabkube explain backup`"),
-            );
+        let in_use = channels
+            .iter()
+            .filter_map(|it| self.observed.channels.get(*it));
+        for channel in in_use.filter(|it| node.role == Role::Orderer && it.height > 1) {
+            // Joining again is only safe for an orderer that has never voted or cut a block.
+            let help = match (&channel.config, &node.tls_key) {
+                (Some(Ok(config)), Some(key))
+                    if config.consenters.len() > 1 && config.consenters.contains(key) =>
+                {
+                    format!(
+                        "run {}; if most orderers have lost their volumes, see `fabkube explain backup`",
+                        self.commands
+                            .apply(&format!("flow update --replace {}", node.common_name))
+                    )
+                }
+                (Some(Ok(config)), key)
+                    if config.quorum().is_some()
+                        && !key.iter().any(|it| config.consenters.contains(it)) =>
+                {
+                    continue;
+                }
+                _ => "restore its ledger, as `fabkube explain backup` shows".to_owned(),
+            };
+            return Cause::NotJoined
+                .finding(format!("an orderer of {names} without its ledger"), help);
         }
         Cause::NotJoined.finding(format!("not joined to {names}"), self.run_flow("channels"))
     }

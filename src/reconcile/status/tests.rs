@@ -7,6 +7,7 @@ use crate::network::{Lifecycle, Role};
 use crate::reconcile::desired::{self, Key};
 use crate::reconcile::observed::{self, Definition, Ledger, Pod, PodState, Runnable};
 use fabric_client::Error;
+use fabric_client::proto::rpc::lifecycle;
 
 const NOW: OffsetDateTime = OffsetDateTime::UNIX_EPOCH;
 const ORDERERS: [&str; 3] = ["o0", "o1", "o2"];
@@ -26,6 +27,13 @@ fn key(name: &str) -> Key {
     }
 }
 
+fn definition() -> lifecycle::Definition {
+    lifecycle::Definition {
+        version: "1".into(),
+        ..Default::default()
+    }
+}
+
 fn desired() -> Desired {
     let node = |name: &str| desired::Node {
         key: key(name),
@@ -41,8 +49,7 @@ fn desired() -> Desired {
     };
     let chaincode = desired::Chaincode {
         name: "assets".into(),
-        version: "1".into(),
-        sequence: None,
+        definition: definition(),
         lifecycle: Lifecycle::Definition,
         orgs: PEERS.map(String::from).into(),
         servers: vec![key("server")],
@@ -62,6 +69,7 @@ fn desired() -> Desired {
         nodes: nodes().map(node).collect(),
         channels: vec![desired::Channel {
             name: "trade".into(),
+            consenters: ORDERERS.map(key).into(),
             chaincodes: vec![chaincode],
         }],
         certificates: Vec::new(),
@@ -100,11 +108,13 @@ fn healthy() -> Case {
         anchor_peers: [("a".into(), 1), ("b".into(), 0)].into(),
     };
     let approvals = PEERS.map(|org| (org.into(), true)).into();
-    let committed = Some(Definition {
-        version: "1".into(),
-        sequence: Some(1),
+    let committed = Some(Definition::new(
+        lifecycle::Definition {
+            sequence: 1,
+            ..definition()
+        },
         approvals,
-    });
+    ));
     let chaincodes = [(
         "assets".into(),
         Ok(observed::Chaincode {
@@ -214,6 +224,9 @@ fn an_empty_consenter_of_a_used_channel_must_be_replaced() {
             .help
     };
     assert!(help(&case).contains("--replace o1.example.com"));
+    case.config().consensus = "solo".into();
+    case.config().consenters.clear();
+    assert!(help(&case).starts_with("restore"));
     case.channel().height = 1;
     assert!(help(&case).contains("flow channels"));
 }
@@ -322,4 +335,24 @@ fn another_network_gets_no_advice_to_deploy() {
         .authorities
         .insert(key("msp"), ["theirs".into()].into());
     case.expect("Unhealthy; OtherNetwork fabric");
+}
+
+#[test]
+fn a_consenter_with_another_key_is_reported() {
+    let mut case = healthy();
+    case.config().consenters[2] = "old".into();
+    case.expect("Unhealthy; NotConsenter o2");
+}
+
+#[test]
+fn a_changed_collection_needs_the_next_sequence() {
+    let mut case = healthy();
+    let config = vec![lifecycle::CollectionConfig {
+        static_collection_config: Some(Default::default()),
+    }];
+    case.desired.channels[0].chaincodes[0]
+        .definition
+        .collections = Some(lifecycle::CollectionConfigPackage { config });
+    let status = case.expect("Unhealthy; NotCommitted assets");
+    assert!(status.problems[0].help.contains("`sequence: 2`"));
 }

@@ -30,6 +30,8 @@ impl Diagnosis<'_> {
             .nodes
             .iter()
             .filter(|(_, it)| matches!(it.ledgers, Err(Error::UnknownAuthority)));
+        // The Secrets are better evidence: a single pod may only have missed a change of CAs.
+        let nodes = nodes.filter(|_| observed.authorities.is_empty());
         let foreign = Vec::from_iter(orgs.map(|it| &it.secret).chain(nodes.map(|it| it.0)));
         for key in &foreign {
             let finding = Cause::OtherNetwork.finding(

@@ -7,7 +7,7 @@ use crate::diag::{Code, Place, Problem};
 use crate::input::network_file::{CollectionEndorsementEntry, CollectionEntry};
 use crate::input::{given, place_or};
 use crate::network::resolve::context::Context;
-use crate::network::{Collection, Policy, Rule};
+use crate::network::{Collection, Endorsement, Policy, Rule};
 use crate::yaml::{Mapping, Spanned, Value};
 
 /// The collections of a chaincode; `members` are the MSP IDs in its channels.
@@ -96,23 +96,21 @@ fn collection(
             "write a rule such as `OR('Org1MSP.member', 'Org2MSP.member')`; if several orgs must endorse, set `endorsementPolicy`",
         ));
     }
+    let block_to_live = block_to_live.as_ref().map_or(0, |blocks| blocks.value);
     let mut definition = vec![
         ("name", Value::from(name.value.as_str())),
         ("policy", Value::from(policy.value.as_str())),
         ("requiredPeerCount", Value::from(required)),
         ("maxPeerCount", Value::from(most)),
-        (
-            "blockToLive",
-            Value::from(block_to_live.as_ref().map_or(0, |blocks| blocks.value)),
-        ),
+        ("blockToLive", Value::from(block_to_live)),
         ("memberOnlyRead", Value::from(is_on(member_only_read))),
         ("memberOnlyWrite", Value::from(is_on(member_only_write))),
     ];
-    if let Some(endorsement) = endorsement_policy {
-        definition.extend(
-            endorsement_of(cx, endorsement, members).map(|policy| ("endorsementPolicy", policy)),
-        );
-    }
+    let endorsement = endorsement_policy
+        .as_ref()
+        .and_then(|it| endorsement_of(cx, it, members));
+    let (endorsement, written) = endorsement.unzip();
+    definition.extend(written.map(|policy| ("endorsementPolicy", policy)));
     let definition = definition
         .into_iter()
         .map(|(key, value)| (Value::from(key), value))
@@ -126,25 +124,34 @@ fn collection(
         policy: rule,
         required_peers: Spanned::new(usize::try_from(required).unwrap_or(0), required_at.clone()),
         member_only_read: member_only_read.as_ref().map(|only| only.value),
+        member_only_write: is_on(member_only_write),
+        max_peers: most.try_into().unwrap_or(0),
+        block_to_live,
+        endorsement,
         place: entry.place.clone(),
     })
 }
 
+/// The policy, and its entry for Fabric's collections file.
 fn endorsement_of(
     cx: &Context<'_>,
     entry: &Spanned<CollectionEndorsementEntry>,
     members: &[&str],
-) -> Option<Value> {
+) -> Option<(Endorsement, Value)> {
     let CollectionEndorsementEntry {
         signature_policy,
         channel_config_policy,
     } = &entry.value;
-    let (key, text) = match (signature_policy, channel_config_policy) {
+    let (policy, key, text) = match (signature_policy, channel_config_policy) {
         (Some(signature), None) => {
-            endorsement::signature(cx, signature, members)?;
-            ("signaturePolicy", signature)
+            let policy = endorsement::signature(cx, signature, members)?;
+            (Endorsement::Signature(policy), "signaturePolicy", signature)
         }
-        (None, Some(policy)) => ("channelConfigPolicy", policy),
+        (None, Some(policy)) => (
+            Endorsement::Channel(policy.value.clone()),
+            "channelConfigPolicy",
+            policy,
+        ),
         (None, None) => return None,
         (Some(one), Some(other)) => {
             let problem = Problem::new(Code::FK0811, "a collection has two endorsement policies");
@@ -157,11 +164,8 @@ fn endorsement_of(
             return None;
         }
     };
-    Some(Value::Mapping(
-        [(Value::from(key), Value::from(text.value.as_str()))]
-            .into_iter()
-            .collect(),
-    ))
+    let written = Mapping::from_iter([(key.into(), text.as_str().into())]);
+    Some((policy, written.into()))
 }
 
 fn is_on(setting: &Option<Spanned<bool>>) -> bool {

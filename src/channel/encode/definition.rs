@@ -1,0 +1,57 @@
+//! The definition of a chaincode in a channel, as `peer lifecycle chaincode` encodes it.
+
+use crate::channel::config::policy::{application_policy, endorsement};
+use crate::network::{Chaincode, ChaincodeChannel, Collection, Endorsement};
+use fabric_client::proto::rpc::lifecycle::{
+    CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
+    StaticCollectionConfig,
+};
+
+/// The definition with the defaults that peers fill in. Its sequence is 0 unless the files set one.
+pub fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definition {
+    let plugin =
+        |name: &Option<String>, default: &str| name.as_deref().unwrap_or(default).to_owned();
+    Definition {
+        sequence: chaincode
+            .sequence
+            .unwrap_or(0)
+            .try_into()
+            .unwrap_or(i64::MAX),
+        name: chaincode.name.clone(),
+        version: chaincode.version.clone(),
+        endorsement_plugin: plugin(&chaincode.plugins.endorsement, "escc"),
+        validation_plugin: plugin(&chaincode.plugins.validation, "vscc"),
+        validation_parameter: endorsement(channel.endorsement.as_ref()),
+        collections: Some(CollectionConfigPackage {
+            config: chaincode.collections.iter().map(collection).collect(),
+        }),
+        init_required: chaincode.init_required,
+        source: None,
+    }
+}
+
+fn collection(collection: &Collection) -> CollectionConfig {
+    let members = application_policy(Some(&Endorsement::Signature(collection.policy.clone())));
+    let config = StaticCollectionConfig {
+        name: collection.name.clone(),
+        member_orgs_policy: Some(CollectionPolicyConfig {
+            signature_policy: members.signature_policy,
+        }),
+        required_peer_count: collection
+            .required_peers
+            .value
+            .try_into()
+            .unwrap_or(i32::MAX),
+        maximum_peer_count: collection.max_peers,
+        block_to_live: collection.block_to_live,
+        member_only_read: collection.member_only_read.unwrap_or_default(),
+        member_only_write: collection.member_only_write,
+        endorsement_policy: collection
+            .endorsement
+            .as_ref()
+            .map(|it| application_policy(Some(it))),
+    };
+    CollectionConfig {
+        static_collection_config: Some(config),
+    }
+}

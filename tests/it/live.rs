@@ -1,0 +1,97 @@
+//! Commands for a running network, when the cluster cannot be used.
+
+use crate::support::Project;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::process::Command;
+
+/// The address of an API server that gives the same answer to every request.
+fn server(status: u16, body: &'static str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            BufReader::new(&stream)
+                .lines()
+                .map_while(Result::ok)
+                .find(String::is_empty);
+            let _ = write!(stream, "HTTP/1.0 {status} X\r\n\r\n{body}");
+        }
+    });
+    address.to_string()
+}
+
+/// The exit code, followed by stdout and stderr. `user` is the entry in the kubeconfig.
+fn run(server: &str, user: &str, arguments: &str) -> String {
+    let project = Project::sample_with_stores();
+    let config = format!(
+        "current-context: c
+contexts: [{{name: c, context: {{cluster: c, user: u}}}}]
+clusters: [{{name: c, cluster: {{server: 'http://{server}'}}}}]
+users: [{{name: u, user: {user}}}]"
+    );
+    project.write("kubeconfig", &config);
+    let ran = Command::new(env!("CARGO_BIN_EXE_fabkube"))
+        .args(arguments.split(' '))
+        .current_dir(project.path())
+        .env_clear()
+        .env("KUBECONFIG", "missing:kubeconfig")
+        .output()
+        .unwrap();
+    let printed = String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap();
+    format!("{} {printed}", ran.status.code().unwrap())
+}
+
+#[track_caller]
+fn expect(ran: &str, code: char, text: &str) {
+    assert!(ran.starts_with(code) && ran.contains(text), "{ran}");
+}
+
+const CLOSED: &str = "127.0.0.1:1";
+
+#[test]
+fn status_says_why_it_sees_no_network() {
+    let status = |server: &str| run(server, "{}", "status");
+    expect(&status(CLOSED), '2', "cannot reach the cluster");
+    expect(&status(&server(200, "<html>")), '2', "unexpected answer");
+    expect(&status(&server(403, "")), '2', "cannot read this namespace");
+    expect(
+        &status(&server(200, r#"{"items": []}"#)),
+        '1',
+        "not deployed",
+    );
+}
+
+#[test]
+fn a_forbidden_port_forward_names_the_missing_right() {
+    expect(
+        &run(&server(403, ""), "{}", "channel blocks"),
+        '2',
+        "pods/portforward",
+    );
+}
+
+#[test]
+fn wrong_names_are_reported_before_connecting() {
+    for (option, help) in [
+        ("channel", "`mychannel`"),
+        ("org", "`Org2`"),
+        ("user", "`User1@"),
+    ] {
+        expect(
+            &run(CLOSED, "{}", &format!("chaincode query a b --{option} x")),
+            '1',
+            help,
+        );
+    }
+}
+
+#[test]
+fn errors_do_not_quote_secrets() {
+    let plug_in = "{exec: {command: /bin/sh, args: [-c, 'echo hunter2; exit 1']}}";
+    let login = run(CLOSED, plug_in, "status");
+    expect(&login, '2', "exec plug-in failed");
+    let transient = run(CLOSED, "{}", "chaincode invoke a b --transient hunter2");
+    expect(&transient, '1', "KEY=VALUE");
+    assert!(!(login + &transient).contains("hunter2"));
+}
