@@ -126,7 +126,7 @@ impl CallerArgs {
 
 /// Errors that the user's arguments cause end with exit code 1.
 fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
-    let (text, status) = (printable(&failure.to_string()), commands.status(""));
+    let (text, status) = (printable(&failure.to_string()), commands.status());
     report::error(&match &failure.error {
         Error::Chaincode(message) => format!("error: the chaincode failed: {}", printable(message)),
         Error::NotFound(_) => {

@@ -31,6 +31,8 @@ pub enum Error {
     NoConfig(String),
     #[error("cannot log in to the cluster: {0}")]
     Login(String),
+    #[error("cannot use the certificates in the kubeconfig: {0}")]
+    Certificate(String),
     #[error("cannot reach the cluster at {server}: {reason}")]
     Unreachable { server: String, reason: String },
     #[error("{0}")]
@@ -46,8 +48,9 @@ impl Error {
             Self::NoConfig(_) => {
                 "set `KUBECONFIG` to the file that kubectl uses, and `--context` to a name in `kubectl config get-contexts`"
             }
-            Self::Login(_) => {
-                "renew the credentials in your kubeconfig; unlike kubectl, fabkube needs client certificates of X.509 version 3, which have at least one extension"
+            Self::Login(_) => "log in again, until `kubectl get pods` works",
+            Self::Certificate(_) => {
+                "unlike kubectl, fabkube needs a client certificate of X.509 version 3: issue it again with an extension, such as `extendedKeyUsage=clientAuth`"
             }
             Self::Forbidden(_) => {
                 "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
@@ -167,6 +170,7 @@ async fn log_in(config: Config) -> Result<Client, Error> {
     let client = tokio::task::spawn_blocking(|| {
         Client::try_from(config).map_err(|error| match &error {
             kube::Error::Auth(error) => login_error(error),
+            kube::Error::RustlsTls(error) => Error::Certificate(error.to_string()),
             error => login_error(error),
         })
     });
@@ -183,6 +187,9 @@ fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
     Error::Login(match error.downcast_ref() {
         Some(AuthError::AuthExecRun { out, .. }) => {
             format!("the exec plug-in failed ({})", out.status)
+        }
+        Some(AuthError::AuthExecStart(error)) => {
+            format!("cannot start the program in `exec.command` of the kubeconfig: {error}")
         }
         Some(AuthError::AuthExecParse(_)) => {
             "the exec plug-in printed no valid credentials".to_owned()

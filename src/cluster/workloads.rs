@@ -208,6 +208,7 @@ fn failure(status: &ContainerStatus) -> Option<PodState> {
                 image: status.image.clone(),
             });
         }
+        Some("CreateContainerConfigError") => return Some(PodState::Misconfigured),
         Some("CrashLoopBackOff" | "RunContainerError") => status.last_state.terminated.as_ref()?,
         // Init containers end with 0.
         _ => status

@@ -90,7 +90,7 @@ impl Caller {
         let commit = self.wait(gateway, &transaction, until).await;
         Ok(Outcome {
             transaction,
-            commit: commit.map_err(|failure| sent.err().unwrap_or(failure)),
+            commit,
         })
     }
 

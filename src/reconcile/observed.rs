@@ -83,6 +83,8 @@ pub enum PodState {
     NotReady,
     Starting,
     Stopping,
+    /// A container cannot be created, usually because a Secret is missing.
+    Misconfigured,
     Unschedulable,
     UnboundClaim {
         claim: String,

@@ -86,7 +86,7 @@ impl Call {
             let id = &transaction.id;
             let Commit { block, code } = commit.map_err(|failure| {
                 anyhow!(
-                    "transaction {id} was sent, but its commit was not seen: {}\n  help: it may still be committed, so look for it with `fabkube channel blocks` before you repeat the call",
+                    "transaction {id} was sent, but its commit was not seen: {}\n  help: it may still be committed, so look for it with `fabkube channel blocks` before you repeat the call; `fabkube status` shows the cause",
                     printable(&failure.to_string())
                 )
             })?;

@@ -155,21 +155,27 @@ fn chaincodes(status: &Status) -> Table {
         "SERVERS",
     ]);
     for chaincode in &status.chaincodes {
-        let mut row = |definition: Option<&Definition>, remark: &str| {
+        let mut row = |definition: Option<&Definition>, remark: &str, servers: Option<String>| {
             table.row(&[
                 chaincode.name.clone(),
                 chaincode.channel.clone(),
                 cell(definition.map(|it| &it.version)) + remark,
                 cell(definition.and_then(|it| it.sequence)),
                 cell(definition.and_then(|it| share(&it.approvals))),
-                cell(share(&chaincode.servers)),
+                cell(servers),
             ]);
         };
+        // The servers belong to the definition in the files.
+        let servers = share(&chaincode.servers);
         if chaincode.committed.is_some() || chaincode.pending.is_none() {
-            row(chaincode.committed.as_ref(), "");
+            row(
+                chaincode.committed.as_ref(),
+                "",
+                servers.clone().filter(|_| chaincode.pending.is_none()),
+            );
         }
         if chaincode.pending.is_some() {
-            row(chaincode.pending.as_ref(), " (pending)");
+            row(chaincode.pending.as_ref(), " (pending)", servers);
         }
     }
     table

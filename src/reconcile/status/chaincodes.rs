@@ -85,7 +85,7 @@ impl Diagnosis<'_> {
                 .iter()
                 .any(|node| missing.contains(&&node.msp_id))
             {
-                true => self.run_flow("chaincodes"),
+                true => self.run_flows(&["chaincodes"]),
                 false => "ask these companies to approve the same definition".to_owned(),
             };
             self.findings
@@ -99,7 +99,7 @@ impl Diagnosis<'_> {
         {
             let mut finding = Cause::NotCommitted.finding(
                 format!("{what} is not committed"),
-                self.run_flow("chaincodes"),
+                self.run_flows(&["chaincodes"]),
             );
             if let Some(other) = &found.committed
                 && let Some(key) = other.difference(chaincode)
@@ -141,7 +141,7 @@ impl Diagnosis<'_> {
                     );
                     self.findings.add(
                         &node.key,
-                        Cause::NoPackage.finding(message, self.run_flow("chaincodes")),
+                        Cause::NoPackage.finding(message, self.run_flows(&["chaincodes"])),
                     );
                 }
                 Some(Err(error)) => self.failure(node, error),

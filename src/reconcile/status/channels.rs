@@ -166,11 +166,8 @@ impl Diagnosis<'_> {
         };
         if up.len() + unknown < needed {
             let message = format!(
-                "quorum is lost, so no transaction commits: {needed} of {consenters} consenters are needed, but {} down",
-                match down.len() {
-                    1 => "1 is".to_owned(),
-                    down => format!("{down} are"),
-                }
+                "no quorum, so no transaction commits: {needed} of {consenters} consenters are needed, but {} cannot take part",
+                down.len()
             );
             let help = format!("correct the problems of {}", first(5, down.iter()));
             self.findings
@@ -207,14 +204,26 @@ impl Diagnosis<'_> {
 
     /// One anchor peer is enough for all orgs to find each other.
     fn anchor_peers(&mut self, channel: &Channel, config: &Membership) {
-        if config.anchor_peers.len() > 1 && config.anchor_peers.values().all(|it| *it == 0) {
-            let message = "no organization has anchor peers, so applications and private data cannot reach the peers of other organizations";
-            let help = format!(
-                "add `AnchorPeers: [{{Host: peer0.<Domain>, Port: 7051}}]` to each organization in configtx.yaml, and run {}",
-                self.commands.apply("flow update")
-            );
-            self.findings
-                .add(&channel.name, Cause::NoAnchorPeers.finding(message, help));
+        let orgs = &config.anchor_peers;
+        let without = Vec::from_iter(orgs.iter().filter(|it| *it.1 == 0).map(|it| it.0));
+        if orgs.len() < 2 || without.is_empty() {
+            return;
         }
+
+        let help = format!(
+            "check that each organization has `AnchorPeers: [{{Host: peer0.<Domain>, Port: 7051}}]` in configtx.yaml, and run {}",
+            self.commands.apply("flow update")
+        );
+        let finding = if without.len() == orgs.len() {
+            let message = "no organization has anchor peers, so applications and private data cannot reach the peers of other organizations";
+            Cause::NoAnchorPeers.finding(message, help)
+        } else {
+            let message = format!(
+                "no anchor peers for {}, so gossip depends on those of other organizations",
+                first(3, without.iter())
+            );
+            Cause::NoAnchorPeers.finding(message, help).into_warning()
+        };
+        self.findings.add(&channel.name, finding);
     }
 }

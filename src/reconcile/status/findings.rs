@@ -138,8 +138,8 @@ impl Commands {
     }
 
     /// `fabkube status`, which shares the option `--context` with kubectl.
-    pub fn status(&self, options: &str) -> String {
-        self.fabkube(&format!("status{options}{}", self.kubectl_options))
+    pub fn status(&self) -> String {
+        self.fabkube(&format!("status{}", self.kubectl_options))
     }
 
     pub(super) fn kubectl(&self, namespace: &str, arguments: &str) -> String {

@@ -111,15 +111,27 @@ impl Diagnosis<'_> {
             return Cause::NotJoined
                 .finding(format!("an orderer of {names} without its ledger"), help);
         }
-        Cause::NotJoined.finding(format!("not joined to {names}"), self.run_flow("channels"))
+        let mut chaincodes = self.desired.channels.iter().flat_map(|it| &it.chaincodes);
+        let help =
+            match node.role == Role::Peer && chaincodes.any(|it| it.orgs.contains(&node.msp_id)) {
+                true => self.run_flows(&["channels", "chaincodes"]),
+                false => self.run_flows(&["channels"]),
+            };
+        Cause::NotJoined.finding(format!("not joined to {names}"), help)
     }
 
     /// The remedy for steps that the Jobs of `render --populate` also take.
-    pub(super) fn run_flow(&self, flow: &str) -> String {
-        let flow = self.commands.apply(&format!("flow {flow}"));
+    pub(super) fn run_flows(&self, flows: &[&str]) -> String {
+        let flows = Vec::from_iter(
+            flows
+                .iter()
+                .map(|it| self.commands.apply(&format!("flow {it}"))),
+        );
+        let namespace = self.desired.nodes.last().map_or("", |it| &it.key.namespace);
+        let jobs = self.commands.kubectl(namespace, "get pods -l job-name");
         format!(
-            "run {flow}; right after a deployment, wait with {}",
-            self.commands.status(" --wait")
+            "run {}; right after a deployment, Jobs do this: see {jobs}",
+            flows.join(" and ")
         )
     }
 

@@ -105,7 +105,7 @@ fn healthy() -> Case {
     let config = Membership {
         consensus: "etcdraft".into(),
         consenters: ORDERERS.map(String::from).into(),
-        anchor_peers: [("a".into(), 1), ("b".into(), 0)].into(),
+        anchor_peers: [("a".into(), 1), ("b".into(), 1)].into(),
     };
     let approvals = PEERS.map(|org| (org.into(), true)).into();
     let committed = Some(Definition::new(
@@ -299,7 +299,8 @@ fn missing_anchor_peers_explain_missing_endorsers() {
     case.ledger("a")
         .chaincodes
         .insert("assets".into(), Ok(Runnable::NoEndorsers));
-    case.expect("Unhealthy; NoEndorsers assets");
+    case.config().anchor_peers.insert("b".into(), 0);
+    case.expect("Unhealthy; NoEndorsers assets; NoAnchorPeers trade");
     case.config().anchor_peers.insert("a".into(), 0);
     case.expect("Unhealthy; NoAnchorPeers trade");
 }

@@ -136,6 +136,10 @@ impl Diagnosis<'_> {
             PodState::Stopping => {
                 return Some(Cause::NotRunning.finding("the pod is stopping", "wait until Kubernetes has replaced it"));
             }
+            PodState::Misconfigured => Cause::NotRunning.finding(
+                "Kubernetes cannot create the pod's container",
+                format!("create the missing Secret or ConfigMap; or correct your files, and run {deploy}"),
+            ),
             PodState::Unschedulable => Cause::Unschedulable.finding(
                 "no machine can run the pod",
                 format!("add or label machines; or change `resources`, `nodeSelector` or `podAntiAffinity` in values.yaml, and run {deploy}"),
@@ -143,8 +147,8 @@ impl Diagnosis<'_> {
             PodState::UnboundClaim { claim } => Cause::UnboundClaim.finding(
                 "the pod's volume claim is not bound",
                 format!(
-                    "see {}; `storage.className` in values.yaml must be a class in `kubectl get storageclass`, and `fabkube explain settings` shows how to change it",
-                    self.commands.kubectl(&key.namespace, &format!("describe pvc {claim}"))
+                    "create a matching volume; or set `storage.className` in values.yaml to a class in `kubectl get storageclass`, run {}, and then {deploy}",
+                    self.commands.kubectl(&key.namespace, &format!("delete statefulset/{key} pvc/{claim}"))
                 ),
             ),
             PodState::NoImage { image } => Cause::NoImage.finding(

@@ -314,7 +314,7 @@ fn a_definition_that_the_channel_has_otherwise_or_that_nothing_serves_is_told() 
     std::fs::write(fabric.dir.path().join("bin/bash"), "#!/bin/sh\nexit 1\n").unwrap();
     project.replace("network.yaml", "\"1.1\"", "\"1.2\"");
     project.run(&["render"]).ok();
-    let reason = "no chaincode server accepts connections at org1-peer0-cc-assets-1-2.fabric.svc.cluster.local:9999 yet";
+    let reason = "no chaincode server accepts connections at org1-peer0-cc-assets-1-2-4b812.fabric.svc.cluster.local:9999 yet";
     assert_eq!(
         last_word("assets"),
         format!("stopped: mychannel: assets 1.2: did not start within 2 seconds: {reason}")
