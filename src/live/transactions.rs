@@ -265,6 +265,6 @@ fn has_org(group: &EndorserGroup, node: &Node) -> bool {
 fn is_refusal(error: &Error) -> bool {
     matches!(
         error,
-        Error::Denied(_) | Error::Refused(_) | Error::Unsupported(_)
+        Error::Denied(_) | Error::NotFound(_) | Error::Refused(_) | Error::Unsupported(_)
     )
 }

@@ -101,8 +101,8 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// `protocol` is the name for ALPN.
-    pub(crate) async fn connect(&self, protocol: &str) -> Result<Box<dyn Connection>> {
+    /// A new connection, without a deadline. `protocol` is the name for ALPN.
+    pub async fn connect(&self, protocol: &str) -> Result<Box<dyn Connection>> {
         let plain = self.dialer.dial().await?;
         let Some(tls) = &self.tls else {
             return Ok(plain);

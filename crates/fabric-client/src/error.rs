@@ -32,13 +32,13 @@ pub enum Error {
     /// The caller's key or certificate cannot be used.
     #[error("unusable key or certificate: {0}")]
     Credentials(String),
-    /// The node does not accept the caller. Peers also say this about channels they do not have.
+    /// The node does not accept the caller. Peers may say this about channels they do not have.
     #[error("{0}")]
     Denied(String),
-    /// An unknown channel, block, chaincode or approval.
+    /// An unknown channel, block, chaincode, package, approval or snapshot request.
     #[error("{0}")]
     NotFound(String),
-    /// The node already has the channel or the package.
+    /// The node already has the channel, package, approval or snapshot.
     #[error("{0}")]
     AlreadyExists(String),
     /// The node cannot serve the request now, for example without a quorum.
@@ -62,22 +62,45 @@ type Variant = fn(String) -> Error;
 
 /// Parts of Fabric's texts, and what they mean. The first match counts.
 const TEXTS: &[(&str, Variant)] = &[
+    ("Failed to get policy manager for channel", Error::NotFound),
     ("access denied", Error::Denied),
+    ("Failed evaluating policy", Error::Denied),
+    ("satisfies local MSP principal", Error::Denied),
+    ("instantiation policy violation", Error::Denied),
+    ("status=FORBIDDEN", Error::Denied),
     ("Failed to authorize invocation", Error::Denied),
     ("already exists", Error::AlreadyExists),
     ("already successfully installed", Error::AlreadyExists),
+    (" exists)", Error::AlreadyExists),
+    ("with unchanged content", Error::AlreadyExists),
+    ("duplicate snapshot request", Error::AlreadyExists),
+    ("snapshot already generated", Error::AlreadyExists),
+    ("Requested function", Error::Unsupported),
+    ("the chaincode _lifecycle has", Error::Unsupported),
+    ("launch chaincode lscc.syscc", Error::Unsupported),
+    // A gateway without TLS cannot call other nodes (fabric `internal/pkg/gateway/endpoint.go`).
+    ("both Key and Certificate are required", Error::Unsupported),
+    ("no orderer nodes available", Error::Unsupported),
     ("is not defined", Error::NotFound),
     ("could not fetch approved chaincode", Error::NotFound),
     ("No metadata was found for chaincode", Error::NotFound),
     ("has been successfully", Error::NotFound),
     ("Invalid chain ID", Error::NotFound),
-    ("Requested function", Error::Unsupported),
+    ("' not found", Error::NotFound),
+    ("channel does not exist", Error::NotFound),
+    ("cannot find ledger", Error::NotFound),
+    ("cannot get package for chaincode", Error::NotFound),
+    ("no snapshot request exists", Error::NotFound),
     ("no combination of peers", Error::NoEndorsers),
     ("no peers available to evaluate", Error::NoEndorsers),
     ("failed constructing descriptor", Error::NoEndorsers),
     ("failed to find any endorsing peers", Error::NoEndorsers),
     ("failed to select a set of endorsers", Error::NoEndorsers),
     ("SERVICE_UNAVAILABLE", Error::Unavailable),
+    ("code = Unavailable", Error::Unavailable),
+    ("too many requests for", Error::Unavailable),
+    // From tonic, if an answer is cut off.
+    ("grpc-status", Error::Connection),
 ];
 
 impl Error {
@@ -93,6 +116,16 @@ impl Error {
     pub(crate) fn from_text(text: String) -> Self {
         let known = TEXTS.iter().find(|(part, _)| text.contains(part));
         known.map_or(Self::Refused as Variant, |(_, variant)| *variant)(text)
+    }
+
+    /// For a gateway without TLS, which regards all other peers as unavailable.
+    pub(crate) fn without_tls(self) -> Self {
+        match self {
+            Self::NoEndorsers(text) if text.contains("unavailability of peers") => {
+                Self::Unsupported("without TLS, the gateway cannot call other peers".to_owned())
+            }
+            other => other,
+        }
     }
 
     /// From an HTTP status. `common.Status` has the same numbers.
@@ -149,6 +182,8 @@ impl Error {
         }
 
         let details = gateway::Status::decode(status.details()).unwrap_or_default();
+        // Details come from other nodes. Some may have accepted what others refused.
+        let is_own = details.details.is_empty();
         let mut text = status
             .message()
             .replace(", see attached details for more info", "");
@@ -166,10 +201,15 @@ impl Error {
             (Code::PermissionDenied, _) => Self::Denied(text),
             // tonic uses these for answers that it cannot decode.
             (Code::Internal | Code::OutOfRange, _) => Self::Malformed(text),
-            (_, error @ (Self::NoEndorsers(_) | Self::NotFound(_))) => error,
+            (_, error @ (Self::NoEndorsers(_) | Self::NotFound(_) | Self::Unsupported(_)))
+                if is_own =>
+            {
+                error
+            }
             // These do not prove that the request had no effect.
-            (Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled, _)
-            | (Code::Unknown, Self::Refused(_)) => Self::Unavailable(text),
+            (Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled, _) => {
+                Self::Unavailable(text)
+            }
             (_, error) => error,
         }
     }
@@ -184,4 +224,34 @@ impl From<prost::DecodeError> for Error {
 /// A part that an answer must have.
 pub(crate) fn required<T>(part: Option<T>, name: &str) -> Result<T> {
     part.ok_or_else(|| Error::Malformed(format!("it has no {name}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_gateway_without_tls_is_unsupported() {
+        for text in [
+            "both Key and Certificate are required when using mutual TLS",
+            "no orderer nodes available",
+        ] {
+            assert_eq!(
+                Error::from_grpc(tonic::Status::unavailable(text)),
+                Error::Unsupported(text.into())
+            );
+        }
+    }
+
+    #[test]
+    fn the_refusal_of_one_orderer_proves_nothing() {
+        let value = Some(gateway::ErrorDetail {
+            address: "orderer0".into(),
+            message: "channel does not exist".into(),
+        });
+        let details = vec![gateway::Any { value }];
+        let details = gateway::Status { details }.encode_to_vec().into();
+        let status = tonic::Status::with_details(Code::Unavailable, "no quorum", details);
+        assert!(Error::from_grpc(status).is_transient());
+    }
 }

@@ -5,6 +5,7 @@ use hyper::http::uri::PathAndQuery;
 use hyper_util::rt::TokioIo;
 use prost::Message;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::io::{AsyncBufReadExt, BufReader};
 use tonic::transport::{self, Channel};
 use tonic::{Request, Streaming};
 use tonic_prost::ProstCodec;
@@ -75,7 +76,18 @@ impl Grpc {
         let endpoint = self.endpoint.clone();
         let connector = tower::service_fn(move |_| {
             let endpoint = endpoint.clone();
-            async move { endpoint.connect("h2").await.map(TokioIo::new) }
+            async move {
+                let mut stream = BufReader::new(endpoint.connect("h2").await?);
+                // With TLS 1.3, a node rejects a client's certificate after the handshake, and hyper
+                // would lose the reason. A node that accepts it sends its HTTP/2 settings at once.
+                if endpoint.tls.is_some() {
+                    stream
+                        .fill_buf()
+                        .await
+                        .map_err(|error| Error::from_transport(&error))?;
+                }
+                Ok::<_, Error>(TokioIo::new(stream))
+            }
         });
         // The dialer chooses the address, and nodes ignore this one.
         transport::Endpoint::from_static("http://fabric").connect_with_connector_lazy(connector)

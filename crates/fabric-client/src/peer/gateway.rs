@@ -1,5 +1,6 @@
 //! The gateway, from Fabric 2.4 on: the peer calls other peers and the orderers for its client.
-//! Without it, calls fail with [`crate::Error::Unsupported`].
+//! Without it, calls fail with [`crate::Error::Unsupported`]. So do calls that involve other nodes,
+//! in a network without TLS.
 
 use crate::error::required;
 use crate::proto::rpc::gateway::{EndorseResponse, EvaluateResponse, Request};
@@ -20,7 +21,11 @@ impl Peer {
         let answer: EndorseResponse = self
             .grpc
             .call("/gateway.Gateway/Endorse", request(proposal))
-            .await?;
+            .await
+            .map_err(|error| match self.grpc.endpoint.tls {
+                Some(_) => error,
+                None => error.without_tls(),
+            })?;
         let prepared = required(answer.prepared_transaction, "transaction")?;
         proposal.complete(&*self.signer, &prepared)
     }

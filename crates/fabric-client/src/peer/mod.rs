@@ -54,11 +54,10 @@ impl Peer {
                 payload: answer.payload,
                 endorsement: answer.endorsement,
             }),
+            _ if proposal.is_system => Err(Error::from_text(response.message)),
             // The peer's own errors have the status 500, and no payload (fabric
             // `core/endorser/endorser.go`).
-            500 if proposal.is_system || answer.payload.is_empty() => {
-                Err(Error::from_text(response.message))
-            }
+            500 if answer.payload.is_empty() => Err(Error::from_text(response.message)),
             _ => Err(Error::Chaincode(response.message)),
         }
     }

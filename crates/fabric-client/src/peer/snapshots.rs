@@ -38,7 +38,8 @@ impl Peer {
 
     /// Whether it is still importing a snapshot.
     pub async fn is_joining_by_snapshot(&self) -> Result<bool> {
-        let call = Invocation::new("", "cscc", &[b"JoinBySnapshotStatus"]);
+        // Without an argument, old peers do not say that they lack this function.
+        let call = Invocation::new("", "cscc", &[b"JoinBySnapshotStatus", b""]);
         Ok(self.query::<JoinBySnapshotStatus>(call).await?.in_progress)
     }
 
