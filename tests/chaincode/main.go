@@ -17,7 +17,8 @@ func (store) Init(shim.ChaincodeStubInterface) peer.Response {
 	return shim.Success(nil)
 }
 
-// Invoke takes `put KEY TEXT` and `get KEY`.
+// Invoke takes `put KEY TEXT` and `get KEY`. `measure KEY` returns the length of transient data
+// and emits an event. `pid` has another result at each endorser.
 func (store) Invoke(stub shim.ChaincodeStubInterface) peer.Response {
 	function, arguments := stub.GetFunctionAndParameters()
 	switch {
@@ -32,6 +33,17 @@ func (store) Invoke(stub shim.ChaincodeStubInterface) peer.Response {
 			return shim.Error(err.Error())
 		}
 		return shim.Success(text)
+	case function == "measure" && len(arguments) == 1:
+		transient, err := stub.GetTransient()
+		if err == nil {
+			err = stub.SetEvent("measured", nil)
+		}
+		if err != nil {
+			return shim.Error(err.Error())
+		}
+		return shim.Success([]byte(fmt.Sprint(len(transient[arguments[0]]))))
+	case function == "pid":
+		return shim.Success([]byte(fmt.Sprint(os.Getpid())))
 	default:
 		return shim.Error(fmt.Sprintf("%s of %d arguments is not known", function, len(arguments)))
 	}

@@ -13,7 +13,7 @@ fn openssl_verifies(leaf: &Path, ca: &Path) {
 }
 
 /// Runs openssl in a folder.
-fn openssl(dir: &Path, args: &[&str]) -> String {
+pub fn openssl(dir: &Path, args: &[&str]) -> String {
     let output = Command::new("openssl")
         .args(args)
         .current_dir(dir)
@@ -32,7 +32,7 @@ pub type Key<'a> = &'a [&'a str];
 pub const P384: Key<'_> = &["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384"];
 const P256: Key<'_> = &["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"];
 const RSA: Key<'_> = &["-newkey", "rsa:2048"];
-const ED25519: Key<'_> = &["-newkey", "ed25519"];
+pub const ED25519: Key<'_> = &["-newkey", "ed25519"];
 
 /// A company's root CA and one below it, as `root.pem`, `ca.pem` and `ca.key` in a folder.
 pub fn company_ca(dir: &Path, key: Key<'_>) {

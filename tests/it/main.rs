@@ -22,6 +22,7 @@ mod chaincodes;
 mod channels;
 mod cli;
 mod cli_pods;
+mod client;
 mod cluster;
 mod conformance;
 mod coredns;

@@ -91,6 +91,8 @@ impl Docker {
 
     fn start(&mut self, name: &str) {
         let root = self.folder.join(name);
+        // Without TLS, the peer has uploaded no files.
+        std::fs::create_dir_all(&root).unwrap();
         let texts = |key: &str| {
             let texts = self.containers[name][key].as_array().unwrap().iter();
             texts.map(|text| text.as_str().unwrap().to_owned())

@@ -5,6 +5,7 @@
 
 mod backups;
 mod by_hand;
+mod calls;
 mod chaincode;
 mod channels;
 mod cli;

@@ -104,7 +104,7 @@ fn remove_system_channel(journey: &Journey, endpoints: &[(&str, &str)]) {
     journey.flow(&["update"]);
 }
 
-fn raise_to_3(project: &Project) {
+pub fn raise_to_3(project: &Project) {
     let text = project.read(CONFIGTX);
     let (others, channel) = text.split_once("\nChannel: ").unwrap();
     let channel = channel.replacen("V2_0: true", "V3_0: true", 1);
