@@ -127,7 +127,15 @@ impl Caller {
                 .await
             {
                 Err(error) if error.is_transient() && Instant::now() < until => {}
-                Err(Error::Timeout(_)) => return Err(at(gateway.node)(Error::Timeout(timeout))),
+                // The peer may work, while the orderers have lost their quorum.
+                Err(Error::Timeout(_)) => {
+                    return Err(Failure {
+                        node: self.channel.clone(),
+                        error: Error::Unavailable(format!(
+                            "no block has the transaction after {timeout:?}"
+                        )),
+                    });
+                }
                 commit => return commit.map_err(at(gateway.node)),
             }
             tokio::time::sleep(PAUSE).await;

@@ -51,6 +51,9 @@ func put(ctx contractapi.TransactionContextInterface, asset *Asset) error {
 	if err != nil {
 		return err
 	}
+	if err := ctx.GetStub().SetEvent("AssetChanged", bytes); err != nil {
+		return err
+	}
 	return ctx.GetStub().PutState(asset.ID, bytes)
 }
 

@@ -48,6 +48,8 @@ func main() {
 
 	connection, err := grpc.NewClient(*peer,
 		grpc.WithTransportCredentials(credentials.NewClientTLSFromCert(roots(), "")),
+		// gRPC accepts 4 MB by default, but a transaction can be as large as a block.
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(100<<20)),
 		grpc.WithDefaultServiceConfig(retries))
 	check(err)
 	defer connection.Close()

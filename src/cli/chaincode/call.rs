@@ -63,9 +63,9 @@ impl Transient {
             .filter(|(key, _)| !key.is_empty() && !key.starts_with('{'));
         let (key, value) = pair.ok_or_else(|| wrong("it does not begin with a key and `=`"))?;
         let value = match value.strip_prefix('@') {
-            Some(file) => {
-                crate::fs::read(file.as_ref()).map_err(|error| wrong(&error.to_string()))?
-            }
+            // The error would quote the name, which may be a secret that begins with `@`.
+            Some(file) => crate::fs::read(file.as_ref())
+                .map_err(|_| wrong(&format!("cannot read the file after `{key}=@`")))?,
             None => value.into(),
         };
         Ok((key.to_owned(), value))

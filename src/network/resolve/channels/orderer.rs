@@ -237,7 +237,8 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
     let bytes = config.batch_size.absolute_max_bytes;
     let given = section.batch_size.absolute_max_bytes.as_ref();
     let place = given.map_or(&section.place, |text| &text.place);
-    if bytes > GRPC_BYTES {
+    // A block is larger than its transaction.
+    if bytes >= GRPC_BYTES {
         let message = format!(
             "`AbsoluteMaxBytes` allows {bytes} bytes, but peers cannot receive blocks above gRPC's limit of {GRPC_BYTES} (100 MiB)"
         );
