@@ -106,7 +106,7 @@ defaults:
 
 # All peers.
 peer:
-  # How changed nodes restart. `ordered`: one by one, by the Job of `fabkube render --populate` or `fabkube flow roll`. `rolling`: all at
+  # How changed nodes restart. `ordered`: one by one, by `fabkube apply` or the Job of `fabkube render --populate`. `rolling`: all at
   # once, by Kubernetes, which interrupts the network.
   rollout: ordered
   # The container image.
@@ -135,6 +135,9 @@ peer:
   # The database for the world state: `couchdb` (in the peer's pod), `leveldb` (embedded in the peer, no rich queries) or `external`
   # (your own CouchDB, see `couchdb.external`). Cannot be changed once the peer runs.
   stateDatabase: couchdb
+  # How `fabkube apply` joins a new or empty peer to a channel. `genesis`: it fetches all blocks. `snapshot`: it copies the state of another
+  # peer of its organization, if there is one, and has no older blocks (Fabric 2.3 or later).
+  joinBy: genesis
   # Additional settings for Fabric's core.yaml, with its keys: `{chaincode: {executetimeout: 60s}}`. A list replaces Fabric's list.
   config: {}
   # Kubernetes resources of the container.
@@ -145,7 +148,7 @@ peer:
     # limits: {memory: 2Gi}
   # The persistent volume.
   storage:
-    # The size of the ledger's volume, as a Kubernetes quantity (`10Gi`). Cannot be changed once the node runs.
+    # The size of the ledger's volume, as a Kubernetes quantity (`10Gi`). `fabkube apply` can enlarge it, if its class allows that.
     size: 10Gi
     # The StorageClass. Empty: the cluster's default.
     className: ""
@@ -266,7 +269,7 @@ couchdb:
   resources:
     requests: {cpu: 50m, memory: 128Mi}
   storage:
-    # The size of the state database's volume, as a Kubernetes quantity. Cannot be changed once the peer runs.
+    # The size of the state database's volume, as a Kubernetes quantity. `fabkube apply` can enlarge it, if its class allows that.
     size: 10Gi
     className: ""
   # Your own CouchDB, for `stateDatabase: external`. Each peer needs its own, reachable over plain HTTP.

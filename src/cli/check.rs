@@ -55,16 +55,10 @@ fn of_nodes(checked: &Checked, again: &str) -> String {
     if node_changes.kept == 0 || node_changes.new.is_empty() {
         return String::new();
     }
-    let mut next = vec![format!("deploy them: {}", deploy::command(again))];
-    next.extend(deploy::channel_update(
-        &checked.network,
-        node_changes,
-        again,
-    ));
     format!(
-        "new nodes: `{}` ({} exist already)\nnext: {}\n",
+        "new nodes: `{}` ({} exist already)\nnext: deploy them: {}\n",
         node_changes.new.join("`, `"),
         node_changes.kept,
-        next.join("; ")
+        deploy::command(again)
     )
 }

@@ -4,7 +4,7 @@ use crate::network::{Network, NodeChanges, OrgKind};
 
 /// The command that deploys everything. `again` has the options that select the project.
 pub fn command(again: &str) -> String {
-    format!("`fabkube render --populate{again} | kubectl apply -f -`")
+    format!("`fabkube apply{again}`")
 }
 
 /// The command for running channels, if the new nodes are orderers or belong to new orgs.
@@ -22,6 +22,6 @@ pub fn channel_update(
         }
     });
     (node_changes.kept > 0 && is_needed).then(|| {
-        format!("after `kubectl apply`, let running channels accept the new nodes: `fabkube flow update{again} | kubectl apply -f -` (`fabkube explain growth`)")
+        format!("after `kubectl apply`, let running channels accept the new nodes: `fabkube apply --skip-manifests{again}`")
     })
 }

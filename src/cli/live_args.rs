@@ -108,11 +108,7 @@ impl CallerArgs {
         })?;
 
         self.cluster.run(project, async |cluster| {
-            let live = Live {
-                network,
-                wallets,
-                cluster,
-            };
+            let live = Live::new(network, wallets, cluster).into();
             command(Caller {
                 live,
                 org,

@@ -1,5 +1,6 @@
 //! The command line. Each command with arguments has a file; `pipeline` does the work.
 
+mod apply;
 mod chaincode;
 mod channel;
 mod check;
@@ -49,7 +50,7 @@ use std::process::ExitCode;
     name = "fabkube",
     version,
     propagate_version = true,
-    after_help = "Examples:\n  fabkube init my-network\n  fabkube check -C my-network\n  fabkube render --populate -C my-network | kubectl apply -f -"
+    after_help = "Examples:\n  fabkube init my-network\n  fabkube apply -C my-network\n  fabkube render --populate -C my-network | kubectl apply -f -"
 )]
 struct Cli {
     #[command(flatten)]
@@ -67,6 +68,18 @@ enum Command {
         after_help = "Examples:\n  fabkube init my-network\n  fabkube init --org Acme --org Bolt --channel trade"
     )]
     Init(init::Args),
+    /// Make the running network equal to your files
+    ///
+    /// Shows the plan, asks, and carries it out. Generates missing keys and genesis blocks. If it is interrupted, run it again. Exits with
+    /// 0 only if the network equals the files, and with 3 if it waits for other companies.
+    #[command(after_help = "Examples:\n  fabkube apply\n  fabkube apply --yes --timeout 20m")]
+    Apply(apply::Args),
+    /// Show what `apply` would change and why, without writing anything
+    #[command(after_help = "Examples:\n  fabkube plan\n  fabkube plan -o markdown")]
+    Plan(apply::plan::Args),
+    /// Remove the network from the cluster, and keep its volumes and keys
+    #[command(after_help = "Examples:\n  fabkube destroy\n  fabkube destroy --delete-volumes")]
+    Destroy(apply::destroy::Args),
     /// Print the network's manifests, and generate missing keys and genesis blocks
     ///
     /// Existing keys and blocks are never changed. Run it again after each change to your files.
@@ -162,12 +175,21 @@ enum Command {
     Version,
 }
 
-/// The whole program: 0 done, 1 the input is wrong or `--check` differs, 2 anything else. A closed pipe is 0.
+/// Ends the program with this code, after the command has printed why.
+#[derive(Debug, thiserror::Error)]
+#[error("exit code {0}")]
+struct Exit(u8);
+
+/// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other companies, 2 anything else. A closed
+/// pipe is 0.
 pub fn main() -> ExitCode {
     let Cli { project, command } = Cli::parse();
     project.messages.apply();
     let ended = match command {
         Command::Init(args) => args.run(&project),
+        Command::Apply(args) => args.run(&project),
+        Command::Plan(args) => args.run(&project),
+        Command::Destroy(args) => args.run(&project),
         Command::Render(args) => args.run(&project),
         Command::Check(args) => args.run(&project),
         Command::Status(args) => args.run(&project),
@@ -196,10 +218,13 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if is_closed_pipe(&error) => ExitCode::SUCCESS,
         Err(error) if matches!(error.downcast_ref(), Some(Stop::Reported)) => ExitCode::from(1),
-        Err(error) => {
-            report::error(&format!("error: {error:#}"));
-            ExitCode::from(2)
-        }
+        Err(error) => ExitCode::from(error.downcast().map_or_else(
+            |error| {
+                report::error(&format!("error: {error:#}"));
+                2
+            },
+            |Exit(code)| code,
+        )),
     }
 }
 
@@ -215,6 +240,11 @@ fn print(text: &str) -> anyhow::Result<()> {
     let mut out = io::stdout().lock();
     out.write_all(text.as_bytes())?;
     Ok(out.flush()?)
+}
+
+/// The same for a text with colors, which are removed where they are not wanted.
+fn print_styled(text: &str) -> anyhow::Result<()> {
+    Ok(anstream::stdout().write_all(text.as_bytes())?)
 }
 
 /// `docs/values.md`: all settings with their defaults.

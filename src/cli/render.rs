@@ -245,8 +245,7 @@ impl Args {
         let grows = generated.node_changes.kept > 0 && !generated.node_changes.new.is_empty();
         if !self.populate && (is_created || grows || !generated.artifacts.made().is_empty()) {
             next.push(format!(
-                "join the channels: {} (`fabkube explain populate`)",
-                deploy::command(again)
+                "join the channels: `fabkube render --populate{again} | kubectl apply -f -` (`fabkube explain populate`)"
             ));
         }
         next.extend(deploy::channel_update(

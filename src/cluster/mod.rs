@@ -1,19 +1,32 @@
 //! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline.
 
+mod diff;
+mod exec;
 mod forward;
+mod inventory;
+mod lease;
 mod logs;
+mod manifests;
 mod objects;
+mod records;
 mod workloads;
+mod write;
+
+pub use exec::Script;
+pub use manifests::Manifests;
+pub use write::Mode;
 
 use crate::reconcile::desired::Key;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use futures_util::{StreamExt, stream};
 use kube::api::{GetParams, ListParams};
 use kube::client::AuthError;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::core::Request;
 use kube::{Client, Config};
 use serde::de::DeserializeOwned;
+use std::collections::BTreeMap;
 use std::env;
 use std::io::IsTerminal;
 use std::time::Duration;
@@ -37,6 +50,16 @@ pub enum Error {
     Unreachable { server: String, reason: String },
     #[error("{0}")]
     Forbidden(String),
+    #[error("{0}")]
+    NotFound(String),
+    /// The object has changed meanwhile.
+    #[error("{0}")]
+    Conflict(String),
+    /// The request is invalid.
+    #[error("{0}")]
+    Rejected(String),
+    #[error("{0}")]
+    Lease(String),
     #[error("unexpected answer from the cluster: {0}")]
     Unexpected(String),
 }
@@ -55,7 +78,13 @@ impl Error {
             Self::Forbidden(_) => {
                 "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
             }
-            Self::Unreachable { .. } | Self::Unexpected(_) => {
+            Self::Conflict(_) | Self::Lease(_) => {
+                "run the command again; it continues where it stopped"
+            }
+            Self::Unreachable { .. }
+            | Self::NotFound(_)
+            | Self::Rejected(_)
+            | Self::Unexpected(_) => {
                 "check that `kubectl get pods` works, or select another cluster with `--context`"
             }
         }
@@ -95,7 +124,8 @@ impl Cluster {
         };
         Ok(Self {
             context,
-            server: config.cluster_url.to_string(),
+            // Without a password that the URL may contain.
+            server: without_user(&config.cluster_url),
             client: log_in(config).await?,
         })
     }
@@ -103,11 +133,9 @@ impl Cluster {
     /// The values in a Secret.
     pub async fn secret(&self, key: &Key) -> Result<Vec<Vec<u8>>, Error> {
         let request = Request::new(format!("/api/v1/namespaces/{}/secrets", key.namespace));
-        let request = request
-            .get(&key.name, &GetParams::default())
-            .map_err(unexpected)?;
-        let secret: objects::Secret =
-            parse(&self.in_time(self.client.request_text(request)).await?)?;
+        let secret: objects::Data = self
+            .send(request.get(&key.name, &GetParams::default()))
+            .await?;
         Ok(secret
             .data
             .values()
@@ -120,10 +148,16 @@ impl Cluster {
         path: String,
         selection: &ListParams,
     ) -> Result<Vec<T>, Error> {
-        let request = Request::new(path).list(selection).map_err(unexpected)?;
-        let list: objects::List<T> =
-            parse(&self.in_time(self.client.request_text(request)).await?)?;
+        let list: objects::List<T> = self.send(Request::new(path).list(selection)).await?;
         Ok(list.items)
+    }
+
+    async fn send<T: DeserializeOwned>(
+        &self,
+        request: Result<http::Request<Vec<u8>>, kube::core::request::Error>,
+    ) -> Result<T, Error> {
+        let request = request.map_err(unexpected)?;
+        parse(&self.in_time(self.client.request_text(request)).await?)
     }
 
     async fn in_time<T>(&self, request: impl Future<Output = kube::Result<T>>) -> Result<T, Error> {
@@ -138,6 +172,9 @@ impl Cluster {
             kube::Error::Api(status) => match status.code {
                 401 => Error::Login(status.message),
                 403 => Error::Forbidden(status.message),
+                404 => Error::NotFound(format!("{:.200}", status.message.trim())),
+                409 => Error::Conflict(status.message),
+                400 | 422 => Error::Rejected(format!("{:.500}", status.message)),
                 code => unexpected(format!("{:.200} (status {code})", status.message)),
             },
             // Tokens are renewed within the client's stack of services.
@@ -159,6 +196,24 @@ impl Cluster {
     }
 }
 
+/// The results in the order of the tasks. A slow task does not delay the start of others.
+pub async fn concurrently<F: Future>(tasks: impl Iterator<Item = F>) -> Vec<F::Output> {
+    let numbered = tasks
+        .enumerate()
+        .map(|(index, task)| async move { (index, task.await) });
+    let results: BTreeMap<_, _> = stream::iter(numbered)
+        .buffer_unordered(CONCURRENCY)
+        .collect()
+        .await;
+    results.into_values().collect()
+}
+
+fn without_user(url: &http::Uri) -> String {
+    let authority = url.authority().map_or("", |it| it.as_str());
+    let host = authority.rsplit('@').next().unwrap_or_default();
+    format!("{}://{host}", url.scheme_str().unwrap_or("https"))
+}
+
 /// Runs the exec plug-in, if there is one. In a terminal, it may wait for the user.
 async fn log_in(config: Config) -> Result<Client, Error> {
     let limit = DEADLINE
@@ -171,6 +226,10 @@ async fn log_in(config: Config) -> Result<Client, Error> {
         Client::try_from(config).map_err(|error| match &error {
             kube::Error::Auth(error) => login_error(error),
             kube::Error::RustlsTls(error) => Error::Certificate(error.to_string()),
+            kube::Error::ProxyProtocolUnsupported { .. }
+            | kube::Error::ProxyProtocolDisabled { .. } => Error::NoConfig(
+                "its `proxy-url` must begin with `http://` or `socks5://`".to_owned(),
+            ),
             error => login_error(error),
         })
     });

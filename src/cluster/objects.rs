@@ -3,7 +3,8 @@
 
 use crate::network::Labels;
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Deserialize)]
 pub struct List<T> {
@@ -14,13 +15,18 @@ pub struct List<T> {
 #[serde(default, rename_all = "camelCase")]
 pub struct Metadata {
     pub name: String,
+    pub uid: String,
+    pub generation: u64,
     pub labels: Labels,
+    pub annotations: BTreeMap<String, String>,
     pub deletion_timestamp: Option<String>,
 }
 
+/// A Secret or a ConfigMap.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Secret {
+pub struct Data {
+    pub metadata: Metadata,
     pub data: BTreeMap<String, String>,
 }
 
@@ -31,6 +37,32 @@ pub struct Workload {
     pub metadata: Metadata,
     pub spec: WorkloadSpec,
     pub status: WorkloadStatus,
+}
+
+impl Workload {
+    /// See [`crate::reconcile::observed::Workload::settings`].
+    pub fn settings(&self) -> BTreeSet<String> {
+        let template = &self.spec.template;
+        let main = template.spec.containers.first();
+        let variables = main
+            .iter()
+            .flat_map(|it| &it.env)
+            .map(|it| (&*it.name, &*it.value));
+        let annotations = template
+            .metadata
+            .annotations
+            .iter()
+            .map(|(key, it)| (&**key, &**it));
+        let tag = main
+            .and_then(|it| it.image.rsplit_once(':'))
+            .map(|it| ("", it.1));
+        let digest = |(name, value)| hex::encode(&Sha256::digest([name, "=", value].concat())[..8]);
+        variables
+            .chain(annotations)
+            .chain(tag)
+            .map(digest)
+            .collect()
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -50,6 +82,9 @@ pub struct Selector {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct WorkloadStatus {
+    pub observed_generation: u64,
+    pub replicas: u32,
+    pub updated_replicas: u32,
     pub update_revision: Option<String>,
     pub conditions: Vec<Condition>,
 }
@@ -82,6 +117,14 @@ pub struct PodSpec {
 pub struct Container {
     pub name: String,
     pub image: String,
+    pub env: Vec<Variable>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Variable {
+    pub name: String,
+    pub value: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -135,7 +178,21 @@ pub struct StateDetails {
 #[serde(default, rename_all = "camelCase")]
 pub struct Claim {
     pub metadata: Metadata,
+    pub spec: ClaimSpec,
     pub status: ClaimStatus,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ClaimSpec {
+    pub storage_class_name: Option<String>,
+    pub resources: Resources,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Resources {
+    pub requests: BTreeMap<String, String>,
 }
 
 #[derive(Default, Deserialize)]

@@ -81,7 +81,16 @@ impl Cluster {
 
         let label = |name: &str| found.metadata.labels.get(name).map_or("", String::as_str);
         let main = found.spec.template.spec.containers.first();
+        let package = main.and_then(|it| it.env.iter().find(|it| it.name == "CHAINCODE_ID"));
+        let status = &found.status;
+        // Only StatefulSets have a revision. Their pods say themselves whether they are outdated.
+        let is_replacing = status.update_revision.is_none()
+            && (status.replicas, status.updated_replicas)
+                != (found.spec.replicas, found.spec.replicas);
         Workload {
+            settings: found.settings(),
+            package: package.map(|it| it.value.clone()),
+            is_changing: status.observed_generation < found.metadata.generation || is_replacing,
             network: label("app.kubernetes.io/instance").to_owned(),
             is_node: matches!(label("app.kubernetes.io/component"), "peer" | "orderer"),
             image: main.map(|it| it.image.clone()).unwrap_or_default(),
@@ -130,6 +139,14 @@ impl Cluster {
                 };
                 return;
             }
+        }
+        // The scheduler keeps this reason until it tries again.
+        if pod
+            .details
+            .iter()
+            .any(|it| it.contains("unbound immediate PersistentVolumeClaims"))
+        {
+            (pod.state, pod.details) = (PodState::Starting, Vec::new());
         }
     }
 
@@ -188,6 +205,7 @@ fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
         .chain(condition("PodScheduled", "False").map(|it| &it.message));
     Pod {
         name: pod.metadata.name.clone(),
+        uid: pod.metadata.uid.clone(),
         state,
         is_running,
         restarts: containers().fold(0, |sum, it| it.restart_count.saturating_add(sum)),

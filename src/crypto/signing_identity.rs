@@ -8,6 +8,7 @@ use super::signer::MessageSigner;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs;
 use crate::network::Network;
+use fabric_client::proto::msp::SerializedIdentity;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -94,6 +95,20 @@ impl SigningIdentity {
     /// A signature over a message: ECDSA over its SHA-256 on either curve, with a low S, or Ed25519 (fabric `msp/identities.go`).
     pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
         self.signer.sign(message)
+    }
+}
+
+impl fabric_client::Signer for SigningIdentity {
+    fn identity(&self) -> SerializedIdentity {
+        SerializedIdentity {
+            mspid: self.msp_id.clone(),
+            id_bytes: self.id_bytes(),
+        }
+    }
+
+    fn sign(&self, message: &[u8]) -> fabric_client::Result<Vec<u8>> {
+        let signature = self.signer.sign(message);
+        signature.map_err(|stop| fabric_client::Error::Credentials(stop.to_string()))
     }
 }
 

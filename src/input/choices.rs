@@ -67,6 +67,14 @@ choices! {
         External = "external",
     }
 
+    /// Where a new peer gets a channel's ledger.
+    enum JoinBy {
+        /// It fetches all blocks.
+        Genesis = "genesis",
+        /// It copies the state of another peer of its org.
+        Snapshot = "snapshot",
+    }
+
     /// How a changed StatefulSet restarts its pod.
     enum Rollout {
         /// Only when the pod is deleted, so that nodes restart one by one.

@@ -163,7 +163,7 @@ const KEYS: &[(&str, &str)] = &[
     ("flow.orderer", OF_FLOWS),
     (
         "update",
-        "remove it: to change a channel, edit configtx.yaml and run `fabkube flow update`",
+        "remove it: to change a channel, edit configtx.yaml and run `fabkube apply`",
     ),
     ("retryCount", OF_FLOWS),
     (

@@ -7,6 +7,7 @@ use fabric_client::proto::common::Block;
 use fabric_client::{Blocks, Error, Peer, Position};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -37,7 +38,7 @@ pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
 
 /// A user in a channel.
 pub struct Caller {
-    pub live: Live,
+    pub live: Rc<Live>,
     pub org: OrgId,
     pub user: Arc<Credentials>,
     pub channel: String,
@@ -50,6 +51,19 @@ pub(super) struct Source<'a> {
     /// `None` for an orderer.
     pub peer: Option<Peer>,
     blocks: Blocks,
+}
+
+impl Live {
+    /// The genesis block of a channel, from the first orderer that has it.
+    pub async fn genesis_block(&self, channel: &str) -> Option<Vec<u8>> {
+        let orderers = self.network.nodes().filter(|it| it.role == Role::Orderer);
+        for orderer in orderers.filter_map(|it| self.own_orderer(it).ok()) {
+            if let Ok(block) = orderer.blocks(channel).get(Position::Number(0)).await {
+                return Some(block.to_bytes());
+            }
+        }
+        None
+    }
 }
 
 impl Caller {

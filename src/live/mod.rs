@@ -1,17 +1,28 @@
-//! Talks to a running network: observes it, reads its ledgers, and calls its chaincodes.
+//! Talks to a running network: observes it, makes it equal to the files, reads its ledgers, and
+//! calls its chaincodes.
 
+mod converge;
+mod destroy;
+mod execute;
 mod ledger;
 mod observe;
 mod transactions;
 
+pub use converge::{Consent, Ending, Event, Run};
+pub use destroy::{Teardown, Volumes};
 pub use ledger::{Caller, Failure};
 pub use observe::observe;
 pub use transactions::Outcome;
 
-use crate::cluster::{Cluster, DEADLINE};
-use crate::crypto::{Credentials, Wallet};
-use crate::network::{self, Listener, Network, Node, OrgId};
+use crate::chaincode::Package;
+use crate::channel::Wanted;
+use crate::cluster::{Cluster, DEADLINE, Manifests};
+use crate::crypto::{Credentials, SigningIdentity, Wallet};
+use crate::network::{self, Listener, Network, Node, NodeId, OrgId};
+use crate::reconcile::Desired;
 use fabric_client::{Endpoint, Error, Orderer, Peer, Result, Tls};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use time::OffsetDateTime;
 
@@ -21,9 +32,69 @@ pub struct Live {
     /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
+    sessions: RefCell<BTreeMap<NodeId, Session>>,
+}
+
+/// The connection to a node, and its answers that only change when it restarts.
+#[derive(Clone, Default)]
+struct Session {
+    /// The UID of its pod, and the number of its restarts.
+    process: (String, u32),
+    /// As the administrator.
+    peer: Option<Peer>,
+    orderer: Option<Orderer>,
+    version: Option<String>,
+    /// See [`crate::reconcile::observed::Ledger::genesis`].
+    genesis: BTreeMap<String, Option<Vec<u8>>>,
+}
+
+/// What the files say, with everything that actions send to the cluster and to nodes.
+pub struct Deployment {
+    pub desired: Desired,
+    pub manifests: Manifests,
+    /// By channel.
+    pub configs: BTreeMap<String, Wanted>,
+    /// By channel: its genesis block, or the `ConfigUpdate` that creates it.
+    pub beginnings: BTreeMap<String, Vec<u8>>,
+    /// Those who sign updates of channels, with each certificate by which a channel may know them.
+    pub administrators: Vec<SigningIdentity>,
+    /// By ID.
+    pub packages: BTreeMap<String, Package>,
 }
 
 impl Live {
+    /// Does not connect yet.
+    pub fn new(network: Network, wallets: Vec<Wallet>, cluster: Cluster) -> Self {
+        Self {
+            network,
+            wallets,
+            cluster,
+            sessions: RefCell::default(),
+        }
+    }
+
+    fn session<T>(&self, node: &Node, with: impl FnOnce(&mut Session) -> T) -> T {
+        with(self.sessions.borrow_mut().entry(node.id).or_default())
+    }
+
+    /// A peer as its administrator, on one connection for all calls.
+    fn own_peer(&self, node: &Node) -> Result<Peer> {
+        let admin = self.admin(node.id.org()).map_err(Error::Credentials)?;
+        self.session(node, |session| match &session.peer {
+            Some(peer) => Ok(peer.clone()),
+            None => Ok(session.peer.insert(self.peer(node, admin)?).clone()),
+        })
+    }
+
+    /// The same for an orderer.
+    fn own_orderer(&self, node: &Node) -> Result<Orderer> {
+        let admin = self.admin(node.id.org()).map_err(Error::Credentials)?;
+        self.session(node, |session| match &session.orderer {
+            Some(orderer) => Ok(orderer.clone()),
+            None => Ok(session.orderer.insert(self.orderer(node, admin)?).clone()),
+        })
+    }
+
     /// The administrator of an org, or why nodes would not accept one.
     fn admin(&self, org: OrgId) -> std::result::Result<&Arc<Credentials>, String> {
         let name = self
@@ -70,6 +141,8 @@ impl Live {
                 node.operations.tls.is_some(),
                 user.filter(|_| node.operations.client_secret().is_none()),
             ),
+            // Orderers require a client certificate here, even in a network without TLS.
+            Listener::Admin => (true, user),
             _ => (self.network.tls == network::Tls::On, user),
         };
 

@@ -1,6 +1,6 @@
 //! A chaincode: its definition in channels, and the package that each org installs.
 
-use super::{EnvVar, OrgId, Policy, Workload, workload::embeds};
+use super::{Channel, EnvVar, OrgId, Policy, Workload, workload::embeds};
 use crate::diag::Place;
 use crate::input::choices::Language;
 use crate::yaml::{Spanned, Value};
@@ -28,6 +28,25 @@ pub struct Chaincode {
     /// Where the user wrote it.
     #[serde(skip)]
     pub place: Place,
+}
+
+impl Chaincode {
+    /// Whether peers install it. Channels that only run chaincodes of Fabric 1.4 cannot define it yet.
+    pub fn is_installed(&self, channels: &[Channel]) -> bool {
+        let is_its = |channel: &&Channel| self.channels.iter().any(|it| it.name == channel.name);
+        self.lifecycle == Lifecycle::Instantiation
+            || self.channels.is_empty()
+            || channels
+                .iter()
+                .filter(is_its)
+                .any(Channel::takes_definitions)
+    }
+
+    /// The arguments of its `Init`, as a call has them.
+    pub fn init_call(&self) -> Vec<Vec<u8>> {
+        let arguments = self.init_arguments.iter();
+        arguments.map(|it| it.clone().into_bytes()).collect()
+    }
 }
 
 /// How a chaincode gets into a channel.

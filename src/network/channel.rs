@@ -1,6 +1,8 @@
 //! A channel with the checked configuration for its genesis block. `crate::channel` encodes it.
 
-use super::{Consensus, Consenter, HostPort, NodeId, OrgId, Policy, take_definitions};
+use super::{
+    Consensus, Consenter, HostPort, Listener, Node, NodeId, OrgId, Policy, take_definitions,
+};
 use crate::diag::Place;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -264,6 +266,20 @@ pub enum MspSource {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AnchorPeer {
     pub address: Address,
+}
+
+impl AnchorPeer {
+    pub(super) fn of(peer: &Node) -> Option<Self> {
+        let inside: HostPort = peer.address.parse().ok()?;
+        let exposure = peer.exposure.as_ref();
+        let address = Address {
+            written: inside.clone(),
+            inside,
+            outside: exposure.and_then(|it| it.address(Listener::Grpc)),
+            node: Some(peer.id),
+        };
+        Some(Self { address })
+    }
 }
 
 /// An address in the channel's configuration, in all its forms.

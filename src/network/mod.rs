@@ -33,7 +33,7 @@ pub(crate) mod sample;
 mod state_database;
 mod workload;
 
-pub use crate::input::choices::{Addressing, Language, Rollout};
+pub use crate::input::choices::{Addressing, JoinBy, Language, Rollout};
 pub use allotted_port::AllottedPort;
 pub use application::take_definitions;
 pub use chaincode::{
@@ -61,6 +61,7 @@ pub use fabric::versions::FabricVersion;
 pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
 pub use host_port::HostPort;
 pub use kafka::{BrokerService, DataPaths, Kafka, PodSet, ZooKeeper, ZooKeeperPorts};
+pub use kubernetes::quantity::quantity;
 pub use kubernetes::{addresses, names, pod_security};
 pub use monitoring::{Monitoring, OrgMonitoring};
 pub use network_policy::{Ingress, NetworkPolicy, PodSource, Sources};
@@ -202,6 +203,21 @@ impl Network {
         let all = self.channels.iter().filter_map(|it| it.config.consensus());
         all.flat_map(Consensus::identities)
             .any(|of| *of == CertificateSource::NodeSigning(id))
+    }
+
+    /// Makes the first peer of each org without anchor peers its anchor peer. Genesis blocks must be
+    /// created before, because they equal those of configtxgen.
+    pub fn add_anchor_peers(&mut self) {
+        for channel in &mut self.channels {
+            let members = channel.config.application.iter_mut();
+            for member in members.flat_map(|it| &mut it.orgs) {
+                let org = member.org().filter(|org| channel.members.contains(org));
+                let peer = org.and_then(|org| self.orgs[org.index()].nodes.first());
+                if member.anchor_peers.is_empty() {
+                    member.anchor_peers.extend(peer.and_then(AnchorPeer::of));
+                }
+            }
+        }
     }
 
     /// Removes the nodes and users whose certificates are in no block. An org without NodeOUs keeps its users, because blocks

@@ -5,7 +5,7 @@ use super::{
     Workload, workload::embeds,
 };
 use crate::diag::Place;
-use crate::input::choices::{PullPolicy, Rollout};
+use crate::input::choices::{JoinBy, PullPolicy, Rollout};
 use crate::yaml::{Mapping, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -94,6 +94,8 @@ pub struct Node {
     pub claims: Vec<VolumeClaim>,
     pub paths: Paths,
     pub rollout: Rollout,
+    #[serde(skip)]
+    pub join_by: JoinBy,
     /// How long its pod may take to stop; `None`: Kubernetes' default. Only peers have this setting.
     pub termination_grace_period_seconds: Option<u64>,
     pub probes: Probes,
@@ -149,6 +151,8 @@ pub struct Paths {
     pub operations: &'static str,
     pub peer_data: &'static str,
     pub orderer_data: &'static str,
+    /// A peer that starts leaves each channel that has a file in this folder.
+    pub unjoin: &'static str,
     /// The programs of the k8s builder for chaincodes.
     pub k8s_builder: &'static str,
 }
@@ -164,6 +168,7 @@ impl Paths {
         docker_socket: "/var/run/dind/docker.sock",
         operations: "/etc/hyperledger/operations",
         peer_data: "/var/hyperledger/production",
+        unjoin: "/var/hyperledger/production/unjoin",
         orderer_data: "/var/hyperledger/production/orderer",
         k8s_builder: "/opt/hyperledger/k8s_builder",
     };

@@ -77,7 +77,7 @@ impl WantedCaller<'_> {
         });
         with_key.ok_or_else(|| {
             let message = format!("the private key of `{}` was not found", first.common_name);
-            let help = "copy it into `crypto-config`; for a new network or user, `fabkube render` generates it";
+            let help = "copy it into `crypto-config`; for a new network or user, `fabkube crypto generate` generates it";
             Problem::new(Code::FK0307, message).help(help).into()
         })
     }

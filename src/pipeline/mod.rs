@@ -2,6 +2,7 @@
 
 mod certificates;
 mod channels;
+mod deployment;
 mod first_blocks;
 pub mod flows;
 mod live;
@@ -13,6 +14,9 @@ mod transactions;
 
 pub use certificates::{administrators, certificates, note_unnamed, renew, verify};
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization};
+pub use deployment::{
+    AppliedBy, DeploymentOptions, Prepared, deployment, save_block, unsaved_blocks,
+};
 pub use first_blocks::{channel_keys, fresh_block, replace_block};
 pub use live::{SelectedCaller, WantedCaller, wallets};
 pub use packages::{OrgPackage, WantedPackages, packages};

@@ -1,27 +1,57 @@
 //! What the files say should run. It contains no secrets.
 
+use crate::channel::Comparison;
 use crate::crypto::{EntryRole, Usage, Wallet};
-use crate::network::flow::chaincodes::{Defined, defined, is_installed};
-use crate::network::{self, Beginning, Lifecycle, Network, OrgId, Role};
+use crate::diag::Place;
+use crate::network::flow::chaincodes::{Defined, defined};
+use crate::network::{
+    self, Beginning, FabricVersion, JoinBy, Lifecycle, Network, OrgId, Role, Storage,
+};
 use fabric_client::proto::rpc::lifecycle::Definition;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use time::OffsetDateTime;
 
-/// The network in the files. Lists are in the user's order.
+/// The network in the files. Lists are in the user's order. [`Desired::new`] is enough for the
+/// status; a plan also needs objects, signers, genesis blocks and packages.
 #[derive(Clone, Debug)]
 pub struct Desired {
     pub name: String,
+    pub version: FabricVersion,
     pub orgs: Vec<Org>,
     /// All StatefulSets and Deployments, including those of nodes.
     pub workloads: Vec<Workload>,
+    pub volumes: Vec<Volume>,
     pub nodes: Vec<Node>,
     pub channels: Vec<Channel>,
     pub certificates: Vec<Certificate>,
+    /// `None` if others apply the manifests.
+    pub objects: Option<Vec<ObjectKey>>,
+    /// The name of the system channel, if the files no longer have it.
+    pub former_system_channel: Option<String>,
+    /// The MSP IDs of the administrators who sign.
+    pub signers: BTreeSet<String>,
+    /// The only org that may change, by its name in labels.
+    pub only_org: Option<String>,
+}
+
+/// Identifies an object of any kind.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ObjectKey {
+    pub kind: String,
+    /// Its namespace is empty if the object is cluster-wide.
+    pub key: Key,
+}
+
+impl ObjectKey {
+    /// Whether it has pods.
+    pub fn is_workload(&self) -> bool {
+        matches!(&*self.kind, "StatefulSet" | "Deployment")
+    }
 }
 
 /// Identifies an object of a known kind. It prints as its name.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key {
     pub namespace: String,
     pub name: String,
@@ -57,6 +87,29 @@ pub struct Workload {
     pub key: Key,
     /// Of its main container.
     pub image: String,
+    /// If others apply the manifests: see [`super::observed::Workload::settings`].
+    pub settings: BTreeSet<String>,
+    /// The name of its org in labels; empty for Kafka.
+    pub org: String,
+}
+
+/// A volume that a StatefulSet claims.
+#[derive(Clone, Debug)]
+pub struct Volume {
+    pub workload: Key,
+    /// The name of its claim template.
+    pub name: &'static str,
+    pub storage: Storage,
+}
+
+impl Key {
+    /// The claim of this StatefulSet's only pod for one of its templates.
+    pub fn claim(&self, template: &str) -> Key {
+        Key {
+            namespace: self.namespace.clone(),
+            name: format!("{template}-{self}-0"),
+        }
+    }
 }
 
 /// A peer or an orderer.
@@ -64,12 +117,17 @@ pub struct Workload {
 pub struct Node {
     pub key: Key,
     pub role: Role,
+    /// The name of its org in labels.
+    pub org: String,
     pub msp_id: String,
     pub common_name: String,
     /// The fingerprint of its TLS key, by which channels know a consenter.
     pub tls_key: Option<String>,
     /// The channels that it joins.
     pub channels: Vec<String>,
+    pub join_by: JoinBy,
+    /// The IDs of the packages that it installs.
+    pub packages: Vec<String>,
 }
 
 /// A channel.
@@ -79,6 +137,23 @@ pub struct Channel {
     /// Those of this project.
     pub consenters: Vec<Key>,
     pub chaincodes: Vec<Chaincode>,
+    pub beginning: Beginning,
+    /// `None` if a transaction creates the channel.
+    pub genesis: Option<Genesis>,
+    /// The MSP IDs of other companies in it.
+    pub others: BTreeSet<String>,
+    /// The names of the orgs that have no anchor peers in the files.
+    pub without_anchors: Vec<String>,
+    pub place: Place,
+}
+
+/// The genesis block of a channel.
+#[derive(Clone, Debug)]
+pub struct Genesis {
+    /// Of its data.
+    pub hash: Vec<u8>,
+    /// Its configuration, beside that in the files; `None` if no update can lead there.
+    pub comparison: Option<Comparison>,
 }
 
 /// A chaincode in one channel.
@@ -91,6 +166,9 @@ pub struct Chaincode {
     /// The MSP IDs of the orgs whose peers run it.
     pub orgs: Vec<String>,
     pub servers: Vec<Key>,
+    /// The ID of each org's package, by MSP ID.
+    pub packages: BTreeMap<String, String>,
+    pub place: Place,
 }
 
 /// A certificate in the project.
@@ -122,6 +200,8 @@ impl Desired {
             .map(|it| Workload {
                 key: it.into(),
                 image: it.image.reference.clone(),
+                settings: BTreeSet::new(),
+                org: it.labels.get("org").cloned().unwrap_or_default(),
             })
             .filter(|it| !stopped.contains(&it.key));
 
@@ -129,7 +209,7 @@ impl Desired {
             network
                 .chaincodes
                 .iter()
-                .filter(|it| is_installed(network, it)),
+                .filter(|it| it.is_installed(&network.channels)),
         );
         let channels = network.channels.iter().map(|channel| Channel {
             name: channel.name.clone(),
@@ -143,6 +223,17 @@ impl Desired {
                 })
                 .map(|it| chaincode(network, it))
                 .collect(),
+            beginning: channel.begins_with,
+            genesis: None,
+            others: (channel.config.orgs())
+                .filter(|(_, org)| org.org().is_none())
+                .map(|(_, org)| org.msp_id.clone())
+                .collect(),
+            without_anchors: (channel.config.application_orgs().iter())
+                .filter(|org| org.anchor_peers.is_empty())
+                .map(|org| org.name.clone())
+                .collect(),
+            place: channel.place.clone(),
         });
 
         let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
@@ -156,6 +247,8 @@ impl Desired {
 
         Self {
             name: network.name.clone(),
+            version: network.fabric_version,
+            volumes: volumes(network),
             orgs: orgs.collect(),
             workloads: workloads.collect(),
             nodes: network
@@ -164,7 +257,22 @@ impl Desired {
                 .collect(),
             channels: channels.collect(),
             certificates: certificates.collect(),
+            objects: None,
+            former_system_channel: None,
+            signers: BTreeSet::new(),
+            only_org: None,
         }
+    }
+
+    /// Whether the objects and nodes of an org may change.
+    pub fn manages(&self, org: &str) -> bool {
+        self.only_org.as_ref().is_none_or(|only| only == org)
+    }
+
+    /// The namespaces in which objects and nodes may change.
+    pub fn managed_namespaces(&self) -> BTreeSet<&str> {
+        let managed = self.workloads.iter().filter(|it| self.manages(&it.org));
+        managed.map(|it| &*it.key.namespace).collect()
     }
 
     /// The namespaces of all workloads.
@@ -191,6 +299,22 @@ pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool 
     channel.members.contains(&org) || orders(channel) || inherits_orderers && system.any(orders)
 }
 
+fn volumes(network: &Network) -> Vec<Volume> {
+    let volume = |workload: &network::Workload, name, storage: &Storage| Volume {
+        workload: workload.into(),
+        name,
+        storage: storage.clone(),
+    };
+    let of_nodes = network.nodes().flat_map(|node| {
+        let claims = node.claims.iter();
+        claims.map(|it| volume(&node.workload, it.name, &it.storage))
+    });
+    let authorities = network.orgs.iter().flat_map(|org| &org.fabric_ca);
+    of_nodes
+        .chain(authorities.map(|ca| volume(&ca.workload, "data", &ca.storage)))
+        .collect()
+}
+
 fn node(network: &Network, node: &network::Node, wallet: &Wallet) -> Node {
     let channels = network
         .channels
@@ -201,10 +325,13 @@ fn node(network: &Network, node: &network::Node, wallet: &Wallet) -> Node {
     Node {
         key: Key::from(&node.workload),
         role: node.role,
+        org: network.org(node.id.org()).name.clone(),
         msp_id: node.msp_id.clone(),
         common_name: node.common_name.clone(),
         tls_key: tls.and_then(|it| Some(it.certificate.as_ref()?.key_fingerprint.clone())),
         channels: channels.map(|it| it.name.clone()).collect(),
+        join_by: node.join_by,
+        packages: Vec::new(),
     }
 }
 
@@ -219,5 +346,7 @@ fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chain
         lifecycle: chaincode.lifecycle,
         orgs: orgs().map(|org| org.msp_id.clone()).collect(),
         servers: servers.map(|it| Key::from(&it.workload)).collect(),
+        packages: BTreeMap::new(),
+        place: chaincode.place.clone(),
     }
 }

@@ -1,9 +1,13 @@
 //! Compares the network in the files ([`Desired`]) with the one that runs ([`Observed`]). Both are
 //! plain data, and nothing here does I/O.
 
+pub mod action;
 pub mod desired;
 pub mod observed;
+pub mod plan;
+pub mod record;
 pub mod status;
 
 pub use desired::Desired;
 pub use observed::Observed;
+pub use plan::{Plan, other_network, plan};

@@ -1,6 +1,9 @@
 //! What was seen in the cluster and at the nodes. A failed question never means "absent".
 
-use super::desired::{self, Key};
+use super::desired::{self, Key, ObjectKey};
+use super::record::Record;
+use crate::channel::Comparison;
+use crate::diag::Problem;
 use fabric_client::Approvals;
 use fabric_client::proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +24,63 @@ pub struct Observed {
     pub nodes: BTreeMap<Key, Node>,
     /// The channels that at least one node has.
     pub channels: BTreeMap<String, Channel>,
+    /// Empty for the status.
+    pub inventory: Inventory,
+}
+
+/// What only a plan needs of Kubernetes.
+#[derive(Clone, Debug, Default)]
+pub struct Inventory {
+    /// The desired objects, and all others with the network's labels.
+    pub objects: BTreeMap<ObjectKey, Object>,
+    /// All volume claims in the network's namespaces.
+    pub claims: BTreeMap<Key, Claim>,
+    /// By channel.
+    pub records: BTreeMap<String, Record>,
+    /// Those of networks with other names in the same namespaces.
+    pub other_records: Vec<Record>,
+}
+
+/// An object, compared with its manifest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Object {
+    Missing,
+    Same,
+    /// It looks the same, but does not say which fields its last manifest had.
+    Unadopted,
+    Changed(Changed),
+    /// A dry run failed with this message.
+    Rejected(String),
+    /// It belongs to the network with this name.
+    Foreign(String),
+    /// Kubernetes is deleting it.
+    Deleting,
+    /// It has the network's labels, but no manifest.
+    Extra {
+        org: String,
+        component: String,
+    },
+}
+
+/// How an object differs from its manifest.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Changed {
+    /// A line for each field, which begins with its path. Values of Secrets are left out.
+    pub fields: Vec<String>,
+    /// The names of a StatefulSet's claim templates, if these templates differ. They are immutable.
+    pub claims: Option<Vec<String>>,
+}
+
+/// A volume claim.
+#[derive(Clone, Debug, Default)]
+pub struct Claim {
+    /// The requested quantity.
+    pub size: String,
+    pub class: Option<String>,
+    /// The label `app`: the name of its workload.
+    pub app: String,
+    /// Why a dry run could not enlarge it to the desired size.
+    pub refusal: Option<String>,
 }
 
 impl Observed {
@@ -46,7 +106,14 @@ pub struct Workload {
     pub is_node: bool,
     /// Of the main container in its pod template.
     pub image: String,
+    /// Digests of the annotations and the variables in its pod template, and of the tag of its
+    /// image. These show whether a manifest was applied, even if other tools have added to it.
+    pub settings: BTreeSet<String>,
+    /// The package ID, if it is a chaincode server.
+    pub package: Option<String>,
     pub replicas: u32,
+    /// Whether Kubernetes has not processed its last change yet, or still replaces its pods.
+    pub is_changing: bool,
     pub pods: Vec<Pod>,
     /// If it has no pods, why Kubernetes cannot create them.
     pub failure: Option<String>,
@@ -63,6 +130,7 @@ impl Workload {
 #[derive(Clone, Debug, Default)]
 pub struct Pod {
     pub name: String,
+    pub uid: String,
     pub state: PodState,
     /// Whether its main container runs.
     pub is_running: bool,
@@ -108,10 +176,24 @@ pub struct Node {
     pub version: Option<String>,
     /// The channels that it has joined.
     pub ledgers: Fact<BTreeMap<String, Fact<Ledger>>>,
+    /// The packages of a peer that an administrator could ask.
+    pub packages: Option<Fact<Packages>>,
     /// Why no administrator could ask it. Its ledgers are then those in its metrics.
     pub anonymous: Option<String>,
     /// Failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
+}
+
+/// The definitions that use each installed package, by its ID. In Fabric 1.4, the ID is
+/// `name:version`, and the uses are unknown.
+pub type Packages = BTreeMap<String, Vec<PackageUse>>;
+
+/// A committed definition that a peer runs with a package.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PackageUse {
+    pub channel: String,
+    pub chaincode: String,
+    pub version: String,
 }
 
 /// One channel at one node.
@@ -123,6 +205,10 @@ pub struct Ledger {
     pub is_leader: Option<bool>,
     /// Whether an orderer knows a leader. Only Raft consenters ever deny it.
     pub has_leader: Option<bool>,
+    /// How many Raft consenters the leader reaches.
+    pub active_consenters: Option<usize>,
+    /// The hash of the data in its block 0, if the files have a genesis block and the node has one.
+    pub genesis: Option<Vec<u8>>,
     /// Whether an orderer says that it does not order this channel.
     pub is_passive: bool,
     /// The desired chaincodes that this peer should run, by name.
@@ -146,8 +232,30 @@ pub struct Channel {
     pub height: u64,
     /// `None` if no node could be asked.
     pub config: Option<Fact<crate::channel::Membership>>,
+    /// For a plan: its configuration beside that in the files, or why no update can lead there.
+    pub comparison: Option<Result<Compared, Vec<Problem>>>,
     /// The desired chaincodes by name, if a peer could be asked.
     pub chaincodes: BTreeMap<String, Fact<Chaincode>>,
+}
+
+/// One version of a channel's configuration.
+#[derive(Clone, Debug)]
+pub struct Compared {
+    /// It grows with each update.
+    pub sequence: u64,
+    pub comparison: Comparison,
+}
+
+/// What an org has approved.
+#[derive(Clone, Debug, Default)]
+pub struct Approved {
+    /// For the committed sequence.
+    pub current: Option<lifecycle::Definition>,
+    /// For the next one; only known if the files need it.
+    pub next: Option<lifecycle::Definition>,
+    /// Whether none of its peers knows which package it has approved. That is private data, which
+    /// they lose with their volumes.
+    pub is_lost: bool,
 }
 
 /// The definitions of a chaincode in a channel.
@@ -156,6 +264,20 @@ pub struct Chaincode {
     pub committed: Option<Definition>,
     /// The next one, if the files want another definition and an org of theirs has approved it.
     pub pending: Option<Definition>,
+    /// By MSP ID, for orgs with a peer that has all blocks.
+    pub approved: BTreeMap<String, Approved>,
+    /// For a plan, if the committed definition requires a first call.
+    pub is_initialized: Option<Fact<bool>>,
+}
+
+/// The collections of a definition, by name.
+pub fn collections(
+    of: &lifecycle::Definition,
+) -> BTreeMap<&str, &lifecycle::StaticCollectionConfig> {
+    let all = of.collections.iter().flat_map(|it| &it.config);
+    all.filter_map(|it| it.static_collection_config.as_ref())
+        .map(|it| (&*it.name, it))
+        .collect()
 }
 
 /// A chaincode definition.
@@ -165,9 +287,9 @@ pub struct Definition {
     /// Fabric 1.4 has neither sequences nor approvals.
     pub sequence: Option<u64>,
     pub approvals: Approvals,
-    /// All its fields; `None` in Fabric 1.4.
+    /// All its fields.
     #[serde(skip)]
-    pub content: Option<lifecycle::Definition>,
+    pub content: lifecycle::Definition,
 }
 
 impl Definition {
@@ -175,9 +297,9 @@ impl Definition {
     pub fn new(content: lifecycle::Definition, approvals: Approvals) -> Self {
         Self {
             version: content.version.clone(),
-            sequence: content.sequence.try_into().ok(),
+            sequence: content.sequence.try_into().ok().filter(|it| *it > 0),
             approvals,
-            content: Some(content),
+            content,
         }
     }
 
@@ -188,19 +310,7 @@ impl Definition {
             return Some("version");
         }
 
-        let found = self.content.as_ref()?;
-        let collections = |of: &lifecycle::Definition| {
-            let all = of
-                .collections
-                .clone()
-                .unwrap_or_default()
-                .config
-                .into_iter();
-            BTreeMap::from_iter(
-                all.filter_map(|it| it.static_collection_config)
-                    .map(|it| (it.name.clone(), it)),
-            )
-        };
+        let found = &self.content;
         let differences = [
             ("sequence", found.sequence < wanted.sequence),
             (

@@ -21,6 +21,15 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0604, "it takes a git repository"),
     (Code::FK0603, "it takes another run that lasts two minutes"),
     (Code::FK0708, "it takes another run at the same time"),
+    (Code::FK0920, "it takes a running network"),
+    (Code::FK0921, "it takes a running network"),
+    (Code::FK0922, "it takes a cluster"),
+    (Code::FK0923, "it takes a running network"),
+    (Code::FK0924, "it takes a running network"),
+    (Code::FK0925, "it takes a running network"),
+    (Code::FK0926, "it takes a running network"),
+    (Code::FK0927, "it takes a running network"),
+    (Code::FK0928, "it takes a cluster"),
 ];
 
 #[test]

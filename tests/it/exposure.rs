@@ -357,7 +357,7 @@ fn what_is_exposed_later_asks_for_new_certificates_and_an_update_of_channels() {
         .run(&[&["render", "--frozen"][..], &own].concat())
         .ok();
     assert!(
-        ran.stderr.contains("warning[FK0406]") && ran.stderr.contains("flow update"),
+        ran.stderr.contains("warning[FK0406]") && ran.stderr.contains("fabkube apply"),
         "{}",
         ran.stderr
     );

@@ -179,7 +179,9 @@ fn removed_nodes_are_told_once_with_the_commands_that_delete_them() {
     );
     let checked = project.run(&["check"]).ok().stdout;
     assert!(
-        checked.contains("new nodes: `org1-peer1` (4 exist already)\nnext: deploy them: `fabkube render --populate | kubectl apply -f -`\n"),
+        checked.contains(
+            "new nodes: `org1-peer1` (4 exist already)\nnext: deploy them: `fabkube apply`\n"
+        ),
         "{checked}"
     );
 }

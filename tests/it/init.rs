@@ -68,7 +68,7 @@ fn the_next_step_names_the_image_to_build_and_repeats_options() {
     ];
     let said = Project::empty().run(&args).ok().stderr;
     assert!(
-        said.contains("next: build the image `a/basic:1` (`fabkube explain chaincode`); deploy the network: `fabkube render --populate -C net -n trade | kubectl apply -f -`"),
+        said.contains("next: build the image `a/basic:1` (`fabkube explain chaincode`); deploy the network: `fabkube apply -C net -n trade`"),
         "{said}"
     );
 }

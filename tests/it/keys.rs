@@ -326,7 +326,7 @@ fn renew_issues_again_on_the_same_keys_and_keeps_the_old() {
     );
     assert!(
         ran.stderr
-            .contains("\nnext: deploy them: `fabkube render --populate -n other | kubectl apply -f -`, which restarts"),
+            .contains("\nnext: deploy them: `fabkube apply -n other`, which restarts"),
         "{}",
         ran.stderr
     );
@@ -435,7 +435,7 @@ fn a_renewed_ca_is_the_same_to_lock_and_blocks_and_what_it_issues_lasts_longer()
     );
     assert!(
         said.matches("warning[FK0360]").count() == 3
-            && said.contains("; when that is done, update the channels: `fabkube flow update"),
+            && said.contains("next: deploy them: `fabkube apply`"),
         "{said}"
     );
     assert_eq!(project.read("fabkube.lock"), lock);

@@ -43,7 +43,7 @@ fn each_command_says_what_comes_next() {
     // Certificates, and `config.yaml` of 3 organizations.
     assert_eq!(said.matches("\nrenewed ").count(), 14, "{said}");
     assert!(
-        said.contains("which restarts the nodes one by one; when that is done, update the channels: `fabkube flow update"),
+        said.contains("`fabkube apply`, which restarts the nodes one by one"),
         "{said}"
     );
     let said = project.run(&["crypto", "renew", "--node-ous"]).ok().stderr;
@@ -125,7 +125,7 @@ fn a_killed_run_is_continued() {
     project.write(&config, &off);
     let said = project.run(&renew).ok().stderr;
     assert!(
-        said.contains("renewed ") && said.contains("fabkube flow update"),
+        said.contains("renewed ") && said.contains("fabkube apply"),
         "{said}"
     );
     assert_eq!(project.read(&config), on);

@@ -27,6 +27,7 @@ macro_rules! pages {
 pages! {
     readme "README.md"
     addresses "docs/addresses.md"
+    apply "docs/apply.md"
     architecture "docs/architecture.md"
     backup "docs/backup.md"
     chaincode "docs/chaincode.md"
@@ -45,7 +46,6 @@ pages! {
     pivt "docs/pivt.md"
     populate "docs/populate.md"
     production "docs/production.md"
-    rollout "docs/rollout.md"
     security "docs/security.md"
     settings "docs/settings.md"
     takeover "docs/takeover.md"
@@ -96,6 +96,9 @@ const OUTSIDE: &[&str] = &[
 
 /// Commands that need a running network.
 const LIVE: &[&str] = &[
+    "fabkube plan",
+    "fabkube apply",
+    "fabkube destroy",
     "fabkube status",
     "fabkube chaincode invoke",
     "fabkube chaincode query",

@@ -256,7 +256,7 @@ fn defaults_and_comments_are_those_of_the_embedded_file() {
         (
             "peer.storage.size",
             "10Gi",
-            "The size of the ledger's volume, as a Kubernetes quantity (`10Gi`). Cannot be changed once the node runs.",
+            "The size of the ledger's volume, as a Kubernetes quantity (`10Gi`). `fabkube apply` can enlarge it, if its class allows that.",
         ),
         (
             "clusterDomain",

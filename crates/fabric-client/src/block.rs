@@ -118,6 +118,17 @@ impl Block {
         self.header.as_ref().map_or(0, |header| header.number)
     }
 
+    /// Decodes the content of a block file.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self> {
+        Ok(Self::decode(bytes)?)
+    }
+
+    /// The hash of its transactions. That of a genesis block identifies its channel.
+    pub fn data_hash(&self) -> Vec<u8> {
+        let header = self.header.as_ref();
+        header.map(|it| it.data_hash.clone()).unwrap_or_default()
+    }
+
     /// The content of a block file.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.encode_to_vec()

@@ -50,6 +50,9 @@ pub enum Error {
     /// The peer knows too few peers that can endorse.
     #[error("{0}")]
     NoEndorsers(String),
+    /// The peer has only the hash of private data that its organization may read.
+    #[error("{0}")]
+    NoPrivateData(String),
     /// The chaincode ran, and returned this error.
     #[error("{0}")]
     Chaincode(String),
@@ -63,6 +66,7 @@ type Variant = fn(String) -> Error;
 /// Parts of Fabric's texts, and what they mean. The first match counts.
 const TEXTS: &[(&str, Variant)] = &[
     ("Failed to get policy manager for channel", Error::NotFound),
+    ("matching public hash version", Error::NoPrivateData),
     ("access denied", Error::Denied),
     ("Failed evaluating policy", Error::Denied),
     ("satisfies local MSP principal", Error::Denied),
@@ -72,6 +76,7 @@ const TEXTS: &[(&str, Variant)] = &[
     ("already exists", Error::AlreadyExists),
     ("already successfully installed", Error::AlreadyExists),
     (" exists)", Error::AlreadyExists),
+    ("already initialized but called", Error::AlreadyExists),
     ("with unchanged content", Error::AlreadyExists),
     ("duplicate snapshot request", Error::AlreadyExists),
     ("snapshot already generated", Error::AlreadyExists),
@@ -87,7 +92,11 @@ const TEXTS: &[(&str, Variant)] = &[
     ("has been successfully", Error::NotFound),
     ("Invalid chain ID", Error::NotFound),
     ("' not found", Error::NotFound),
+    // From an orderer that only follows the channel.
+    ("channel creation request not allowed", Error::NotFound),
     ("channel does not exist", Error::NotFound),
+    ("could not find chaincode with name", Error::NotFound),
+    ("collections config not defined", Error::NotFound),
     ("cannot find ledger", Error::NotFound),
     ("cannot get package for chaincode", Error::NotFound),
     ("no snapshot request exists", Error::NotFound),

@@ -14,6 +14,7 @@ mod http;
 mod signer;
 mod block;
 mod proposal;
+mod config_update;
 mod deliver;
 mod peer;
 mod orderer;

@@ -73,4 +73,4 @@ Profiles:
         LifecycleEndorsement: {Type: ImplicitMeta, Rule: "MAJORITY Endorsement"}
         Endorsement: {Type: ImplicitMeta, Rule: "MAJORITY Endorsement"}
       Capabilities: {V2_5: true}
-      Organizations: [*Harbor] # to add Mill: [*Harbor, *Mill], then run `fabkube flow update`
+      Organizations: [*Harbor] # to add Mill: [*Harbor, *Mill], then run `fabkube apply`

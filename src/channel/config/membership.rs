@@ -2,7 +2,8 @@
 
 use super::consensus::{BFT, ETCDRAFT, consenters, of_channel};
 use crate::crypto::key_fingerprint;
-use fabric_client::proto::configtx::Config;
+use crate::network::Role;
+use fabric_client::proto::configtx::{Config, ConfigGroup};
 use fabric_client::proto::peer::AnchorPeers;
 use std::collections::BTreeMap;
 
@@ -20,9 +21,11 @@ pub struct Membership {
 impl Membership {
     /// Missing and invalid values count as empty.
     pub fn of(config: &Config) -> Self {
-        let Some(group) = &config.channel_group else {
-            return Self::default();
-        };
+        let group = config.channel_group.as_ref();
+        group.map(Self::of_group).unwrap_or_default()
+    }
+
+    pub(in crate::channel) fn of_group(group: &ConfigGroup) -> Self {
         let keys = consenters(group)
             .into_iter()
             .map(|it| key_fingerprint(&it.server_tls_cert));
@@ -46,10 +49,20 @@ impl Membership {
         self.consensus == ETCDRAFT
     }
 
+    /// How many blocks a working node may lack. A BFT consenter notices a gap only from two blocks
+    /// on (SmartBFT `internal/bft/heartbeatmonitor.go`).
+    pub fn tolerated_lag(&self, role: Role) -> u64 {
+        u64::from(self.consensus == BFT && role == Role::Orderer)
+    }
+
     /// How many consenters must agree; `None` for Solo and Kafka. For BFT, see fabric
     /// `common/policies/bft.go`, ComputeBFTQuorum.
     pub fn quorum(&self) -> Option<usize> {
-        let all = self.consenters.len();
+        self.quorum_of(self.consenters.len())
+    }
+
+    /// The same for another number of consenters.
+    pub fn quorum_of(&self, all: usize) -> Option<usize> {
         match &*self.consensus {
             ETCDRAFT => Some(all / 2 + 1),
             BFT => Some((all + all.saturating_sub(1) / 3 + 1).div_ceil(2)),

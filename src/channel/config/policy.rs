@@ -2,6 +2,7 @@
 //! configtx.yaml.
 
 use crate::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::msp::{
     MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
 };
@@ -165,6 +166,49 @@ pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
         }
         _ => None,
     }
+}
+
+/// The signatures that satisfy a policy of a configuration. `name` is absolute, or relative to the
+/// group at `path`. Nothing satisfies a missing policy. One that cannot be read needs no signature,
+/// so that orderers decide.
+pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
+    let mut path = match name.strip_prefix("/Channel/") {
+        Some(absolute) => Vec::from_iter(absolute.split('/')),
+        None => Vec::from_iter(path.iter().copied().chain(name.split('/'))),
+    };
+    let name = path.pop().unwrap_or_default();
+    let out_of = |n: usize, rules| Rule::OutOf {
+        n: n.try_into().unwrap_or(u32::MAX),
+        rules,
+    };
+    let found = root.at(&path).and_then(|group| {
+        let policy = group.policies.get(name)?.policy.as_ref()?;
+        Some((group, read_policy(policy)))
+    });
+    match found {
+        None => out_of(1, Vec::new()),
+        Some((_, None)) => out_of(0, Vec::new()),
+        Some((_, Some(network::Policy::Signature(rule)))) => rule,
+        // A path in place of a name could refer to this policy again.
+        Some((_, Some(network::Policy::ImplicitMeta { sub_policy, .. })))
+            if sub_policy.contains('/') =>
+        {
+            out_of(1, Vec::new())
+        }
+        Some((group, Some(network::Policy::ImplicitMeta { rule, sub_policy }))) => {
+            let below = |key: &String| required(root, &[&path[..], &[key]].concat(), &sub_policy);
+            let rules = group.groups.keys().map(below).collect();
+            out_of(rule.needed(group.groups.len()), rules)
+        }
+    }
+}
+
+/// The MSP IDs of the roles in a signature policy.
+pub fn msp_ids(policy: &SignaturePolicyEnvelope) -> impl Iterator<Item = String> {
+    let roles = policy.identities.iter();
+    roles
+        .filter(|it| it.principal_classification == PRINCIPAL_ROLE)
+        .filter_map(|it| Some(MspRole::decode(&*it.principal).ok()?.msp_identifier))
 }
 
 fn read_rule(rule: &SignaturePolicy, identities: &[MspPrincipal]) -> Option<Rule> {

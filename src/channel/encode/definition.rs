@@ -1,11 +1,15 @@
 //! The definition of a chaincode in a channel, as `peer lifecycle chaincode` encodes it.
 
+use super::deployment::spec;
 use crate::channel::config::policy::{application_policy, endorsement};
-use crate::network::{Chaincode, ChaincodeChannel, Collection, Endorsement};
+use crate::channel::inspect::summary::digest;
+use crate::network::{Chaincode, ChaincodeChannel, Collection, Content, Endorsement, Language};
+use fabric_client::Instantiation;
 use fabric_client::proto::rpc::lifecycle::{
     CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
     StaticCollectionConfig,
 };
+use prost::Message;
 
 /// The definition with the defaults that peers fill in. Its sequence is 0 unless the files set one.
 pub fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definition {
@@ -27,6 +31,42 @@ pub fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definiti
         }),
         init_required: chaincode.init_required,
         source: None,
+    }
+}
+
+/// A digest of everything in a definition except its sequence and its package.
+pub fn definition_digest(definition: &Definition) -> String {
+    let mut collections = definition.collections.clone().unwrap_or_default();
+    collections.config.sort_by_key(Message::encode_to_vec);
+    let content = Definition {
+        sequence: 0,
+        source: None,
+        collections: Some(collections),
+        ..definition.clone()
+    };
+    digest(&content.encode_to_vec())
+}
+
+/// The call of Fabric 1.4 that starts a chaincode in a channel.
+pub fn instantiation(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Instantiation {
+    let definition = definition(chaincode, channel);
+    let language = chaincode.installs.iter().find_map(|it| match it.content {
+        Content::Source { language, .. } => Some(language),
+        Content::Service { .. } | Content::Job { .. } => None,
+    });
+    let mut spec = spec(
+        chaincode,
+        language.unwrap_or(Language::Golang),
+        String::new(),
+    );
+    spec.input.get_or_insert_default().args = chaincode.init_call();
+    let policy = application_policy(channel.endorsement.as_ref()).signature_policy;
+    Instantiation {
+        spec,
+        policy: policy.unwrap_or_default(),
+        endorsement_plugin: definition.endorsement_plugin,
+        validation_plugin: definition.validation_plugin,
+        collections: definition.collections.filter(|it| !it.config.is_empty()),
     }
 }
 

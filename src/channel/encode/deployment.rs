@@ -14,22 +14,26 @@ pub fn deployment(
     import_path: String,
     code: Vec<u8>,
 ) -> Vec<u8> {
+    ChaincodeDeploymentSpec {
+        chaincode_spec: Some(spec(chaincode, language, import_path)),
+        code_package: code,
+    }
+    .encode_to_vec()
+}
+
+/// The description of a chaincode, without arguments.
+pub(super) fn spec(chaincode: &Chaincode, language: Language, path: String) -> ChaincodeSpec {
     let id = ChaincodeId {
-        path: import_path,
+        path,
         name: chaincode.name.clone(),
         version: chaincode.version.clone(),
     };
-    let spec = ChaincodeSpec {
+    ChaincodeSpec {
         r#type: number(language),
         chaincode_id: Some(id),
         input: Some(ChaincodeInput::default()),
         timeout: 0,
-    };
-    ChaincodeDeploymentSpec {
-        chaincode_spec: Some(spec),
-        code_package: code,
     }
-    .encode_to_vec()
 }
 
 /// `ChaincodeSpec.Type`.

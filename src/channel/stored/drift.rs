@@ -50,8 +50,8 @@ pub(super) fn check(
         .at(&Place::file(&stored.path))
         .at(&channel.place);
     let name = &channel.name;
-    let update = format!(
-        "if the channel is running, update it with `fabkube flow update --channel {name} | kubectl apply -f -`, and then hide this warning with `--allow FK0406`, because the genesis block stays as it is"
+    let update = String::from(
+        "if the channel is running, update it with `fabkube apply`, and then hide this warning with `--allow FK0406`, because the genesis block stays as it is",
     );
     problems.push(problem.help(match shared_with(channel) {
         Some(_) => update,

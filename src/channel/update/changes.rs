@@ -157,14 +157,15 @@ fn of_group(
 }
 
 /// The facts of a value. An unknown or unreadable value is shown by its digest.
-fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
+pub(super) fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     json::decode_value(value, group, key).map_or_else(
         || Facts::from([(String::new(), digest(value))]),
         |decoded| summary::facts(key, &decoded.value),
     )
 }
 
-fn policy(policy: Option<&Policy>) -> String {
+/// A policy as configtx.yaml has it, or its digest.
+pub(super) fn policy(policy: Option<&Policy>) -> String {
     let Some(policy) = policy else {
         return "nothing".to_owned();
     };

@@ -11,17 +11,17 @@ use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::orderer::ConsensusType;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Reports changes that Fabric refuses, whatever the steps.
-pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problems) {
+fn refusal(from: &Current, to: &Target, message: String, help: &str) -> Problem {
+    Problem::new(Code::FK0431, message)
+        .at(&to.place)
+        .at(&from.place)
+        .help(help)
+}
+
+/// Reports sections and MSP IDs that no update can change.
+pub(super) fn report_refused_structure(from: &Current, to: &Target, problems: &mut Problems) {
     let (current, target) = (&from.group, &to.group);
-    let mut refused = |message: String, help: &str| {
-        problems.push(
-            Problem::new(Code::FK0431, message)
-                .at(&to.place)
-                .at(&from.place)
-                .help(help),
-        );
-    };
+    let mut refused = |message, help| problems.push(refusal(from, to, message, help));
     for section in ["Orderer", "Application", "Consortiums"] {
         match (
             current.groups.contains_key(section),
@@ -53,6 +53,14 @@ pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problem
             );
         }
     }
+}
+
+/// Reports changes that Fabric refuses, whatever the steps.
+pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problems) {
+    report_refused_structure(from, to, problems);
+
+    let (current, target) = (&from.group, &to.group);
+    let mut refused = |message, help| problems.push(refusal(from, to, message, help));
     let (Some(old), Some(new)) = (of_channel(current), of_channel(target)) else {
         return;
     };

@@ -4,7 +4,7 @@ use crate::channel::config::block;
 use crate::channel::config::orgs::sections;
 use crate::channel::file::file_bytes;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::configtx::{Config, ConfigGroup};
 use fabric_client::proto::configuration::Capabilities;
 use fabric_client::proto::orderer::ConsensusType;
 use std::path::Path;
@@ -59,6 +59,16 @@ impl Target {
 }
 
 impl Current {
+    /// From a node's answer, which has no block number.
+    pub fn new(channel: &str, config: Config) -> Self {
+        Self {
+            channel: channel.to_owned(),
+            number: 0,
+            group: config.channel_group.unwrap_or_default(),
+            place: Place::option(&format!("the running channel {channel}")),
+        }
+    }
+
     /// Reads a config block, as written by `fabkube channel fetch config`.
     pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
         Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)

@@ -104,6 +104,13 @@ impl Elsewhere {
         Ok(taken)
     }
 
+    /// Adds the ordering orgs and the consenters of another channel.
+    pub(super) fn add_orderers(&mut self, other: &Self) {
+        let orgs = other.orgs.iter().filter(|it| it.section == ["Orderer"]);
+        self.orgs.extend(orgs.cloned());
+        self.consenters.clone_from(&other.consenters);
+    }
+
     /// Removes a consenter if one of its certificates is missing and the channel may have it. Returns whether it did.
     fn take_consenter(
         &mut self,

@@ -189,6 +189,11 @@ impl Signable {
         Ok(())
     }
 
+    /// The encoded `ConfigUpdate`, without signatures.
+    pub fn into_update(self) -> Vec<u8> {
+        self.update.config_update
+    }
+
     /// The update with its signatures in an unsigned envelope. Its sender signs it.
     pub fn to_envelope(&self) -> Vec<u8> {
         transaction(&self.channel, &self.update, Some(now()))

@@ -163,6 +163,29 @@ impl Wanted {
         &self.content.channel
     }
 
+    /// Gives a channel that the system channel creates the parts that it gets from there: the
+    /// settings of `/Channel`, and the Orderer section unless its profile has one (fabric
+    /// `orderer/common/msgprocessor/systemchannel.go`, NewChannelConfig).
+    pub fn inherit(&mut self, system: &Self) {
+        let (own, from) = (&mut self.content, &system.content);
+        if !std::mem::take(&mut own.keeps_root) {
+            return;
+        }
+        own.group.values.clone_from(&from.group.values);
+        own.group.policies.clone_from(&from.group.policies);
+        if let (None, Some(orderer)) = (own.group.at(&["Orderer"]), from.group.at(&["Orderer"])) {
+            own.group
+                .groups
+                .insert("Orderer".to_owned(), orderer.clone());
+            own.elsewhere.add_orderers(&from.elsewhere);
+        }
+    }
+
+    /// Whether an MSP is one of the project's own.
+    pub(super) fn is_own(&self, msp_id: &str) -> bool {
+        self.content.own.iter().any(|it| it == msp_id)
+    }
+
     /// The configuration that the running channel should get. Unchanged parts keep the channel's encoding.
     pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
         let Self { content, place } = self;
@@ -201,6 +224,7 @@ impl Wanted {
             ));
         }
         problems.stop_on_errors()?;
+        keep_anchor_peers(&current.group, &mut group);
         if keeps_root {
             let sections = std::mem::replace(&mut group, current.group.clone()).groups;
             group.groups.extend(sections);
@@ -212,6 +236,19 @@ impl Wanted {
         } else {
             target
         })
+    }
+}
+
+/// Orgs without anchor peers in the files keep those that `fabkube apply` has given them.
+fn keep_anchor_peers(current: &ConfigGroup, fresh: &mut ConfigGroup) {
+    let orgs = fresh.at_mut(&["Application"]).into_iter();
+    for (name, org) in orgs.flat_map(|it| &mut it.groups) {
+        let known = current.at(&["Application", name]);
+        if let Some(known) = known.and_then(|it| it.values.get("AnchorPeers")) {
+            org.values
+                .entry("AnchorPeers".to_owned())
+                .or_insert_with(|| known.clone());
+        }
     }
 }
 

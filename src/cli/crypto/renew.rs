@@ -32,7 +32,7 @@ struct Chosen {
     /// Renew the identity and TLS certificates of this node or user; repeatable
     #[arg(long, value_name = "NAME")]
     node: Vec<String>,
-    /// Renew the certificate of this CA; repeatable. Then run `fabkube flow update`
+    /// Renew the certificate of this CA; repeatable. Then run `fabkube apply`
     #[arg(long, value_name = "NAME")]
     ca: Vec<String>,
 }
@@ -115,11 +115,6 @@ fn next(renewed: &[Renewed], again: &str) -> Vec<String> {
     let mut next = vec![format!("deploy them: {}", deploy::command(again))];
     if any(|holder| matches!(holder, Holder::Node(_) | Holder::Authority(_))) {
         next[0] += ", which restarts the nodes one by one";
-    }
-    if any(|holder| matches!(holder, Holder::Authority(_) | Holder::ListedAdmin)) {
-        next.push(format!(
-            "when that is done, update the channels: `fabkube flow update{again} | kubectl apply -f -`"
-        ));
     }
     next
 }

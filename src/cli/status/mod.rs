@@ -2,10 +2,12 @@
 
 mod text;
 
+pub use text::{headline, problem};
+
 use super::live_args::{self, ClusterArgs};
 use super::project_args::ProjectArgs;
 use super::table::printable;
-use super::{duration, report};
+use super::{duration, print_styled, report};
 use crate::cluster;
 use crate::diag::Stop;
 use crate::live::{self, Live};
@@ -14,7 +16,7 @@ use crate::reconcile::status::{Cause, Commands, Health, Status};
 use anyhow::anyhow;
 use clap::ValueEnum;
 use serde::Serialize;
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 use std::time::Duration;
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -60,11 +62,7 @@ impl Args {
         self.cluster.run(project, async |cluster| {
             let monitor = Monitor {
                 desired: Desired::new(&network, &wallets),
-                live: Live {
-                    network,
-                    wallets,
-                    cluster,
-                },
+                live: Live::new(network, wallets, cluster),
                 commands: self.cluster.commands(project),
                 format: self.output,
             };
@@ -80,7 +78,7 @@ impl Args {
                 ));
             }
 
-            let printed = print(&monitor.text(&status)?);
+            let printed = print_styled(&monitor.text(&status)?);
             // A closed pipe must not turn a bad result into exit code 0.
             match status.health {
                 Health::Healthy => printed,
@@ -139,7 +137,7 @@ impl Monitor {
                     // Clears the screen.
                     super::print("\x1b[H\x1b[2J")?;
                 }
-                print(&text)?;
+                print_styled(&text)?;
                 shown = text;
             }
             status = self.next().await;
@@ -160,9 +158,4 @@ impl Monitor {
             Format::Json => serde_json::to_string_pretty(&Json { context, status })? + "\n",
         })
     }
-}
-
-/// Removes colors where they are not wanted.
-fn print(text: &str) -> anyhow::Result<()> {
-    Ok(anstream::stdout().write_all(text.as_bytes())?)
 }

@@ -42,7 +42,8 @@ pub fn headline(finding: &Finding) -> String {
     ))
 }
 
-fn problem(finding: &Finding) -> String {
+/// A finding with its details and its remedy.
+pub fn problem(finding: &Finding) -> String {
     let severity = match finding.severity {
         Severity::Error => paint(AnsiColor::Red, "error"),
         Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),

@@ -104,7 +104,7 @@ impl Renewal<'_> {
             (true, Usage::Tls) => "now, because nodes of other orgs refuse connections until then",
         };
         Problem::new(Code::FK0360, message).help(format!(
-            "add the new certificate with `fabkube flow update | kubectl apply -f -` {until}"
+            "add the new certificate with `fabkube apply` {until}"
         ))
     }
 

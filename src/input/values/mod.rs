@@ -30,8 +30,8 @@ pub use placement::PlacementSettings;
 
 use crate::diag::Problems;
 use crate::input::choices::{
-    Addressing, CouchDbLogLevel, DatabaseKind, NamespaceMode, PodAntiAffinity, PullPolicy, Rollout,
-    SecretStoreKind,
+    Addressing, CouchDbLogLevel, DatabaseKind, JoinBy, NamespaceMode, PodAntiAffinity, PullPolicy,
+    Rollout, SecretStoreKind,
 };
 use crate::yaml::{self, Choice, FreeMap, Node, Ordered, Spanned};
 use placement::pod_section;
@@ -181,6 +181,7 @@ node_section! {
     /// All peers, or the peers of an org.
     PeerSettings {
         state_database: Spanned<Choice<DatabaseKind>>,
+        join_by: Spanned<Choice<JoinBy>>,
         termination_grace_period_seconds: Option<Spanned<i64>>,
     }
 }
@@ -188,6 +189,7 @@ node_section! {
     /// One node. The state database and CouchDB are only for peers.
     NodeSettings {
         state_database: Spanned<Choice<DatabaseKind>>,
+        join_by: Spanned<Choice<JoinBy>>,
         termination_grace_period_seconds: Option<Spanned<i64>>,
         couchdb: Option<Spanned<CouchDbSettings>>,
     }

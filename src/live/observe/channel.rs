@@ -1,19 +1,30 @@
 //! The questions about one channel, which any of its nodes can answer.
 
-use super::concurrently;
 use super::node::{Client, Probe};
-use crate::channel::Membership;
+use crate::channel::{self, Current, Membership, Wanted};
+use crate::cluster::concurrently;
 use crate::network::Lifecycle;
 use crate::reconcile::desired;
-use crate::reconcile::observed::{Chaincode, Channel, Definition, Fact};
+use crate::reconcile::observed::{Approved, Chaincode, Channel, Compared, Definition, Fact};
+use fabric_client::proto::rpc::lifecycle;
 use fabric_client::{Approvals, Error, Peer, Position};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-/// Asks the nodes with the highest ledgers.
+/// The peers that are asked about a channel's chaincodes.
+struct Witnesses<'a> {
+    channel: &'a str,
+    /// The one with the highest ledger.
+    first: &'a Peer,
+    /// Those with all blocks, by MSP ID. Only its own peers can read an org's approval.
+    orgs: BTreeMap<&'a str, Vec<&'a Peer>>,
+}
+
+/// Asks the nodes with the highest ledgers. With `wanted`, it also asks what only a plan needs.
 pub(super) async fn observe(
     probes: &[Probe<'_>],
     desired: &desired::Channel,
+    wanted: Option<&Wanted>,
     height: u64,
 ) -> Channel {
     let name = &desired.name;
@@ -33,44 +44,79 @@ pub(super) async fn observe(
                 .and_then(|it| it.config()),
             _ => continue,
         };
-        config = Some(answer.map(|it| Membership::of(&it)));
-        break;
+        // Followers deliver no blocks, and the peer of a new or a former member denies access.
+        let is_outside = matches!(answer, Err(Error::Denied(_) | Error::NotFound(_)));
+        config = Some(answer);
+        if !is_outside {
+            break;
+        }
     }
+    let comparison = config
+        .iter()
+        .flatten()
+        .zip(wanted)
+        .next()
+        .map(|(config, wanted)| {
+            let comparison = Current::new(name, config.clone()).compare(wanted)?;
+            Ok(Compared {
+                sequence: config.sequence,
+                comparison,
+            })
+        });
 
-    let mut orgs = BTreeSet::new();
-    let peers = Vec::from_iter(members.iter().filter_map(|probe| match &probe.client {
-        Ok(Client::Peer(peer)) if orgs.insert(&probe.desired.msp_id) => Some(peer),
+    let peers = members.iter().filter_map(|probe| match &probe.client {
+        Ok(Client::Peer(peer)) => Some((*probe, peer)),
         _ => None,
-    }));
+    });
     let mut chaincodes = BTreeMap::new();
-    if let Some(first) = peers.first() {
+    if let Some((_, first)) = peers.clone().next() {
+        let mut witnesses = Witnesses {
+            channel: name,
+            first,
+            orgs: BTreeMap::new(),
+        };
+        for (probe, peer) in peers.filter(|it| height_of(it.0) >= Some(height)) {
+            witnesses
+                .orgs
+                .entry(&probe.desired.msp_id)
+                .or_default()
+                .push(peer);
+        }
         let answers = desired
             .chaincodes
             .iter()
-            .map(|it| async { (it.name.clone(), chaincode(first, &peers, name, it).await) });
+            .map(|it| async { (it.name.clone(), chaincode(&witnesses, it).await) });
         chaincodes.extend(concurrently(answers).await);
     }
     Channel {
         height,
-        config,
+        config: config.map(|it| it.map(|it| Membership::of(&it))),
+        comparison,
         chaincodes,
     }
 }
 
-/// `of_orgs` has one peer of each org, because only its own peers can read an org's approval.
-async fn chaincode(
-    peer: &Peer,
-    of_orgs: &[&Peer],
-    channel: &str,
-    desired: &desired::Chaincode,
-) -> Fact<Chaincode> {
+async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> Fact<Chaincode> {
+    let Witnesses {
+        channel,
+        first: peer,
+        ..
+    } = *witnesses;
     let mut found = Chaincode::default();
     if desired.lifecycle == Lifecycle::Instantiation {
-        let mut all = peer.instantiated(channel).await?.into_iter();
-        found.committed = all.find(|it| it.name == desired.name).map(|it| Definition {
-            version: it.version,
-            ..Definition::default()
-        });
+        let wanted = &desired.definition;
+        let mut content = match peer.instantiation(channel, &desired.name).await {
+            Err(Error::NotFound(_)) => return Ok(found),
+            content => content?,
+        };
+        // Fabric 1.4 always calls `Init`, and its default policy names the members of that day.
+        content.init_required = wanted.init_required;
+        if wanted.validation_parameter == channel::endorsement(None) {
+            content
+                .validation_parameter
+                .clone_from(&wanted.validation_parameter);
+        }
+        found.committed = Some(Definition::new(content, Approvals::new()));
         return Ok(found);
     }
 
@@ -83,29 +129,73 @@ async fn chaincode(
         Err(Error::NotFound(_)) => {}
         Err(error) => return Err(error),
     }
-    if found.committed.as_ref().is_some_and(|it| it.is(desired)) {
+    let is_committed = found.committed.as_ref().is_some_and(|it| it.is(desired));
+    // Only a plan knows the packages.
+    if is_committed && desired.packages.is_empty() {
         return Ok(found);
     }
 
-    // If these questions fail, the chaincode is still reported as not committed.
-    let approved = concurrently(
-        of_orgs
-            .iter()
-            .map(|it| it.approved(channel, &desired.name, next)),
-    )
-    .await;
-    let mut approved = approved
+    let approvals = witnesses.orgs.iter().map(|(org, peers)| async move {
+        let mut found = Approved::default();
+        if is_committed {
+            match approved(peers, channel, &desired.name, next - 1).await {
+                Err(Error::NoPrivateData(_)) => found.is_lost = true,
+                current => found.current = current?,
+            }
+        }
+        Ok((org.to_string(), found))
+    });
+    found.approved = concurrently(approvals)
+        .await
         .into_iter()
-        .flatten()
-        .map(|it| Definition::new(it, Approvals::new()));
-    if let Some(pending) = approved.find(|it| it.is(desired))
-        && let Some(content) = &pending.content
-        && let Ok(approvals) = peer.commit_readiness(channel, content).await
-    {
-        found.pending = Some(Definition {
-            approvals,
-            ..pending
-        });
+        .collect::<Fact<_>>()?;
+
+    if is_committed && !found.approved.values().any(|it| it.is_lost) {
+        let running = desired.orgs.iter().find_map(|it| witnesses.orgs.get(&**it));
+        if let Some(peers) = running.filter(|_| desired.definition.init_required) {
+            found.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
+        }
+        return Ok(found);
+    }
+
+    let approvals = found.approved.iter_mut().map(|(org, found)| async move {
+        let peers = &witnesses.orgs[&**org];
+        found.next = approved(peers, channel, &desired.name, next)
+            .await
+            .unwrap_or_default();
+    });
+    concurrently(approvals).await;
+    let wanted = lifecycle::Definition {
+        sequence: next,
+        ..desired.definition.clone()
+    };
+    // If this question fails, the chaincode is still reported as not committed.
+    let approvals = peer
+        .commit_readiness(channel, &wanted)
+        .await
+        .unwrap_or_else(|_| Approvals::new());
+    if approvals.values().any(|it| *it) {
+        found.pending = Some(Definition::new(wanted, approvals));
     }
     Ok(found)
+}
+
+/// What an org has approved for a sequence, from the first of its peers that has the private data.
+async fn approved(
+    peers: &[&Peer],
+    channel: &str,
+    name: &str,
+    sequence: i64,
+) -> Fact<Option<lifecycle::Definition>> {
+    let mut answer = Ok(None);
+    for peer in peers {
+        answer = match peer.approved(channel, name, sequence).await {
+            Err(Error::NotFound(_)) => Ok(None),
+            answer => answer.map(Some),
+        };
+        if !matches!(answer, Err(Error::NoPrivateData(_))) {
+            break;
+        }
+    }
+    answer
 }

@@ -1,10 +1,12 @@
 //! Asks the cluster and all nodes about their state. Changes nothing.
 
 mod channel;
+pub(super) mod inventory;
 mod node;
 
 use super::Live;
-use crate::cluster::{self, CONCURRENCY};
+use crate::channel::Wanted;
+use crate::cluster::{self, CONCURRENCY, concurrently};
 use crate::crypto::key_fingerprint;
 use crate::reconcile::{Desired, Observed};
 use futures_util::{StreamExt, stream};
@@ -18,6 +20,15 @@ const CATCH_UP: Duration = Duration::from_secs(3);
 /// Observes the network. `desired` must be that of `live`. Fails only if the cluster does not
 /// answer; all other failures are part of the observation.
 pub async fn observe(live: &Live, desired: &Desired) -> Result<Observed, cluster::Error> {
+    network(live, desired, &BTreeMap::new()).await
+}
+
+/// The same. Channels with an entry in `configs` also get the facts that only a plan needs.
+async fn network(
+    live: &Live,
+    desired: &Desired,
+    configs: &BTreeMap<String, Wanted>,
+) -> Result<Observed, cluster::Error> {
     let mut observed = objects(live, desired).await?;
     if desired.orgs.iter().any(|org| observed.is_foreign(org)) {
         return Ok(observed);
@@ -41,12 +52,14 @@ pub async fn observe(live: &Live, desired: &Desired) -> Result<Observed, cluster
     let (heights, until) = (&heights, Instant::now() + CATCH_UP);
     concurrently(probes.iter_mut().map(|probe| async move {
         probe.catch_up(heights, until).await;
+        probe.ask_genesis(desired).await;
         probe.ask_chaincodes(desired).await;
     }))
     .await;
 
     let channels = desired.channels.iter().filter_map(|wanted| {
-        let found = channel::observe(&probes, wanted, *heights.get(&wanted.name)?);
+        let (height, config) = (*heights.get(&wanted.name)?, configs.get(&wanted.name));
+        let found = channel::observe(&probes, wanted, config, height);
         Some(async { (wanted.name.clone(), found.await) })
     });
     observed.channels.extend(concurrently(channels).await);
@@ -59,7 +72,7 @@ pub async fn observe(live: &Live, desired: &Desired) -> Result<Observed, cluster
 }
 
 /// What Kubernetes knows.
-async fn objects(live: &Live, desired: &Desired) -> Result<Observed, cluster::Error> {
+pub(super) async fn objects(live: &Live, desired: &Desired) -> Result<Observed, cluster::Error> {
     let mut observed = Observed::default();
     let namespaces = desired.namespaces();
     let lists = namespaces
@@ -76,27 +89,19 @@ async fn objects(live: &Live, desired: &Desired) -> Result<Observed, cluster::Er
     }
 
     // Without the right to read Secrets, the nodes' TLS certificates reveal another network.
-    let secrets = desired.orgs.iter().map(|org| async {
-        let files = live.cluster.secret(&org.secret).await.ok()?;
-        Some((
-            org.secret.clone(),
-            files.iter().filter_map(|it| key_fingerprint(it)).collect(),
-        ))
-    });
-    observed
-        .authorities
-        .extend(concurrently(secrets).await.into_iter().flatten());
+    let secrets = desired
+        .orgs
+        .iter()
+        .map(|org| async move { (org, live.cluster.secret(&org.secret).await) });
+    for (org, files) in concurrently(secrets).await {
+        let files = match files {
+            Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
+            files => files?,
+        };
+        let keys = files.iter().filter_map(|it| key_fingerprint(it));
+        observed
+            .authorities
+            .insert(org.secret.clone(), keys.collect());
+    }
     Ok(observed)
-}
-
-/// The results in the order of the tasks. A slow task does not delay the start of others.
-async fn concurrently<F: Future>(tasks: impl Iterator<Item = F>) -> Vec<F::Output> {
-    let numbered = tasks
-        .enumerate()
-        .map(|(index, task)| async move { (index, task.await) });
-    let results: BTreeMap<_, _> = stream::iter(numbered)
-        .buffer_unordered(CONCURRENCY)
-        .collect()
-        .await;
-    results.into_values().collect()
 }

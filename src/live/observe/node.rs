@@ -1,9 +1,11 @@
 //! The questions to one node.
 
-use super::concurrently;
-use crate::live::{Live, pod};
-use crate::network::{self, Lifecycle, Listener, Role};
-use crate::reconcile::observed::{Fact, Ledger, Node, Pod, PodState, Runnable};
+use crate::cluster::concurrently;
+use crate::live::{Live, Session, pod};
+use crate::network::{self, FabricVersion, Listener, Role};
+use crate::reconcile::observed::{
+    Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
+};
 use crate::reconcile::{Desired, desired};
 use fabric_client::{
     Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
@@ -38,15 +40,28 @@ impl<'a> Probe<'a> {
         desired: &'a desired::Node,
         pod: &Pod,
     ) -> Self {
+        let process = (pod.uid.clone(), pod.restarts);
+        let mut version = live.session(node, |session| {
+            if session.process != process {
+                *session = Session {
+                    process,
+                    ..Session::default()
+                };
+            }
+            session.version.clone()
+        });
         let admin = live.admin(node.id.org());
         let mut client = Client::new(live, node);
-        let (mut version, mut metrics, mut details) = (None, None, Vec::new());
+        let (mut metrics, mut details) = (None, Vec::new());
 
         // These answers are optional: users can disable metrics, or reserve them for Prometheus.
         let operations = async {
             let endpoint = live.endpoint(node, Listener::Operations, admin.clone().ok())?;
             let mut operations = Operations::new(endpoint);
-            version = Some(operations.version().await?);
+            if version.is_none() {
+                version = Some(operations.version().await?);
+                live.session(node, |it| it.version.clone_from(&version));
+            }
             match node.role {
                 Role::Orderer => metrics = Some(operations.metrics().await?),
                 Role::Peer if pod.state == PodState::Ready => {}
@@ -63,6 +78,17 @@ impl<'a> Probe<'a> {
         };
         let (mut ledgers, _) = tokio::join!(ledgers, operations);
 
+        // Before its upgrade, an orderer may lack the admin port that the files give it.
+        let running = version
+            .as_ref()
+            .and_then(|it| it.parse::<FabricVersion>().ok());
+        if let Ok(Client::Orderer(orderer, Some(_))) = &client
+            && running.is_some_and(|it| !it.features().channel_participation)
+        {
+            let mut old = Client::Orderer(orderer.clone(), None);
+            ledgers = old.ledgers(&desired.channels).await;
+            client = Ok(old);
+        }
         if let (Ok(ledgers), Ok(client)) = (&mut ledgers, &client) {
             add_consensus(ledgers, client, metrics.as_ref()).await;
         }
@@ -75,6 +101,7 @@ impl<'a> Probe<'a> {
             found: Node {
                 version,
                 ledgers,
+                packages: None,
                 anonymous,
                 details,
             },
@@ -124,11 +151,45 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// Asks a peer whether it can serve the chaincodes of its org.
+    /// Reads block 0 of the channels that have a genesis block in the project.
+    pub async fn ask_genesis(&mut self, desired: &Desired) {
+        let Ok(ledgers) = &mut self.found.ledgers else {
+            return;
+        };
+        for channel in desired.channels.iter().filter(|it| it.genesis.is_some()) {
+            let name = &channel.name;
+            let (Some(Ok(ledger)), Ok(client)) = (ledgers.get_mut(name), &self.client) else {
+                continue;
+            };
+            if let Some(known) = self
+                .live
+                .session(self.node, |it| it.genesis.get(name).cloned())
+            {
+                ledger.genesis = known;
+                continue;
+            }
+            let blocks = match client {
+                Client::Peer(peer) => peer.blocks(name),
+                Client::Orderer(orderer, _) => orderer.blocks(name),
+                Client::Anonymous(_) => continue,
+            };
+            // A peer from a snapshot lacks the block, and one that has left the channel may not read it.
+            let block = blocks.get(Position::Number(0)).await;
+            if !block.as_ref().is_err_and(Error::is_transient) {
+                ledger.genesis = block.ok().map(|it| it.data_hash());
+                let known = ledger.genesis.clone();
+                self.live
+                    .session(self.node, |it| it.genesis.insert(name.clone(), known));
+            }
+        }
+    }
+
+    /// Asks a peer for its packages, and whether it can serve the chaincodes of its org.
     pub async fn ask_chaincodes(&mut self, desired: &Desired) {
         let (Ok(Client::Peer(peer)), Ok(ledgers)) = (&self.client, &mut self.found.ledgers) else {
             return;
         };
+        let packages = &*self.found.packages.insert(packages(peer, desired).await);
         let joined = desired
             .channels
             .iter()
@@ -141,7 +202,7 @@ impl<'a> Probe<'a> {
         let answers = concurrently(
             wanted
                 .iter()
-                .map(|(channel, it)| runnable(peer, channel, it)),
+                .map(|(channel, it)| runnable(peer, packages, channel, it)),
         )
         .await;
         for ((channel, chaincode), answer) in wanted.into_iter().zip(answers) {
@@ -155,15 +216,14 @@ impl<'a> Probe<'a> {
 impl Client {
     fn new(live: &Live, node: &network::Node) -> Fact<Self> {
         Ok(match (live.admin(node.id.org()), node.role) {
-            (Ok(admin), Role::Peer) => Self::Peer(live.peer(node, admin)?),
+            (Ok(_), Role::Peer) => Self::Peer(live.own_peer(node)?),
             (Ok(admin), Role::Orderer) => {
-                let can_log_in = admin.tls().is_some() || live.network.tls == network::Tls::Off;
                 let endpoint = live
                     .endpoint(node, Listener::Admin, Some(admin))
                     .ok()
-                    .filter(|_| can_log_in);
+                    .filter(|_| admin.tls().is_some());
                 Self::Orderer(
-                    live.orderer(node, admin)?,
+                    live.own_orderer(node)?,
                     endpoint.map(|it| Box::new(Participation::new(it))),
                 )
             }
@@ -240,8 +300,11 @@ async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&
     concurrently(ledgers.iter_mut().map(|(channel, ledger)| async move {
         let Ok(ledger) = ledger else { return };
         ledger.is_leader = leadership.get(&**channel).copied();
-        ledger.has_leader = match (active.get(&**channel), client) {
-            (Some(active), _) => Some(*active > 0),
+        // The leader tells the others this number, unless it runs Fabric 1.4.
+        let active = active.get(&**channel).filter(|it| **it > 0);
+        ledger.active_consenters = active.map(|it| *it as usize);
+        ledger.has_leader = match (active, client) {
+            (Some(_), _) => Some(true),
             (None, Client::Orderer(orderer, _)) => orderer.blocks(channel).is_served().await.ok(),
             (None, _) => None,
         };
@@ -249,18 +312,40 @@ async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&
     .await;
 }
 
-async fn runnable(peer: &Peer, channel: &str, chaincode: &desired::Chaincode) -> Fact<Runnable> {
-    let installed = match chaincode.lifecycle {
-        Lifecycle::Instantiation => peer.installed_legacy().await?,
-        Lifecycle::Definition => {
-            let packages = peer.installed().await?.into_iter();
-            let uses = packages.filter_map(|mut it| it.references.remove(channel));
-            uses.flat_map(|it| it.chaincodes).collect()
+async fn packages(peer: &Peer, desired: &Desired) -> Fact<Packages> {
+    if !desired.version.features().lifecycle {
+        let all = peer.installed_legacy().await?.into_iter();
+        return Ok(all
+            .map(|it| (format!("{}:{}", it.name, it.version), Vec::new()))
+            .collect());
+    }
+
+    let mut packages = Packages::new();
+    for package in peer.installed().await? {
+        let uses = packages.entry(package.package_id).or_default();
+        for (channel, references) in package.references {
+            uses.extend(references.chaincodes.into_iter().map(|it| PackageUse {
+                channel: channel.clone(),
+                chaincode: it.name,
+                version: it.version,
+            }));
         }
-    };
-    if !installed
-        .iter()
-        .any(|it| it.name == chaincode.name && it.version == chaincode.definition.version)
+    }
+    Ok(packages)
+}
+
+async fn runnable(
+    peer: &Peer,
+    packages: &Fact<Packages>,
+    channel: &str,
+    chaincode: &desired::Chaincode,
+) -> Fact<Runnable> {
+    let packages = packages.as_ref().map_err(Clone::clone)?;
+    let (name, version) = (&chaincode.name, &chaincode.definition.version);
+    let is_it =
+        |it: &PackageUse| (&*it.channel, &it.chaincode, &it.version) == (channel, name, version);
+    if !packages.values().flatten().any(is_it)
+        && !packages.contains_key(&format!("{name}:{version}"))
     {
         return Ok(Runnable::NoPackage);
     }

@@ -37,6 +37,8 @@ pub struct Features {
     pub limits: bool,
     /// Ledgers have snapshots.
     pub snapshots: bool,
+    /// A stopped peer can leave a channel (`peer node unjoin`, 2.4).
+    pub unjoin: bool,
     /// Peers have the gateway service.
     pub gateway: bool,
     /// Private data can be purged.
@@ -72,6 +74,7 @@ impl FabricVersion {
             own_deliveries: since(2, 2),
             limits: since(2, 1),
             snapshots: since(2, 3),
+            unjoin: since(2, 4),
             gateway: since(2, 4),
             purge: since(2, 5),
             delivery_policy: since(3, 0),

@@ -138,7 +138,7 @@ pub fn chaincodes(
         network
             .chaincodes
             .iter()
-            .all(|it| is_installed(network, it))
+            .all(|it| it.is_installed(&network.channels))
     };
     if steps.is_empty() && !problems.has_errors() && are_installed() {
         let problem = Problem::new(Code::FK0762, "no peer has a chaincode to install");
@@ -147,15 +147,6 @@ pub fn chaincodes(
     }
     problems.stop_on_errors()?;
     Ok(Steps::new(network, run, "chaincodes", steps))
-}
-
-/// Whether peers install it. Channels that only run chaincodes of Fabric 1.4 cannot define it yet.
-pub fn is_installed(network: &Network, chaincode: &Chaincode) -> bool {
-    let of_channel = |of: &ChaincodeChannel| network.channel(&of.name);
-    let mut channels = chaincode.channels.iter().filter_map(of_channel);
-    chaincode.lifecycle == Lifecycle::Instantiation
-        || chaincode.channels.is_empty()
-        || channels.any(Channel::takes_definitions)
 }
 
 /// The ConfigMap with a package.
@@ -295,7 +286,7 @@ fn check_commits(network: &Network, defined: &[Defined<'_>], problems: &mut Prob
             );
             let problem = Problem::new(Code::FK0825, message).at(&chaincode.place);
             problems
-                .push(problem.help("when these organizations have approved the chaincode, commit it by hand: see \"By hand\" in `fabkube explain chaincode`"));
+                .push(problem.help("when these organizations have approved the chaincode, commit it with `fabkube apply`"));
         }
     }
 }

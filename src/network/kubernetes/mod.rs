@@ -4,3 +4,4 @@ pub mod addresses;
 pub mod image_reference;
 pub mod names;
 pub mod pod_security;
+pub mod quantity;

@@ -332,7 +332,7 @@ fn of_chaincodes(
         .network
         .chaincodes
         .iter()
-        .filter(|one| choice.takes(one) && chaincodes::is_installed(&generated.network, one))
+        .filter(|one| choice.takes(one) && one.is_installed(&generated.network.channels))
     {
         for install in &chaincode.installs {
             let Some(package) = chaincode::pack(

@@ -85,7 +85,7 @@ impl Diagnosis<'_> {
                 .iter()
                 .any(|node| missing.contains(&&node.msp_id))
             {
-                true => self.run_flows(&["chaincodes"]),
+                true => self.run_apply(),
                 false => "ask these companies to approve the same definition".to_owned(),
             };
             self.findings
@@ -97,10 +97,8 @@ impl Diagnosis<'_> {
             .iter()
             .any(|it| self.findings.has_error(&it.name))
         {
-            let mut finding = Cause::NotCommitted.finding(
-                format!("{what} is not committed"),
-                self.run_flows(&["chaincodes"]),
-            );
+            let mut finding =
+                Cause::NotCommitted.finding(format!("{what} is not committed"), self.run_apply());
             if let Some(other) = &found.committed
                 && let Some(key) = other.difference(chaincode)
             {
@@ -108,15 +106,6 @@ impl Diagnosis<'_> {
                     "the definition in `{}` differs from your files in `{key}`",
                     channel.name
                 );
-                // The flow does not compare the content of collections.
-                let next = other.sequence.unwrap_or(0).saturating_add(1);
-                let written = chaincode.definition.sequence.unsigned_abs();
-                if written < next && (written > 0 || key == "collections") {
-                    finding.help.insert_str(
-                        0,
-                        &format!("write `sequence: {next}` in network.yaml, and "),
-                    );
-                }
                 finding
                     .help
                     .insert_str(0, "if your files are the newer ones, ");
@@ -141,7 +130,7 @@ impl Diagnosis<'_> {
                     );
                     self.findings.add(
                         &node.key,
-                        Cause::NoPackage.finding(message, self.run_flows(&["chaincodes"])),
+                        Cause::NoPackage.finding(message, self.run_apply()),
                     );
                 }
                 Some(Err(error)) => self.failure(node, error),

@@ -95,7 +95,11 @@ impl Diagnosis<'_> {
         let lag = both.map(|(ledger, channel)| channel.height.saturating_sub(ledger.height));
 
         // Orderers that are not consenters fetch blocks only now and then.
-        if let Some(lag @ 1..) = lag.filter(|_| ledger.is_some_and(|it| !it.is_passive)) {
+        let config = both.and_then(|it| it.1.config.as_ref()?.as_ref().ok());
+        let tolerated = config.map_or(0, |it| it.tolerated_lag(node.role));
+        if let Some(lag) =
+            lag.filter(|lag| *lag > tolerated && ledger.is_some_and(|it| !it.is_passive))
+        {
             let logs = self
                 .commands
                 .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
@@ -126,7 +130,7 @@ impl Diagnosis<'_> {
                     "a consenter in your files, but `{}` does not have its TLS key",
                     channel.name
                 );
-                let help = format!("run {}", self.commands.apply("flow update"));
+                let help = format!("run {}", self.commands.deploy());
                 self.findings
                     .add(&node.key, Cause::NotConsenter.finding(message, help));
             }
@@ -210,10 +214,7 @@ impl Diagnosis<'_> {
             return;
         }
 
-        let help = format!(
-            "check that each organization has `AnchorPeers: [{{Host: peer0.<Domain>, Port: 7051}}]` in configtx.yaml, and run {}",
-            self.commands.apply("flow update")
-        );
+        let help = format!("run {}, which adds them", self.commands.deploy());
         let finding = if without.len() == orgs.len() {
             let message = "no organization has anchor peers, so applications and private data cannot reach the peers of other organizations";
             Cause::NoAnchorPeers.finding(message, help)

@@ -84,7 +84,8 @@ impl Finding {
         }
     }
 
-    pub(super) fn into_warning(self) -> Self {
+    /// The same finding, as one that does not affect the health.
+    pub fn into_warning(self) -> Self {
         Self {
             severity: Severity::Warning,
             ..self
@@ -149,15 +150,8 @@ impl Commands {
         )
     }
 
-    /// Applies what a command of fabkube prints.
-    pub(super) fn apply(&self, arguments: &str) -> String {
-        format!(
-            "`fabkube {arguments}{} | kubectl{} apply -f -`",
-            self.fabkube_options, self.kubectl_options
-        )
-    }
-
-    pub(super) fn deploy(&self) -> String {
-        self.apply("render --populate")
+    /// `fabkube apply`.
+    pub fn deploy(&self) -> String {
+        self.fabkube(&format!("apply{}", self.kubectl_options))
     }
 }

@@ -68,7 +68,7 @@ impl Diagnosis<'_> {
             }
         }
         if !missing.is_empty() {
-            let mut finding = self.not_joined(node, &missing);
+            let mut finding = self.not_joined(&missing);
             if ledgers.is_empty() {
                 finding.message += ": the volume is new or empty";
             }
@@ -77,62 +77,26 @@ impl Diagnosis<'_> {
 
         for channel in ledgers.keys().filter(|it| !node.channels.contains(it)) {
             let message = format!("in the channel `{channel}`, unlike in your files");
-            let help = "if the channel is still in use, add it to network.yaml";
+            let help = format!(
+                "add the channel to network.yaml, or leave it with {}",
+                self.commands.deploy()
+            );
             self.findings
                 .add(&node.key, Cause::NotInFiles.finding(message, help));
         }
     }
 
-    fn not_joined(&self, node: &Node, channels: &[&String]) -> Finding {
+    fn not_joined(&self, channels: &[&String]) -> Finding {
         let names = first(3, channels.iter().map(|it| format!("`{it}`")));
-        let in_use = channels
-            .iter()
-            .filter_map(|it| self.observed.channels.get(*it));
-        for channel in in_use.filter(|it| node.role == Role::Orderer && it.height > 1) {
-            // Joining again is only safe for an orderer that has never voted or cut a block.
-            let help = match (&channel.config, &node.tls_key) {
-                (Some(Ok(config)), Some(key))
-                    if config.consenters.len() > 1 && config.consenters.contains(key) =>
-                {
-                    format!(
-                        "run {}; if most orderers have lost their volumes, see `fabkube explain backup`",
-                        self.commands
-                            .apply(&format!("flow update --replace {}", node.common_name))
-                    )
-                }
-                (Some(Ok(config)), key)
-                    if config.quorum().is_some()
-                        && !key.iter().any(|it| config.consenters.contains(it)) =>
-                {
-                    continue;
-                }
-                _ => "restore its ledger, as `fabkube explain backup` shows".to_owned(),
-            };
-            return Cause::NotJoined
-                .finding(format!("an orderer of {names} without its ledger"), help);
-        }
-        let mut chaincodes = self.desired.channels.iter().flat_map(|it| &it.chaincodes);
-        let help =
-            match node.role == Role::Peer && chaincodes.any(|it| it.orgs.contains(&node.msp_id)) {
-                true => self.run_flows(&["channels", "chaincodes"]),
-                false => self.run_flows(&["channels"]),
-            };
-        Cause::NotJoined.finding(format!("not joined to {names}"), help)
+        Cause::NotJoined.finding(format!("not joined to {names}"), self.run_apply())
     }
 
     /// The remedy for steps that the Jobs of `render --populate` also take.
-    pub(super) fn run_flows(&self, flows: &[&str]) -> String {
-        let flows = Vec::from_iter(
-            flows
-                .iter()
-                .map(|it| self.commands.apply(&format!("flow {it}"))),
-        );
+    pub(super) fn run_apply(&self) -> String {
         let namespace = self.desired.nodes.last().map_or("", |it| &it.key.namespace);
         let jobs = self.commands.kubectl(namespace, "get pods -l job-name");
-        format!(
-            "run {}; right after a deployment, Jobs do this: see {jobs}",
-            flows.join(" and ")
-        )
+        let deploy = self.commands.deploy();
+        format!("run {deploy}; right after `render --populate`, Jobs do this: see {jobs}")
     }
 
     /// Reports a question that a node did not answer.
@@ -155,7 +119,7 @@ impl Diagnosis<'_> {
             _ if [&node.key.name, &node.common_name].into_iter().any(|it| self.findings.has_error(it)) => return,
             Error::CertificateExpired => Cause::CertificateExpired.finding(
                 "the pod still uses an expired TLS certificate",
-                format!("run {}, then {}", self.commands.deploy(), kubectl("delete pod")),
+                format!("run {}", self.commands.deploy()),
             ),
             Error::Timeout(_) => Cause::NoAnswer.finding(
                 error.to_string(),
@@ -164,7 +128,7 @@ impl Diagnosis<'_> {
             Error::Denied(_) => Cause::NoAnswer
                 .finding(
                     "the node does not accept the administrator of its organization",
-                    format!("if the organization is new or has new certificates, run {}; {} shows the reason", self.commands.apply("flow update"), kubectl("logs")),
+                    format!("if the organization is new or has new certificates, run {}; {} shows the reason", self.commands.deploy(), kubectl("logs")),
                 )
                 .with_details(&details),
             _ => Cause::NoAnswer.finding("the node gives no valid answer", format!("see {}", kubectl("logs"))).with_details(&details),

@@ -3,7 +3,7 @@
 use super::*;
 use crate::channel::Membership;
 use crate::crypto::EntryRole;
-use crate::network::{Lifecycle, Role};
+use crate::network::{Beginning, FabricVersion, JoinBy, Lifecycle, Role};
 use crate::reconcile::desired::{self, Key};
 use crate::reconcile::observed::{self, Definition, Ledger, Pod, PodState, Runnable};
 use fabric_client::Error;
@@ -42,10 +42,13 @@ fn desired() -> Desired {
         } else {
             Role::Orderer
         },
+        org: name.into(),
         msp_id: name.into(),
         common_name: format!("{name}.example.com"),
         tls_key: Some(name.into()),
         channels: vec!["trade".into()],
+        join_by: JoinBy::Genesis,
+        packages: Vec::new(),
     };
     let chaincode = desired::Chaincode {
         name: "assets".into(),
@@ -53,11 +56,15 @@ fn desired() -> Desired {
         lifecycle: Lifecycle::Definition,
         orgs: PEERS.map(String::from).into(),
         servers: vec![key("server")],
+        packages: Default::default(),
+        place: Default::default(),
     };
     let nodes = || ORDERERS.into_iter().chain(PEERS);
     let workload = |name| desired::Workload {
         key: key(name),
         image: String::new(),
+        org: String::new(),
+        settings: Default::default(),
     };
     Desired {
         name: "sample".into(),
@@ -71,8 +78,19 @@ fn desired() -> Desired {
             name: "trade".into(),
             consenters: ORDERERS.map(key).into(),
             chaincodes: vec![chaincode],
+            beginning: Beginning::Block,
+            genesis: None,
+            others: Default::default(),
+            without_anchors: Vec::new(),
+            place: Default::default(),
         }],
         certificates: Vec::new(),
+        version: FabricVersion::new(2, 5, 16),
+        volumes: Vec::new(),
+        objects: None,
+        former_system_channel: None,
+        signers: Default::default(),
+        only_org: None,
     }
 }
 
@@ -96,6 +114,7 @@ fn healthy() -> Case {
         let found = observed::Node {
             version: None,
             ledgers,
+            packages: None,
             anonymous: None,
             details: Vec::new(),
         };
@@ -119,7 +138,7 @@ fn healthy() -> Case {
         "assets".into(),
         Ok(observed::Chaincode {
             committed,
-            pending: None,
+            ..Default::default()
         }),
     )]
     .into();
@@ -128,6 +147,7 @@ fn healthy() -> Case {
         observed::Channel {
             height: 9,
             config: Some(Ok(config)),
+            comparison: None,
             chaincodes,
         },
     );
@@ -211,24 +231,6 @@ fn an_empty_volume_explains_an_unready_peer() {
     case.expect("Unhealthy; NotReady a");
     case.node("a").ledgers = Ok([].into());
     case.expect("Unhealthy; NotJoined a");
-}
-
-#[test]
-fn an_empty_consenter_of_a_used_channel_must_be_replaced() {
-    let mut case = healthy();
-    case.node("o1").ledgers = Ok([].into());
-    let help = |case: &Case| {
-        case.expect("Unhealthy; NotJoined o1")
-            .problems
-            .remove(0)
-            .help
-    };
-    assert!(help(&case).contains("--replace o1.example.com"));
-    case.config().consensus = "solo".into();
-    case.config().consenters.clear();
-    assert!(help(&case).starts_with("restore"));
-    case.channel().height = 1;
-    assert!(help(&case).contains("flow channels"));
 }
 
 #[test]
@@ -346,7 +348,7 @@ fn a_consenter_with_another_key_is_reported() {
 }
 
 #[test]
-fn a_changed_collection_needs_the_next_sequence() {
+fn a_changed_collection_is_not_committed() {
     let mut case = healthy();
     let config = vec![lifecycle::CollectionConfig {
         static_collection_config: Some(Default::default()),
@@ -355,5 +357,5 @@ fn a_changed_collection_needs_the_next_sequence() {
         .definition
         .collections = Some(lifecycle::CollectionConfigPackage { config });
     let status = case.expect("Unhealthy; NotCommitted assets");
-    assert!(status.problems[0].help.contains("`sequence: 2`"));
+    assert!(status.problems[0].message.contains("`collections`"));
 }

@@ -79,8 +79,10 @@ impl Diagnosis<'_> {
         let known = BTreeSet::from_iter(self.desired.nodes.iter().map(|it| &it.key));
         for (key, found) in &self.observed.workloads {
             if found.is_node && found.network == self.desired.name && !known.contains(key) {
-                let help =
-                    "update your files; or remove the node, as `fabkube explain growth` shows";
+                let help = format!(
+                    "update your files, or remove the node with {}",
+                    self.commands.deploy()
+                );
                 self.findings.add(
                     key,
                     Cause::NotInFiles.finding("in the cluster, but not in your files", help),
@@ -129,7 +131,7 @@ impl Diagnosis<'_> {
         let deploy = self.commands.deploy();
         let mut finding = match &pod.state {
             PodState::Ready | PodState::NotReady => {
-                let help = format!("restart the nodes one by one: {}", self.commands.apply("flow roll"));
+                let help = format!("{deploy} restarts the nodes one by one");
                 return pod.is_outdated.then(|| Cause::Outdated.finding("the pod still has its old settings", help));
             }
             PodState::Starting => Cause::NotRunning.finding("the pod has not started yet", format!("wait, or see {}", kubectl("describe pod"))),
@@ -165,10 +167,7 @@ impl Diagnosis<'_> {
             ),
         };
         if pod.is_outdated {
-            finding.help = format!(
-                "the pod still has its old settings: run {}",
-                kubectl("delete pod")
-            );
+            finding.help = format!("the pod still has its old settings: run {deploy}");
         }
         Some(finding.with_details(&pod.details))
     }

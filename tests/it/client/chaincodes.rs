@@ -23,6 +23,7 @@ impl Scenario<'_> {
         self.check(peer.is_joining_by_snapshot().await, "Err(Unsupported");
         self.check(user.installed_legacy().await, "Err(Denied");
         self.check(peer.instantiated(CHANNEL).await, "Ok([])");
+        self.check(peer.instantiation(CHANNEL, "store").await, "Err(NotFound");
 
         let version = |version: &str| Instantiation {
             spec: ChaincodeSpec {
@@ -62,6 +63,12 @@ impl Scenario<'_> {
                 peer.instantiated(CHANNEL).await.unwrap()[0].version,
                 version
             );
+            let found = peer.instantiation(CHANNEL, "store").await.unwrap();
+            assert_eq!(
+                (&*found.version, &*found.validation_plugin),
+                (version, "vscc")
+            );
+            assert_eq!(found.collections == second.collections, version == "v2");
         }
         assert_eq!(peer.installed_legacy().await.unwrap().len(), 2);
     }

@@ -53,11 +53,7 @@ fn a_running_network_gets_node_ous() {
 
     journey.project.write(name, &with_node_ous);
     let said = journey.project.run(&["crypto", "renew", "--node-ous"]).ok();
-    assert!(
-        said.stderr.contains("fabkube flow update"),
-        "{}",
-        said.stderr
-    );
+    assert!(said.stderr.contains("fabkube apply"), "{}", said.stderr);
     journey.restart();
     calls.paused(&journey, "roles in certificates");
     let said = updated(journey.flow(&["update"]));

@@ -1,10 +1,10 @@
 //! The chaincode lifecycle of Fabric 1.4 (`lscc`).
 
-use crate::proto::peer::{ChaincodeDeploymentSpec, ChaincodeSpec};
+use crate::proto::peer::{ApplicationPolicy, ChaincodeDeploymentSpec, ChaincodeSpec};
 use crate::proto::policies::SignaturePolicyEnvelope;
-use crate::proto::rpc::lifecycle::CollectionConfigPackage;
-use crate::proto::rpc::peer::{ChaincodeInfo, ChaincodeQueryResponse};
-use crate::{Invocation, Peer, Result};
+use crate::proto::rpc::lifecycle::{CollectionConfigPackage, Definition};
+use crate::proto::rpc::peer::{ChaincodeData, ChaincodeInfo, ChaincodeQueryResponse};
+use crate::{Error, Invocation, Peer, Result};
 use prost::Message;
 
 impl Peer {
@@ -24,6 +24,34 @@ impl Peer {
     pub async fn instantiated(&self, channel: &str) -> Result<Vec<ChaincodeInfo>> {
         let call = Invocation::new(channel, "lscc", &[b"getchaincodes"]);
         Ok(self.query::<ChaincodeQueryResponse>(call).await?.chaincodes)
+    }
+
+    /// An instantiated chaincode as a definition with the sequence 0, or [`Error::NotFound`].
+    pub async fn instantiation(&self, channel: &str, name: &str) -> Result<Definition> {
+        let call = |arguments: &[&[u8]]| Invocation::new(channel, "lscc", arguments);
+        let data: ChaincodeData = self
+            .query(call(&[b"getccdata", channel.as_bytes(), name.as_bytes()]))
+            .await?;
+        let collections = match self
+            .query(call(&[b"getcollectionsconfig", name.as_bytes()]))
+            .await
+        {
+            Err(Error::NotFound(_)) => CollectionConfigPackage::default(),
+            collections => collections?,
+        };
+        let policy = ApplicationPolicy {
+            signature_policy: data.policy,
+            ..ApplicationPolicy::default()
+        };
+        Ok(Definition {
+            name: name.to_owned(),
+            version: data.version,
+            endorsement_plugin: data.escc,
+            validation_plugin: data.vscc,
+            validation_parameter: policy.encode_to_vec(),
+            collections: Some(collections),
+            ..Definition::default()
+        })
     }
 }
 

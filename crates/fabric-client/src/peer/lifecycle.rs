@@ -4,7 +4,7 @@ use crate::proto::rpc::lifecycle::{
     ApprovedResult, CheckCommitReadinessResult, CommittedResult, Definition, DefinitionQuery,
     DefinitionResult, InstallChaincodeArgs, InstalledChaincode, InstalledChaincodes,
 };
-use crate::{Invocation, Peer, Result};
+use crate::{Error, Invocation, Peer, Result};
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -66,6 +66,19 @@ impl Peer {
             source: ApprovedResult::decode(&*answer)?.source,
             ..definition(query.name, &answer)?
         })
+    }
+
+    /// Whether a chaincode that requires `Init` has had this call. If not, the peer simulates it.
+    pub async fn is_initialized(&self, channel: &str, name: &str) -> Result<bool> {
+        let call = Invocation {
+            is_init: true,
+            ..Invocation::new(channel, name, &[])
+        };
+        match self.run(call).await {
+            Err(Error::AlreadyExists(_)) => Ok(true),
+            Ok(_) | Err(Error::Chaincode(_)) => Ok(false),
+            Err(error) => Err(error),
+        }
     }
 
     /// Who has approved a definition with the next sequence.

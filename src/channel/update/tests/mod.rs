@@ -144,6 +144,7 @@ fn changes_are_described_in_words() {
     let mut network = raft_two_orgs();
     let current = running(group(&network, Hosts::AsWritten));
     orderer(&mut network).batch_timeout = "7s".into();
+    // The channel keeps these, because `apply` would add them again.
     application(&mut network).orgs[0].anchor_peers.clear();
     application(&mut network)
         .policies
@@ -155,7 +156,6 @@ fn changes_are_described_in_words() {
         printed(&update),
         [
             "- /Channel/Application policy Endorsement MAJORITY Endorsement",
-            "- /Channel/Application/Org1MSP AnchorPeers peer0.org1.example.com:7051",
             "  /Channel/Orderer BatchTimeout 2s → 7s",
         ]
     );

@@ -34,11 +34,10 @@ impl Policy {
 
     /// The MSP IDs that a signature policy names, each once.
     pub fn msp_ids(&self) -> BTreeSet<&str> {
-        let mut found = BTreeSet::new();
-        if let Policy::Signature(rule) = self {
-            rule.collect_msp_ids(&mut found);
+        match self {
+            Policy::Signature(rule) => rule.msp_ids(),
+            Policy::ImplicitMeta { .. } => BTreeSet::new(),
         }
-        found
     }
 }
 
@@ -111,6 +110,13 @@ impl Rule {
                 at_least(*n as usize, rules.iter().map(|rule| rule.sum(term)))
             }
         }
+    }
+
+    /// The MSP IDs that it names, each once.
+    pub fn msp_ids(&self) -> BTreeSet<&str> {
+        let mut found = BTreeSet::new();
+        self.collect_msp_ids(&mut found);
+        found
     }
 
     fn collect_msp_ids<'a>(&'a self, found: &mut BTreeSet<&'a str>) {

@@ -116,7 +116,7 @@ impl Reading<'_> {
                 let problem = Problem::new(Code::FK0824, message)
                     .at(&entry.place)
                     .at(&channel.place);
-                let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under `Application` in the channel's profile; if the channel is running, update it with `fabkube flow update | kubectl apply -f -`";
+                let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under `Application` in the channel's profile; if the channel is running, update it with `fabkube apply`";
                 self.cx.report(problem.help(help));
             }
             // An invalid policy was already reported.

@@ -6,6 +6,7 @@ use crate::input::given;
 use crate::input::values::{ImageSettings, ResourceSettings, StorageSettings, TolerationSettings};
 use crate::network::fabric::versions;
 use crate::network::kubernetes::image_reference;
+use crate::network::quantity;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::{FabricVersion, Image, Resources, Storage, Toleration, addresses, names};
@@ -294,40 +295,6 @@ pub fn tolerations(settings: &[Spanned<TolerationSettings>]) -> Vec<Toleration> 
             toleration_seconds: toleration.toleration_seconds,
         })
         .collect()
-}
-
-/// A Kubernetes quantity as a number (apimachinery `pkg/api/resource/quantity.go`); `None` if it is invalid.
-pub fn quantity(text: &str) -> Option<f64> {
-    const SUFFIXES: &[(&str, f64)] = &[
-        ("Ki", 1024.0),
-        ("Mi", 1048576.0),
-        ("Gi", 1073741824.0),
-        ("Ti", 1099511627776.0),
-        ("Pi", 1125899906842624.0),
-        ("Ei", 1152921504606846976.0),
-        ("n", 1e-9),
-        ("u", 1e-6),
-        ("m", 1e-3),
-        ("k", 1e3),
-        ("M", 1e6),
-        ("G", 1e9),
-        ("T", 1e12),
-        ("P", 1e15),
-        ("E", 1e18),
-    ];
-    let (number, scale) = SUFFIXES
-        .iter()
-        .find_map(|(suffix, scale)| Some((text.strip_suffix(suffix)?, *scale)))
-        .unwrap_or((text, 1.0));
-    // Rust also accepts `inf` and `nan`. Kubernetes allows no exponent together with a suffix.
-    let has_suffix = number.len() < text.len();
-    let plain = number.starts_with(|c: char| c.is_ascii_digit() || c == '.')
-        && !(has_suffix && number.contains(['e', 'E']));
-    number
-        .parse::<f64>()
-        .ok()
-        .filter(|_| plain)
-        .map(|number| number * scale)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use super::build_images::build_images;
 use super::environment::{self, Common};
 use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
 use crate::diag::{Code, Problem};
-use crate::input::choices::Rollout;
+use crate::input::choices::{JoinBy, Rollout};
 use crate::input::values::NodeSettings;
 use crate::network::resolve::chaincodes::runtime;
 use crate::network::resolve::context::Context;
@@ -137,6 +137,11 @@ impl NodeBuilder<'_> {
             paths: Paths::STANDARD,
             rollout: settings::choice(self.cx, &settings.rollout, "rollout")
                 .unwrap_or(Rollout::Ordered),
+            join_by: match draft.role {
+                Role::Peer => settings::choice(self.cx, &settings.join_by, "way to join"),
+                Role::Orderer => None,
+            }
+            .unwrap_or(JoinBy::Genesis),
             termination_grace_period_seconds: self.grace_period(draft.role, &settings),
             place: draft.place.clone(),
         }
@@ -211,7 +216,8 @@ impl NodeBuilder<'_> {
         }
         let installs = |chaincode: &Chaincode| {
             let mut orgs = chaincode.installs.iter().map(|install| install.org);
-            orgs.any(|org| org == self.org.id)
+            // Peers install nothing for channels that only run chaincodes of Fabric 1.4.
+            orgs.any(|org| org == self.org.id) && chaincode.is_installed(&self.plan.channels)
         };
         let mut awaited = vec!["ledgersData/chains/chains"];
         if self.plan.chaincodes.list.iter().any(installs) {

@@ -56,6 +56,19 @@ pub struct ChaincodeInfo {
     pub version: String,
 }
 
+/// An instantiated chaincode (fabric 1.4 `core/common/ccprovider/ccprovider.go`).
+#[derive(Clone, PartialEq, Message)]
+pub struct ChaincodeData {
+    #[prost(string, tag = "2")]
+    pub version: String,
+    #[prost(string, tag = "3")]
+    pub escc: String,
+    #[prost(string, tag = "4")]
+    pub vscc: String,
+    #[prost(message, optional, tag = "5")]
+    pub policy: Option<crate::proto::policies::SignaturePolicyEnvelope>,
+}
+
 /// Also `SnapshotQuery`, which has no block number.
 #[derive(Clone, PartialEq, Message)]
 pub struct SnapshotRequest {

@@ -119,9 +119,9 @@ spec:
           image: docker.io/hyperledger/fabric-peer:2.5.16
           imagePullPolicy: IfNotPresent
           command:
-            - peer
-            - node
-            - start
+            - sh
+            - -c
+            - for file in /var/hyperledger/production/unjoin/*; do [ ! -e "$file" ] || { peer node unjoin -c "${file##*/}"; rm "$file"; }; done; exec peer node start
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

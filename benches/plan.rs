@@ -1,0 +1,106 @@
+//! `cargo bench --bench plan` measures how the time of `plan` grows with the number of peers, for a
+//! new network and for one whose nodes all have to restart.
+
+#![allow(clippy::unwrap_used, clippy::print_stdout)]
+
+mod shared;
+
+use fabkube::diag::{Problems, Silent};
+use fabkube::pipeline::{self, AppliedBy, DeploymentOptions};
+use fabkube::project::Project;
+use fabkube::reconcile::observed::{self, Compared, Ledger, Object, Pod};
+use fabkube::reconcile::{Desired, Observed, plan};
+use fabkube::render::Templates;
+use fabkube::store::Generate;
+use std::process::Command;
+use std::time::Instant;
+
+fn main() {
+    for orgs in [10, 25, 50, 100] {
+        let desired = desired(orgs);
+        for (case, observed) in [
+            ("new", Observed::default()),
+            ("outdated", outdated(&desired)),
+        ] {
+            let per_peer = |_| {
+                let begun = Instant::now();
+                assert!(plan(&desired, &observed).refusals.is_empty());
+                begun.elapsed().as_secs_f64() * 1e3 / f64::from(orgs * 10)
+            };
+            let times = Vec::from_iter((0..shared::runs()).map(per_peer));
+            println!(
+                "{:>4} peers, {case:<8} {} ms per peer",
+                orgs * 10,
+                shared::figures(&times)
+            );
+        }
+    }
+}
+
+/// Each org has 10 peers.
+fn desired(orgs: u32) -> Desired {
+    let dir = tempfile::tempdir().unwrap();
+    let mut init = Command::new(env!("CARGO_BIN_EXE_fabkube"));
+    init.arg("init").arg(dir.path());
+    init.args(["--peers", "10", "--chaincode", "assets=assets:1.0"]);
+    init.args((1..=orgs).map(|it| format!("--org=Org{it}")));
+    assert!(init.output().unwrap().status.success());
+
+    let problems = &mut Problems::new();
+    let options = DeploymentOptions {
+        project: &Project::in_dir(dir.path()),
+        generate: Generate::Missing,
+        templates: &Templates::load(None, problems).unwrap(),
+        applied_by: AppliedBy::Fabkube,
+        org: None,
+        progress: &Silent,
+    };
+    pipeline::deployment(options, problems)
+        .unwrap()
+        .deployment
+        .desired
+}
+
+fn outdated(desired: &Desired) -> Observed {
+    let mut observed = Observed::default();
+    let objects = desired.objects.iter().flatten();
+    observed.inventory.objects = objects.map(|it| (it.clone(), Object::Same)).collect();
+    for workload in &desired.workloads {
+        let pod = Pod {
+            is_outdated: true,
+            ..Pod::default()
+        };
+        let found = observed::Workload {
+            pods: vec![pod],
+            ..Default::default()
+        };
+        observed.workloads.insert(workload.key.clone(), found);
+    }
+
+    let channel = &desired.channels[0];
+    for node in &desired.nodes {
+        let ledger = Ledger {
+            height: 1,
+            ..Ledger::default()
+        };
+        let found = observed::Node {
+            version: None,
+            ledgers: Ok([(channel.name.clone(), Ok(ledger))].into()),
+            packages: Some(Ok(Default::default())),
+            anonymous: None,
+            details: Vec::new(),
+        };
+        observed.nodes.insert(node.key.clone(), found);
+    }
+    let comparison = channel.genesis.clone().unwrap().comparison.unwrap();
+    let found = observed::Channel {
+        height: 1,
+        comparison: Some(Ok(Compared {
+            sequence: 0,
+            comparison,
+        })),
+        ..Default::default()
+    };
+    observed.channels.insert(channel.name.clone(), found);
+    observed
+}

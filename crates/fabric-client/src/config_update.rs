@@ -1,0 +1,45 @@
+//! Transactions that create or update a channel (fabric `internal/peer/channel/create.go`,
+//! sanityCheckAndSignConfigTx).
+
+use crate::proto::common::{HEADER_TYPE_CONFIG_UPDATE, Header, Payload};
+use crate::proto::configtx::{ConfigSignature, ConfigUpdateEnvelope};
+use crate::signer::{channel_header, signature_header, signed};
+use crate::{Result, Signer, Transaction};
+use prost::Message;
+use sha2::{Digest, Sha256};
+
+impl Transaction {
+    /// Wraps an encoded `ConfigUpdate` with the signatures of administrators. `sender` must satisfy
+    /// the channel's policy `Writers`. Blocks do not list its ID.
+    pub fn config_update(
+        channel: &str,
+        update: &[u8],
+        signers: &[&dyn Signer],
+        sender: &dyn Signer,
+    ) -> Result<Self> {
+        let sign = |signer: &&dyn Signer| {
+            let signature_header = signature_header(*signer).encode_to_vec();
+            Ok(ConfigSignature {
+                signature: signer.sign(&[&signature_header, update].concat())?,
+                signature_header,
+            })
+        };
+        let envelope = ConfigUpdateEnvelope {
+            config_update: update.to_vec(),
+            signatures: signers.iter().map(sign).collect::<Result<_>>()?,
+        };
+        let payload = Payload {
+            header: Some(Header {
+                channel_header: channel_header(HEADER_TYPE_CONFIG_UPDATE, channel).encode_to_vec(),
+                signature_header: signature_header(sender).encode_to_vec(),
+            }),
+            data: envelope.encode_to_vec(),
+        };
+        Ok(Self {
+            id: hex::encode(Sha256::digest(update)),
+            channel: channel.to_owned(),
+            result: Vec::new(),
+            envelope: signed(sender, &payload)?,
+        })
+    }
+}

@@ -1,0 +1,377 @@
+//! A configuration as a flat list of settings, so that a channel and the files can be compared
+//! value by value, and an update can contain only some of their differences.
+
+use super::current::{ConsensusState, Current, Target};
+use super::wanted::Wanted;
+use super::{changes, checks};
+use crate::channel::config::consensus::{self, BFT, consenters, replace_consenters};
+use crate::channel::config::delta;
+use crate::channel::config::membership::Membership;
+use crate::channel::config::orgs::{msp_id_of, msp_of, sections};
+use crate::channel::config::policy::required;
+use crate::channel::inspect::summary::{Facts, digest};
+use crate::crypto::key_fingerprint;
+use crate::diag::{Problem, Problems, Stop};
+use crate::network::Rule;
+use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::smartbft::Consenter;
+use prost::Message;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// Identifies a setting. It prints as `/Channel/Orderer BatchSize`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SettingKey {
+    /// The path of its group below `/Channel`.
+    pub group: Vec<String>,
+    pub part: Part,
+}
+
+/// What a setting is within its group.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Part {
+    /// The group itself. Adding or removing it includes its content.
+    Group,
+    /// `ConsensusType` is without its state and its consenters.
+    Value(String),
+    Policy(String),
+    /// By the fingerprint of its TLS key.
+    Consenter(String),
+}
+
+/// The content of a setting.
+#[derive(Clone, Debug)]
+pub struct Setting {
+    /// Its parts by name, as `channel inspect --summary` shows them.
+    pub facts: Facts,
+    /// Equal for equal facts.
+    pub digest: String,
+    /// For an MSP, the fingerprints of the keys of its root CAs.
+    pub roots: BTreeSet<String>,
+    /// Who must sign a change of it. For a group: who must sign to add or remove an element.
+    pub guard: Rule,
+}
+
+/// All settings of a configuration.
+pub type Settings = BTreeMap<SettingKey, Setting>;
+
+/// A channel's configuration beside the one in the files.
+#[derive(Clone, Debug)]
+pub struct Comparison {
+    pub running: Settings,
+    /// Organizations of other companies are as the channel has them.
+    pub wanted: Settings,
+    /// Of the running configuration.
+    pub membership: Membership,
+    pub state: ConsensusState,
+    /// Whose peers must endorse the commit of a chaincode definition.
+    pub commit_policy: Rule,
+}
+
+/// What one update changes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Edit {
+    /// These settings become as in the files.
+    Settings(Vec<SettingKey>),
+    /// Removes the consenter with this TLS key, even if the files have it.
+    RemoveConsenter(String),
+    State(ConsensusState),
+}
+
+impl SettingKey {
+    /// The key of a part of the group with this path.
+    pub fn new(group: &[impl AsRef<str>], part: Part) -> Self {
+        Self {
+            group: group.iter().map(|it| it.as_ref().to_owned()).collect(),
+            part,
+        }
+    }
+
+    /// The group that contains it; `None` for `/Channel` itself.
+    pub fn parent(&self) -> Option<Self> {
+        let group = match self.part {
+            Part::Group => self.group.split_last()?.1,
+            _ => &self.group,
+        };
+        Some(Self::new(group, Part::Group))
+    }
+
+    /// Whether it has the addresses at which peers and clients reach orderers.
+    pub fn lists_orderers(&self) -> bool {
+        self.is_value("Endpoints") || self.is_value("OrdererAddresses")
+    }
+
+    /// Whether it is a value with this name.
+    pub fn is_value(&self, name: &str) -> bool {
+        matches!(&self.part, Part::Value(key) if key == name)
+    }
+}
+
+impl fmt::Display for SettingKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("/Channel")?;
+        for name in &self.group {
+            write!(f, "/{name}")?;
+        }
+        match &self.part {
+            Part::Group => Ok(()),
+            Part::Value(key) => write!(f, " {key}"),
+            Part::Policy(name) => write!(f, " policy {name}"),
+            Part::Consenter(key) => write!(f, " consenter {key}"),
+        }
+    }
+}
+
+impl Setting {
+    /// A setting without root CAs.
+    pub fn new(facts: Facts, guard: Rule) -> Self {
+        let text = String::from_iter(facts.iter().flat_map(|(name, it)| [name, "\0", it, "\0"]));
+        Self {
+            digest: digest(text.as_bytes()),
+            facts,
+            roots: BTreeSet::new(),
+            guard,
+        }
+    }
+
+    /// The fact with this name; empty if there is none.
+    pub fn fact(&self, name: &str) -> &str {
+        self.facts.get(name).map_or("", String::as_str)
+    }
+}
+
+impl Current {
+    /// Compares it with the files. Fails with the reasons why no update can lead to them.
+    pub fn compare(&self, wanted: &Wanted) -> Result<Comparison, Vec<Problem>> {
+        let mut problems = Problems::new();
+        let target = self.own_target(wanted, &mut problems);
+        if let Ok(target) = &target {
+            checks::report_refused_structure(self, target, &mut problems);
+        }
+        let (Ok(target), false) = (target, problems.has_errors()) else {
+            return Err(problems.iter().cloned().collect());
+        };
+
+        let state = consensus::of_channel(&self.group).unwrap_or_default().state;
+        Ok(Comparison {
+            running: settings(&self.group),
+            wanted: settings(&target.group),
+            membership: Membership::of_group(&self.group),
+            state: state.try_into().unwrap_or(ConsensusState::Normal),
+            commit_policy: commit_policy(&self.group),
+        })
+    }
+
+    /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing.
+    pub fn update(
+        &self,
+        wanted: &Wanted,
+        edit: &Edit,
+        problems: &mut Problems,
+    ) -> Result<Option<Vec<u8>>, Stop> {
+        let group = match edit {
+            Edit::State(state) => self.target_of_state(*state, problems)?.group,
+            Edit::RemoveConsenter(key) => {
+                let (mut group, mut list) = (self.group.clone(), consenters(&self.group));
+                list.retain(|it| tls_key(it) != *key);
+                replace_consenters(&mut group, list);
+                group
+            }
+            Edit::Settings(keys) => {
+                edited(&self.group, &self.own_target(wanted, problems)?.group, keys)
+            }
+        };
+        let update = delta::config_update(&self.channel, &self.group, &group);
+        Ok(update.map(|it| it.encode_to_vec()))
+    }
+
+    /// Other companies update their organizations themselves, and their exports may be old.
+    fn own_target(&self, wanted: &Wanted, problems: &mut Problems) -> Result<Target, Stop> {
+        let mut target = wanted.clone().target(self, problems)?;
+        for path in sections(&self.group) {
+            let both = self.group.at(&path).zip(target.group.at_mut(&path));
+            let Some((known, section)) = both else {
+                continue;
+            };
+            for (name, org) in &mut section.groups {
+                if let Some(known) = known.groups.get(name)
+                    && msp_id_of(org).is_some_and(|id| !wanted.is_own(&id))
+                {
+                    org.clone_from(known);
+                }
+            }
+        }
+        Ok(target)
+    }
+}
+
+/// The default is a majority (fabric `core/chaincode/lifecycle/lifecycle.go`,
+/// LifecycleEndorsementPolicyAsBytes).
+fn commit_policy(root: &ConfigGroup) -> Rule {
+    let application = root.at(&["Application"]);
+    if application.is_some_and(|it| it.policies.contains_key("LifecycleEndorsement")) {
+        return required(root, &["Application"], "LifecycleEndorsement");
+    }
+    let orgs = application.into_iter().flat_map(|it| it.groups.keys());
+    let rules = Vec::from_iter(orgs.map(|it| required(root, &["Application", it], "Readers")));
+    Rule::OutOf {
+        n: u32::try_from(rules.len() / 2 + 1).unwrap_or(u32::MAX),
+        rules,
+    }
+}
+
+fn settings(root: &ConfigGroup) -> Settings {
+    let mut all = Settings::new();
+    add_group(root, &[], &mut all);
+
+    let orderer = root.at(&["Orderer"]).map(|it| &it.values);
+    let list = orderer.and_then(|it| it.get("Orderers").or(it.get("ConsensusType")));
+    let guard = required(root, &["Orderer"], list.map_or("", |it| &it.mod_policy));
+    for consenter in consenters(root) {
+        let certificates = [
+            &*consenter.client_tls_cert,
+            &consenter.server_tls_cert,
+            &consenter.identity,
+        ];
+        let address = format!("{}:{}", consenter.host, consenter.port);
+        let mut facts = Facts::from([
+            ("address".to_owned(), address),
+            ("certificates".to_owned(), digest(&certificates.concat())),
+        ]);
+        if !consenter.msp_id.is_empty() {
+            let id = format!("{} of {}", consenter.id, consenter.msp_id);
+            facts.insert("ID".to_owned(), id);
+        }
+        let key = SettingKey::new(&["Orderer"], Part::Consenter(tls_key(&consenter)));
+        all.insert(key, Setting::new(facts, guard.clone()));
+    }
+    all
+}
+
+fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
+    let Some(group) = root.at(path) else { return };
+    let setting = |facts, mod_policy: &str| Setting::new(facts, required(root, path, mod_policy));
+    let mut add = |part, setting| all.insert(SettingKey::new(path, part), setting);
+    add(Part::Group, setting(Facts::new(), &group.mod_policy));
+
+    for (key, value) in group.values.iter().filter(|it| it.0 != "Orderers") {
+        let mut facts = changes::facts(path, key, &value.value);
+        if key == "ConsensusType" {
+            facts.retain(|name, _| name != "state" && !name.starts_with("consenter "));
+        }
+        let mut setting = setting(facts, &value.mod_policy);
+        if let Some(msp) = (key == "MSP").then(|| msp_of(group)).flatten() {
+            let roots = msp.root_certs.iter().chain(&msp.tls_root_certs);
+            setting.roots = roots.filter_map(|it| key_fingerprint(it)).collect();
+        }
+        add(Part::Value(key.clone()), setting);
+    }
+
+    let is_bft = || consensus::of_channel(root).is_some_and(|it| it.r#type == BFT);
+    for (name, policy) in &group.policies {
+        let text = match name == "BlockValidation" && is_bft() {
+            // It changes with each consenter.
+            true => "a quorum of the consenters".to_owned(),
+            false => changes::policy(policy.policy.as_ref()),
+        };
+        let facts = Facts::from([(String::new(), text)]);
+        add(
+            Part::Policy(name.clone()),
+            setting(facts, &policy.mod_policy),
+        );
+    }
+
+    for name in group.groups.keys() {
+        add_group(root, &[path, &[name.as_str()]].concat(), all);
+    }
+}
+
+fn tls_key(consenter: &Consenter) -> String {
+    let certificate = &consenter.server_tls_cert;
+    key_fingerprint(certificate).unwrap_or_else(|| digest(certificate))
+}
+
+/// `current`, with some settings as in `target`.
+fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> ConfigGroup {
+    fn copy<T: Clone>(key: &str, from: &BTreeMap<String, T>, to: &mut BTreeMap<String, T>) {
+        match from.get(key) {
+            Some(element) => to.insert(key.to_owned(), element.clone()),
+            None => to.remove(key),
+        };
+    }
+
+    let (mut edited, mut list) = (current.clone(), consenters(current));
+    let mut has_new_list = false;
+    for key in keys {
+        let Some(parent) = key.parent() else { continue };
+        let (Some(from), Some(to)) = (target.at(&parent.group), edited.at_mut(&parent.group))
+        else {
+            continue;
+        };
+        match &key.part {
+            Part::Group => copy(&key.group[parent.group.len()], &from.groups, &mut to.groups),
+            Part::Value(name) => copy(name, &from.values, &mut to.values),
+            Part::Policy(name) => copy(name, &from.policies, &mut to.policies),
+            Part::Consenter(key) => {
+                let is_it = |it: &Consenter| tls_key(it) == *key;
+                let place = list.iter().position(is_it);
+                let place = place.map_or(list.len()..list.len(), |index| index..index + 1);
+                list.splice(place, consenters(target).into_iter().filter(is_it));
+                has_new_list = true;
+            }
+        }
+        if key.is_value("ConsensusType") {
+            copy("Orderers", &from.values, &mut to.values);
+            has_new_list = true;
+        }
+    }
+    // Encoding an unchanged list again could change its bytes, and so need the orderers' signatures.
+    if has_new_list {
+        replace_consenters(&mut edited, list);
+    }
+    edited
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::channel::Hosts;
+    use crate::channel::testing::group;
+    use crate::channel::update::tests::change;
+    use crate::network::sample::raft_two_orgs;
+    use fabric_client::proto::orderer::BatchTimeout;
+
+    fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {
+        let (one, other) = (settings(one), settings(other));
+        let keys = BTreeSet::from_iter(one.keys().chain(other.keys())).into_iter();
+        let digest = |of: &Settings, key| of.get(key).map(|it| it.digest.clone());
+        keys.filter(|key| digest(&one, key) != digest(&other, key))
+            .cloned()
+            .collect()
+    }
+
+    #[test]
+    fn an_edit_changes_only_its_settings() {
+        let current = group(&raft_two_orgs(), Hosts::AsWritten);
+        let mut target = current.clone();
+        replace_consenters(&mut target, consenters(&current)[..1].to_vec());
+        let orderer = target.at_mut(&["Orderer"]).unwrap();
+        change(orderer, "BatchTimeout", |it: &mut BatchTimeout| {
+            it.timeout = "7s".into();
+        });
+
+        let all = differences(&current, &target);
+        assert_eq!(all.len(), 3, "{all:?}");
+        for key in all.chunks(1) {
+            assert_eq!(differences(&current, &edited(&current, &target, key)), key);
+        }
+    }
+
+    #[test]
+    fn adding_a_member_needs_a_majority_of_administrators() {
+        let all = settings(&group(&raft_two_orgs(), Hosts::AsWritten));
+        let guard = &all[&SettingKey::new(&["Application"], Part::Group)].guard;
+        assert!(guard.holds(&|it| it.msp_id.starts_with("Org")));
+        assert!(!guard.holds(&|it| it.msp_id == "Org1MSP"));
+    }
+}

@@ -1,0 +1,74 @@
+//! `fabkube plan`: what `apply` would change, and why.
+
+use super::{Scope, Target, refuse, text};
+use crate::cli::print_styled;
+use crate::cli::project_args::ProjectArgs;
+use crate::diag::{Problem, Stop};
+use crate::reconcile::Plan;
+use crate::reconcile::action::Effect;
+use crate::store::Generate;
+use clap::ValueEnum;
+use serde_json::json;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Exit with 1 if the network differs from the files
+    #[arg(long)]
+    check: bool,
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    output: Format,
+    #[command(flatten)]
+    scope: Scope,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+    /// For comments in pull requests
+    Markdown,
+}
+
+impl Args {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let project = &args.project(None);
+        let prepared =
+            args.reported(|problems| self.scope.prepare(project, Generate::InMemory, problems))?;
+        self.scope.cluster.run(args, async |cluster| {
+            let target = Target::new(prepared, cluster);
+            let plan = target.plan().await?;
+            let printed = print_styled(&match self.output {
+                Format::Text => text::text(&plan, &target.heading()),
+                Format::Markdown => text::markdown(&plan, &target.heading()),
+                Format::Json => format!("{:#}\n", as_json(&plan, &target)),
+            });
+
+            if !plan.refusals.is_empty() || !plan.obstacles.is_empty() {
+                return Err(refuse(args, &[plan.refusals, plan.obstacles].concat()));
+            }
+            if self.check && plan.changes().next().is_some() {
+                return Err(Stop::Reported.into());
+            }
+            let is_waiting = plan.steps.iter().any(|it| it.effect == Effect::Wait);
+            anyhow::ensure!(
+                !(self.check && is_waiting),
+                "not everything could be checked\n  help: try again when the nodes work; `fabkube status` shows their problems"
+            );
+            printed
+        })
+    }
+}
+
+fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
+    let desired = &target.deployment.desired;
+    let problem =
+        |it: &Problem| json!({"code": it.code.to_string(), "message": it.message, "help": it.help});
+    json!({
+        "network": desired.name,
+        "context": target.live.cluster.context,
+        "namespaces": desired.managed_namespaces(),
+        "steps": text::visible(plan),
+        "problems": Vec::from_iter(plan.refusals.iter().chain(&plan.obstacles).map(problem)),
+    })
+}

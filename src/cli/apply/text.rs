@@ -1,0 +1,153 @@
+//! A plan as text and as Markdown.
+
+use crate::cli::table::printable;
+use crate::diag::{Problem, count, first};
+use crate::reconcile::action::{Effect, Step};
+use crate::reconcile::{Desired, Plan};
+use anstyle::AnsiColor;
+use std::fmt::Write;
+
+/// How many subjects of an added group are named. Changes and removals name all.
+const MOST_ADDED: usize = 6;
+
+/// Names the network, the context and the namespaces.
+pub fn heading(desired: &Desired, context: &str) -> String {
+    let namespaces = first(3, desired.managed_namespaces().iter());
+    format!(
+        "network `{}` (context {context}, namespace {namespaces})",
+        desired.name
+    )
+}
+
+/// The steps that users see. A refused plan has none.
+pub fn visible(plan: &Plan) -> Vec<&Step> {
+    let steps = plan.steps.iter().filter(|_| plan.refusals.is_empty());
+    steps.filter(|it| it.effect != Effect::None).collect()
+}
+
+/// With colors.
+pub fn text(plan: &Plan, heading: &str) -> String {
+    let lines = steps(&visible(plan));
+    let gap = if lines.is_empty() { "" } else { "\n" };
+    format!("{heading}\n{gap}{lines}{gap}{}\n", summary(plan))
+}
+
+/// GitHub and GitLab color the lines of a `diff` block by their first character.
+pub fn markdown(plan: &Plan, heading: &str) -> String {
+    let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
+    let mut lines = anstream::adapter::strip_str(&steps(&visible(plan))).to_string();
+    for problem in plan.refusals.iter().chain(&plan.obstacles) {
+        let _ = writeln!(lines, "! {}", sanitized(problem));
+    }
+    if !lines.is_empty() {
+        // Others control some of these texts, and must not be able to end the block.
+        let _ = write!(text, "\n```diff\n{}```\n", lines.replace("```", "'''"));
+    }
+    text
+}
+
+/// A problem without control characters, which can come from channels and from the cluster.
+pub fn sanitized(problem: &Problem) -> Problem {
+    let clean = |text: &String| Vec::from_iter(text.lines().map(printable)).join("\n");
+    Problem {
+        message: clean(&problem.message),
+        help: problem.help.as_ref().map(clean),
+        ..problem.clone()
+    }
+}
+
+/// Steps in groups, each at the place of its first step.
+pub fn groups<'a>(
+    steps: &[&'a Step],
+    is_alike: impl Fn(&Step, &Step) -> bool,
+) -> Vec<Vec<&'a Step>> {
+    let mut groups: Vec<Vec<&Step>> = Vec::new();
+    for &step in steps {
+        match groups.iter_mut().find(|it| is_alike(it[0], step)) {
+            Some(group) => group.push(step),
+            None => groups.push(vec![step]),
+        }
+    }
+    groups
+}
+
+/// One line for all steps that differ only in their subject, and lines with their details.
+pub fn steps(steps: &[&Step]) -> String {
+    let mut text = String::new();
+    let is_alike =
+        |one: &Step, other: &Step| one.title == other.title && notes(one) == notes(other);
+    for group in groups(steps, is_alike) {
+        let step = group[0];
+        let (sign, color) = match step.effect {
+            Effect::Add => ('+', AnsiColor::Green),
+            Effect::Change => ('~', AnsiColor::Yellow),
+            Effect::Remove => ('-', AnsiColor::Red),
+            Effect::Wait | Effect::None => ('?', AnsiColor::Cyan),
+        };
+        let most = if step.effect == Effect::Add {
+            MOST_ADDED
+        } else {
+            usize::MAX
+        };
+        let subjects = printable(&first(most, group.iter().map(|it| &it.subject)));
+        let style = color.on_default();
+        let _ = writeln!(
+            text,
+            "{style}{sign} {}{style:#}: {subjects}",
+            printable(&step.title)
+        );
+        for note in notes(step) {
+            let is_hazard = note.starts_with("destructive: ");
+            let style = if is_hazard {
+                AnsiColor::Red.on_default().bold()
+            } else {
+                Default::default()
+            };
+            let _ = writeln!(text, "    {style}{}{style:#}", printable(&note));
+        }
+    }
+    text
+}
+
+fn notes(step: &Step) -> Vec<String> {
+    let list = |intro: &str, names: &[String]| {
+        (!names.is_empty() && names != [step.subject.as_str()])
+            .then(|| format!("{intro} {}", first(10, names.iter())))
+    };
+    let mut notes = Vec::from_iter(Some(step.reason.clone()).filter(|it| !it.is_empty()));
+    notes.extend(step.details.iter().cloned());
+    notes.extend(list("signed by", &step.signers));
+    notes.extend(list("needs", &step.others));
+    notes.extend(step.interrupts.then(|| "interrupts clients".to_owned()));
+    notes.extend(
+        step.destructive
+            .iter()
+            .map(|it| format!("destructive: {it}")),
+    );
+    notes
+}
+
+fn summary(plan: &Plan) -> String {
+    let steps = visible(plan);
+    let number = |effect| steps.iter().filter(|it| it.effect == effect).count();
+    let [add, change, remove] = [Effect::Add, Effect::Change, Effect::Remove].map(number);
+    let mut summary = match add + change + remove {
+        _ if !plan.refusals.is_empty() => return "refused".to_owned(),
+        0 if steps.is_empty() && plan.obstacles.is_empty() => return "no changes".to_owned(),
+        _ => format!("{add} to add, {change} to change, {remove} to remove"),
+    };
+    let destructive = steps.iter().filter(|it| it.destructive.is_some()).count();
+    for (number, text) in [
+        (destructive, format!("{destructive} destructive")),
+        (
+            number(Effect::Wait),
+            "more can follow when the nodes work".to_owned(),
+        ),
+        (plan.obstacles.len(), count(plan.obstacles.len(), "problem")),
+    ] {
+        if number > 0 {
+            summary += &format!("; {text}");
+        }
+    }
+    summary
+}

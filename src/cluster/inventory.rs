@@ -1,0 +1,319 @@
+//! Compares the objects in the cluster with their manifests, and reads volume claims.
+
+use super::diff::{self, Field};
+use super::manifests::{LAST_APPLIED, Manifests, PRUNED, collection};
+use super::write::{Mode, is_kubectl};
+use super::{Cluster, Error, concurrently, objects, records};
+use crate::network::quantity;
+use crate::reconcile::desired::{Key, ObjectKey, Volume};
+use crate::reconcile::observed::{Changed, Claim, Object};
+use kube::api::{GetParams, ListParams, PostParams};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(super) const NETWORK: &str = "app.kubernetes.io/instance";
+const TEMPLATES: &str = "volumeClaimTemplates";
+
+/// Selects everything that fabkube has created for a network.
+pub(super) fn selector(network: &str) -> String {
+    format!("app.kubernetes.io/managed-by=fabkube,{NETWORK}={network}")
+}
+
+fn label<'a>(object: &'a Value, name: &str) -> &'a str {
+    object["metadata"]["labels"][name]
+        .as_str()
+        .unwrap_or_default()
+}
+
+impl Cluster {
+    /// The objects that have a manifest, and all others with the network's labels in these
+    /// namespaces. Differences are confirmed by a dry run.
+    pub async fn objects(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+        manifests: &Manifests,
+    ) -> Result<BTreeMap<ObjectKey, Object>, Error> {
+        let mut found = self.labelled(network, namespaces).await?;
+        let mut objects = BTreeMap::new();
+        // Nothing can be tried in a namespace that does not exist yet.
+        let (outer, inner): (Vec<_>, Vec<_>) =
+            manifests.0.keys().partition(|it| it.kind == "Namespace");
+        for stage in [outer, inner] {
+            let checks = stage.into_iter().map(|object| {
+                let namespace = ObjectKey {
+                    kind: "Namespace".to_owned(),
+                    key: Key {
+                        namespace: String::new(),
+                        name: object.key.namespace.clone(),
+                    },
+                };
+                let is_new = objects.get(&namespace) == Some(&Object::Missing);
+                let listed = found.remove(object);
+                async move {
+                    let state = match is_new {
+                        true => Object::Missing,
+                        false => self.compare(network, manifests, object, listed).await?,
+                    };
+                    Ok((object.clone(), state))
+                }
+            });
+            let checks = Vec::from_iter(checks);
+            for checked in concurrently(checks.into_iter()).await {
+                objects.extend([checked?]);
+            }
+        }
+
+        for (object, found) in found {
+            let component = label(&found, "app.kubernetes.io/component").to_owned();
+            // Controllers copy labels to the objects that they own.
+            let metadata = &found["metadata"];
+            if metadata["ownerReferences"].is_null()
+                && metadata["deletionTimestamp"].is_null()
+                && !["flow", records::COMPONENT].contains(&&*component)
+            {
+                let org = label(&found, "org").to_owned();
+                objects.insert(object, Object::Extra { org, component });
+            }
+        }
+        Ok(objects)
+    }
+
+    /// The objects of all pruned kinds that have the network's labels.
+    pub(super) async fn labelled(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<BTreeMap<ObjectKey, Value>, Error> {
+        let selection = &ListParams::default().labels(&selector(network));
+        let all = namespaces
+            .iter()
+            .flat_map(|namespace| PRUNED.map(|kind| (*namespace, kind)));
+        let lists = all.map(|(namespace, (kind, version))| async move {
+            let path = collection(version, kind, namespace).url_path;
+            let items: Vec<Value> = match self.list(path, selection).await {
+                // The cluster lacks this kind, or the user has never been able to create one.
+                Err(Error::NotFound(_) | Error::Forbidden(_)) => Vec::new(),
+                items => items?,
+            };
+            Ok(items.into_iter().map(move |item| {
+                let key = Key {
+                    namespace: namespace.to_owned(),
+                    name: item["metadata"]["name"]
+                        .as_str()
+                        .unwrap_or_default()
+                        .to_owned(),
+                };
+                (
+                    ObjectKey {
+                        kind: kind.to_owned(),
+                        key,
+                    },
+                    item,
+                )
+            }))
+        });
+        let mut found = BTreeMap::new();
+        for list in concurrently(lists).await {
+            found.extend(list?);
+        }
+        Ok(found)
+    }
+
+    /// `None` if it does not exist.
+    pub(super) async fn get(
+        &self,
+        manifests: &Manifests,
+        object: &ObjectKey,
+    ) -> Result<Option<Value>, Error> {
+        let request = manifests
+            .collection(object)
+            .get(&object.key.name, &GetParams::default());
+        match self.send(request).await {
+            Err(Error::NotFound(_)) => Ok(None),
+            found => found.map(Some),
+        }
+    }
+
+    async fn compare(
+        &self,
+        network: &str,
+        manifests: &Manifests,
+        object: &ObjectKey,
+        listed: Option<Value>,
+    ) -> Result<Object, Error> {
+        let manifest = &manifests.0[object];
+        let live = match listed {
+            None => self.get(manifests, object).await?,
+            listed => listed,
+        };
+        let Some(live) = live else {
+            // Kubernetes checks a binding against its Role, which does not exist yet.
+            if object.kind == "RoleBinding" {
+                return Ok(Object::Missing);
+            }
+            let tried = self.patch(manifests, object, manifest, Mode::DryRun).await;
+            return tried.map(|_| Object::Missing).or_else(rejected);
+        };
+        let owner = label(&live, NETWORK);
+        if !owner.is_empty() && owner != network && label(manifest, NETWORK) == network {
+            // Networks can share a namespace.
+            return Ok(match &*object.kind {
+                "Namespace" => Object::Same,
+                _ => Object::Foreign(owner.to_owned()),
+            });
+        }
+        if !live["metadata"]["deletionTimestamp"].is_null() {
+            return Ok(Object::Deleting);
+        }
+
+        let last = live["metadata"]["annotations"][LAST_APPLIED].as_str();
+        let last: Value = last
+            .and_then(|it| serde_json::from_str(it).ok())
+            .unwrap_or_default();
+        let mut removed = diff::fields(&last, manifest);
+        removed.retain(|it| it.new.is_null());
+        // Kubernetes adds defaults, but no data.
+        let mut differing = diff::fields(&live, manifest);
+        differing.retain(|it| !it.new.is_null() || it.path.starts_with("data."));
+        let managers = live["metadata"]["managedFields"].as_array();
+        let has_kubectl = managers.is_some_and(|all| all.iter().any(is_kubectl));
+        let same = match last.is_null() && has_kubectl && object.kind != "Secret" {
+            true => Object::Unadopted,
+            false => Object::Same,
+        };
+        if differing.is_empty() && removed.is_empty() {
+            return Ok(same);
+        }
+
+        let (claims, trial) = without_new_templates(&live, manifest);
+        let result = match self.patch(manifests, object, &trial, Mode::DryRun).await {
+            // Until the object is adopted, the fields that kubectl has set stay beside the new ones.
+            Err(Error::Rejected(_)) if has_kubectl => {
+                let options = PostParams {
+                    dry_run: true,
+                    field_manager: None,
+                };
+                let body = trial.to_string().into_bytes();
+                let request =
+                    manifests
+                        .collection(object)
+                        .replace(&object.key.name, &options, body);
+                self.send::<Value>(request).await.map(|_| None)
+            }
+            result => result.map(Some),
+        };
+        let result = match result {
+            Ok(result) => result,
+            Err(error) => return rejected(error),
+        };
+        if let Some(result) = &result {
+            differing.retain(|it| claims.is_some() && it.path.contains(TEMPLATES));
+            differing.extend(diff::fields(&live, result));
+        }
+
+        let describe = |it: &Field<'_>| it.describe(&object.kind);
+        let fields = BTreeSet::from_iter(differing.iter().chain(&removed).map(describe));
+        Ok(match fields.is_empty() {
+            true => same,
+            false => Object::Changed(Changed {
+                fields: fields.into_iter().collect(),
+                claims,
+            }),
+        })
+    }
+
+    /// The volume claims of a namespace. Those that are smaller than in `volumes` get a dry run.
+    pub async fn claims(
+        &self,
+        namespace: &str,
+        volumes: &[Volume],
+    ) -> Result<BTreeMap<Key, Claim>, Error> {
+        let path = collection("v1", "PersistentVolumeClaim", namespace).url_path;
+        let sizes = BTreeMap::from_iter(
+            volumes
+                .iter()
+                .map(|it| (it.workload.claim(it.name), &it.storage.size)),
+        );
+        let mut claims = BTreeMap::new();
+        for mut found in self
+            .list::<objects::Claim>(path, &ListParams::default())
+            .await?
+        {
+            let key = Key {
+                namespace: namespace.to_owned(),
+                name: found.metadata.name,
+            };
+            let size = found
+                .spec
+                .resources
+                .requests
+                .remove("storage")
+                .unwrap_or_default();
+            let refusal = match sizes.get(&key).filter(|it| quantity(it) > quantity(&size)) {
+                Some(wanted) => match self.grow(&key, wanted, Mode::DryRun).await {
+                    Err(Error::Forbidden(reason) | Error::Rejected(reason)) => Some(reason),
+                    tried => tried.map(|()| None)?,
+                },
+                None => None,
+            };
+            let claim = Claim {
+                size,
+                class: found.spec.storage_class_name,
+                app: found.metadata.labels.remove("app").unwrap_or_default(),
+                refusal,
+            };
+            claims.insert(key, claim);
+        }
+        Ok(claims)
+    }
+}
+
+/// If a manifest has other claim templates than its StatefulSet: their names in the cluster, and
+/// the manifest with these templates.
+fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>, Value) {
+    let mut trial = manifest.clone();
+    let [old, new] = [live, manifest].map(|it| it["spec"][TEMPLATES].as_array());
+    let summary = |templates: &Vec<Value>| {
+        Vec::from_iter(templates.iter().map(|it| {
+            let size = it["spec"]["resources"]["requests"]["storage"]
+                .as_str()
+                .and_then(quantity);
+            (
+                it["metadata"]["name"].clone(),
+                size,
+                it["spec"]["storageClassName"].clone(),
+            )
+        }))
+    };
+    let Some((old, new)) = old
+        .zip(new)
+        .filter(|(old, new)| summary(old) != summary(new))
+    else {
+        return (None, trial);
+    };
+
+    // The new pod template may mount volumes that the old templates lack.
+    let name = |it: &Value| {
+        it["metadata"]["name"]
+            .as_str()
+            .unwrap_or_default()
+            .to_owned()
+    };
+    let names = Vec::from_iter(old.iter().map(name));
+    trial["spec"][TEMPLATES] = old.clone().into();
+    if names != Vec::from_iter(new.iter().map(name)) {
+        trial["spec"]["template"] = live["spec"]["template"].clone();
+    }
+    (Some(names), trial)
+}
+
+/// Turns the failure of a dry run into the state of its object.
+fn rejected(error: Error) -> Result<Object, Error> {
+    match error {
+        Error::Rejected(reason) | Error::Forbidden(reason) | Error::NotFound(reason) => {
+            Ok(Object::Rejected(reason))
+        }
+        error => Err(error),
+    }
+}

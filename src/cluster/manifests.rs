@@ -1,0 +1,110 @@
+//! The rendered objects as Kubernetes' API takes them, and the paths of their kinds.
+
+use crate::reconcile::desired::{Key, ObjectKey};
+use crate::render::Object;
+use kube::core::{ApiResource, GroupVersionKind, Request};
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// kubectl keeps the last manifest here. fabkube does the same, so that each of them knows which
+/// fields to remove after the other.
+pub(super) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+
+/// All annotations together may have 256 KiB.
+const LARGEST_COPY: usize = 200 * 1024;
+
+/// The kinds that are deleted when the files no longer have them, with their API versions. Never
+/// namespaces or volume claims.
+pub(super) const PRUNED: [(&str, &str); 16] = [
+    ("ConfigMap", "v1"),
+    ("Deployment", "apps/v1"),
+    ("EndpointSlice", "discovery.k8s.io/v1"),
+    ("Ingress", "networking.k8s.io/v1"),
+    ("LimitRange", "v1"),
+    ("NetworkPolicy", "networking.k8s.io/v1"),
+    ("PodDisruptionBudget", "policy/v1"),
+    ("PrometheusRule", "monitoring.coreos.com/v1"),
+    ("Role", "rbac.authorization.k8s.io/v1"),
+    ("RoleBinding", "rbac.authorization.k8s.io/v1"),
+    ("Secret", "v1"),
+    ("Service", "v1"),
+    ("ServiceAccount", "v1"),
+    ("ServiceMonitor", "monitoring.coreos.com/v1"),
+    ("StatefulSet", "apps/v1"),
+    ("TLSRoute", "gateway.networking.k8s.io/v1"),
+];
+
+/// Manifests by their object. They contain private keys, and cannot be printed.
+#[derive(Default)]
+pub struct Manifests(pub(super) BTreeMap<ObjectKey, Value>);
+
+impl Manifests {
+    /// Those of `objects` that `is_wanted` accepts. It gets the namespace and the label `org`.
+    pub fn new(objects: &[Object], is_wanted: impl Fn(&str, Option<&str>) -> bool) -> Self {
+        let all = objects.iter().filter_map(|object| {
+            let manifest = serde_json::to_value(object.value()).ok()?;
+            let key = Key {
+                namespace: object.namespace.clone().unwrap_or_default(),
+                name: object.name.clone(),
+            };
+            let namespace = object.namespace.as_ref().unwrap_or(&object.name);
+            let kind = object.kind.clone();
+            is_wanted(namespace, manifest["metadata"]["labels"]["org"].as_str())
+                .then_some((ObjectKey { kind, key }, manifest))
+        });
+        Self(all.collect())
+    }
+
+    /// Sorted by kind, namespace and name.
+    pub fn keys(&self) -> Vec<ObjectKey> {
+        self.0.keys().cloned().collect()
+    }
+
+    /// See [`crate::reconcile::observed::Workload::settings`].
+    pub fn settings(&self, workload: &Key) -> BTreeSet<String> {
+        let manifest = ["StatefulSet", "Deployment"].into_iter().find_map(|kind| {
+            self.0.get(&ObjectKey {
+                kind: kind.to_owned(),
+                key: workload.clone(),
+            })
+        });
+        let parsed = manifest.and_then(|it| super::objects::Workload::deserialize(it).ok());
+        parsed.map(|it| it.settings()).unwrap_or_default()
+    }
+
+    /// The collection that contains an object.
+    pub(super) fn collection(&self, object: &ObjectKey) -> Request {
+        let own = self.0.get(object).and_then(|it| it["apiVersion"].as_str());
+        let known = PRUNED.iter().find(|it| it.0 == object.kind).map(|it| it.1);
+        collection(
+            own.or(known).unwrap_or("v1"),
+            &object.kind,
+            &object.key.namespace,
+        )
+    }
+}
+
+/// The objects of a kind in a namespace, which is empty for cluster-wide kinds.
+pub(super) fn collection(api_version: &str, kind: &str, namespace: &str) -> Request {
+    let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
+    let plural = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind)).plural;
+    let root = if group.is_empty() { "api" } else { "apis" };
+    Request::new(match namespace {
+        "" => format!("/{root}/{api_version}/{plural}"),
+        _ => format!("/{root}/{api_version}/namespaces/{namespace}/{plural}"),
+    })
+}
+
+/// A manifest with the copy of itself. Secrets get none, because tools show annotations.
+pub(super) fn annotated(manifest: &Value) -> Value {
+    let (mut manifest, copy) = (manifest.clone(), manifest.to_string());
+    let annotations = &manifest["metadata"]["annotations"];
+    if manifest["kind"] != "Secret"
+        && copy.len() < LARGEST_COPY
+        && (annotations.is_null() || annotations.is_object())
+    {
+        manifest["metadata"]["annotations"][LAST_APPLIED] = copy.into();
+    }
+    manifest
+}

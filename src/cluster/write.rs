@@ -1,0 +1,258 @@
+//! Changes and deletes objects.
+
+use super::inventory::selector;
+use super::manifests::{Manifests, annotated, collection};
+use super::{Cluster, DEADLINE, Error, concurrently, records};
+use crate::reconcile::desired::{Key, ObjectKey};
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
+use kube::core::Request;
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+/// The field manager.
+pub(super) const MANAGER: &str = "fabkube";
+
+/// Whether a request has an effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Mode {
+    Write,
+    DryRun,
+}
+
+/// Whether an entry of `managedFields` comes from `kubectl apply`.
+pub(super) fn is_kubectl(entry: &Value) -> bool {
+    let manager = entry["manager"].as_str().unwrap_or_default();
+    ["kubectl", "kubectl-client-side-apply"].contains(&manager) && entry["subresource"].is_null()
+}
+
+impl Cluster {
+    /// Creates or updates an object with a server-side apply.
+    pub async fn apply(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
+        let Some(manifest) = manifests.0.get(object) else {
+            return Ok(());
+        };
+        let live = self.get(manifests, object).await?.unwrap_or_default();
+        if let Some(managers) = adopted(&live) {
+            let version = &live["metadata"]["resourceVersion"];
+            let patch =
+                json!({"metadata": {"managedFields": managers, "resourceVersion": version}});
+            let request = manifests.collection(object);
+            let request = request.patch(
+                &object.key.name,
+                &PatchParams::default(),
+                &Patch::Merge(patch),
+            );
+            self.send::<IgnoredAny>(request).await?;
+        }
+        self.patch(manifests, object, manifest, Mode::Write)
+            .await
+            .map(drop)
+    }
+
+    /// Returns the object after a server-side apply.
+    pub(super) async fn patch(
+        &self,
+        manifests: &Manifests,
+        object: &ObjectKey,
+        manifest: &Value,
+        mode: Mode,
+    ) -> Result<Value, Error> {
+        let mut options = PatchParams::apply(MANAGER).force();
+        options.dry_run = mode == Mode::DryRun;
+        let patch = Patch::Apply(annotated(manifest));
+        self.send(
+            manifests
+                .collection(object)
+                .patch(&object.key.name, &options, &patch),
+        )
+        .await
+    }
+
+    /// Deletes a StatefulSet without its pod, and creates it again.
+    pub async fn recreate(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
+        self.remove(
+            &manifests.collection(object),
+            &object.key.name,
+            DeleteParams::orphan(),
+        )
+        .await?;
+        let until = Instant::now() + DEADLINE;
+        while self.get(manifests, object).await?.is_some() {
+            if Instant::now() > until {
+                return Err(Error::Conflict(format!(
+                    "`{}` is still being deleted",
+                    object.key
+                )));
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+        self.apply(manifests, object).await
+    }
+
+    /// Deletes an object of a built-in template, or a volume claim.
+    pub async fn delete(&self, object: &ObjectKey) -> Result<(), Error> {
+        let request = Manifests::default().collection(object);
+        self.remove(&request, &object.key.name, DeleteParams::background())
+            .await
+    }
+
+    /// Deletes a pod, unless it has been replaced by one with another UID.
+    pub async fn delete_pod(&self, pod: &Key, uid: &str) -> Result<(), Error> {
+        let options = DeleteParams::default().preconditions(Preconditions {
+            uid: Some(uid.to_owned()),
+            resource_version: None,
+        });
+        match self
+            .remove(&collection("v1", "Pod", &pod.namespace), &pod.name, options)
+            .await
+        {
+            Err(Error::Conflict(_)) => Ok(()),
+            deleted => deleted,
+        }
+    }
+
+    /// Requests a larger size for a volume claim.
+    pub async fn grow(&self, claim: &Key, size: &str, mode: Mode) -> Result<(), Error> {
+        let options = PatchParams {
+            dry_run: mode == Mode::DryRun,
+            field_manager: Some(MANAGER.to_owned()),
+            ..PatchParams::default()
+        };
+        let patch = Patch::Merge(json!({"spec": {"resources": {"requests": {"storage": size}}}}));
+        let claims = collection("v1", "PersistentVolumeClaim", &claim.namespace);
+        self.send::<IgnoredAny>(claims.patch(&claim.name, &options, &patch))
+            .await
+            .map(drop)
+    }
+
+    /// The objects with a network's labels, including those of flows, but without its records.
+    pub async fn all_objects(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<Vec<ObjectKey>, Error> {
+        let all = self.labelled(network, namespaces).await?.into_iter();
+        let own = all.filter(|(_, it)| {
+            it["metadata"]["labels"]["app.kubernetes.io/component"] != records::COMPONENT
+                && it["metadata"]["ownerReferences"].is_null()
+        });
+        Ok(own.map(|it| it.0).collect())
+    }
+
+    /// Deletes the Jobs of a network's flows, which can hold its volumes.
+    pub async fn delete_jobs(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<(), Error> {
+        let deletions = namespaces
+            .iter()
+            .map(|it| self.remove_all(collection("batch/v1", "Job", it), selector(network)));
+        concurrently(deletions).await.into_iter().collect()
+    }
+
+    /// Waits until a network has no pods in a namespace.
+    pub async fn wait_for_no_pods(
+        &self,
+        network: &str,
+        namespace: &str,
+        limit: Duration,
+    ) -> Result<(), Error> {
+        let (path, until) = (
+            collection("v1", "Pod", namespace).url_path,
+            Instant::now() + limit,
+        );
+        let selection = ListParams::default().labels(&selector(network)).limit(1);
+        while !self
+            .list::<IgnoredAny>(path.clone(), &selection)
+            .await?
+            .is_empty()
+        {
+            if Instant::now() > until {
+                return Err(Error::Conflict(format!(
+                    "pods in `{namespace}` have not stopped within {limit:?}"
+                )));
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        Ok(())
+    }
+
+    async fn remove_all(&self, collection: Request, selector: String) -> Result<(), Error> {
+        let selection = ListParams::default().labels(&selector);
+        let request = collection.delete_collection(&DeleteParams::background(), &selection);
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+
+    pub(super) async fn remove(
+        &self,
+        collection: &Request,
+        name: &str,
+        options: DeleteParams,
+    ) -> Result<(), Error> {
+        match self
+            .send::<IgnoredAny>(collection.delete(name, &options))
+            .await
+        {
+            Err(Error::NotFound(_)) => Ok(()),
+            deleted => deleted.map(drop),
+        }
+    }
+}
+
+/// An object's `managedFields`, with those of kubectl given to fabkube; `None` if kubectl has none.
+/// Otherwise, fields that the files no longer have would stay (client-go `util/csaupgrade`).
+fn adopted(live: &Value) -> Option<Vec<Value>> {
+    fn unite(all: &mut Value, more: &Value) {
+        for (key, below) in more.as_object().into_iter().flatten() {
+            if let Some(all) = all.as_object_mut() {
+                unite(all.entry(key).or_insert(json!({})), below);
+            }
+        }
+    }
+
+    let entries = live["metadata"]["managedFields"].as_array()?;
+    entries.iter().find(|it| is_kubectl(it))?;
+    let is_own =
+        |it: &Value| is_kubectl(it) || it["manager"] == MANAGER && it["operation"] == "Apply";
+    let (own, mut others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(is_own);
+    let mut fields = json!({});
+    own.iter()
+        .for_each(|it| unite(&mut fields, &it["fieldsV1"]));
+    others.push(json!({
+        "manager": MANAGER,
+        "operation": "Apply",
+        "apiVersion": live["apiVersion"],
+        "fieldsType": "FieldsV1",
+        "fieldsV1": fields,
+    }));
+    Some(others)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn adoption_takes_only_the_fields_of_kubectl() {
+        let entry = |manager, operation, field: &str| json!({"manager": manager, "operation": operation, "fieldsV1": {"f:spec": {field: {}}}});
+        let other = entry("autoscaler", "Update", "f:replicas");
+        let entries = [
+            entry("kubectl-client-side-apply", "Update", "f:a"),
+            other.clone(),
+            entry(MANAGER, "Apply", "f:b"),
+        ];
+        let managers = adopted(&json!({"metadata": {"managedFields": entries}})).unwrap();
+        assert_eq!(managers[0], other);
+        assert_eq!(
+            managers[1]["fieldsV1"],
+            json!({"f:spec": {"f:a": {}, "f:b": {}}})
+        );
+        assert_eq!(
+            adopted(&json!({"metadata": {"managedFields": managers}})),
+            None
+        );
+    }
+}

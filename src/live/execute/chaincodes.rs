@@ -1,0 +1,127 @@
+//! Installs packages, and sends the transactions of both chaincode lifecycles.
+
+use super::{Error, Executor, done};
+use crate::channel;
+use crate::cluster::concurrently;
+use crate::live::Caller;
+use crate::live::ledger::{Failure, at};
+use crate::network::Node;
+use crate::reconcile::action::Call;
+use fabric_client::proto::rpc::lifecycle::Definition;
+use fabric_client::{Commit, Invocation, Peer, ValidationCode};
+use std::time::Duration;
+
+/// For calls in which a peer can build a chaincode with Docker. Peers have the same limit.
+const BUILD: Duration = Duration::from_secs(300);
+
+/// For other calls, and for each commit.
+const CALL: Duration = Duration::from_secs(20);
+
+impl Executor<'_> {
+    pub(super) async fn install(&self, node: &Node, id: &str) -> Result<(), Error> {
+        let package = self.deployment.packages.get(id);
+        let package = package.ok_or_else(|| Error::Outdated(format!("unknown package `{id}`")))?;
+        let peer = self.peer(node, BUILD)?;
+        match self.deployment.desired.version.features().lifecycle {
+            true => done(node, peer.install(package.bytes.clone()).await)?,
+            false => done(node, peer.install_legacy(&package.bytes).await)?,
+        }
+        Ok(())
+    }
+
+    pub(super) async fn call(
+        &self,
+        channel: &str,
+        call: Call,
+        definition: &Definition,
+        endorsers: &[&Node],
+    ) -> Result<(), Error> {
+        let mut all = self.live.network.chaincodes.iter();
+        let chaincode =
+            all.rfind(|it| it.name == definition.name && it.version == definition.version);
+        let of = chaincode.and_then(|it| it.channels.iter().find(|it| it.name == channel));
+        let (Some(chaincode), Some(of), Some(&first)) = (chaincode, of, endorsers.first()) else {
+            return Err(Error::Outdated(format!(
+                "no peer runs `{}`",
+                definition.name
+            )));
+        };
+        let admin = self.admin(first)?;
+
+        let (invocation, timeout) = match call {
+            Call::Approve => (Invocation::approve(channel, definition), CALL),
+            Call::Commit | Call::CommitWithOthers => {
+                (Invocation::commit(channel, definition), CALL)
+            }
+            Call::Instantiate => (
+                Invocation::instantiate(channel, &channel::instantiation(chaincode, of)),
+                BUILD,
+            ),
+            Call::Upgrade => (
+                Invocation::upgrade(channel, &channel::instantiation(chaincode, of)),
+                BUILD,
+            ),
+            Call::Init => {
+                let init = Invocation {
+                    arguments: chaincode.init_call(),
+                    is_init: true,
+                    ..Invocation::new(channel, &chaincode.name, &[])
+                };
+                (init, BUILD)
+            }
+        };
+        if matches!(call, Call::Init | Call::CommitWithOthers) {
+            let caller = Caller {
+                live: self.live.clone(),
+                org: first.id.org(),
+                user: admin.clone(),
+                channel: channel.to_owned(),
+            };
+            let outcome = caller.invoke(&invocation, timeout, |_| {}).await?;
+            return Ok(valid(first, outcome.commit?)?);
+        }
+
+        let proposal = &invocation.sign(&**admin).map_err(at(first))?;
+        let answers = endorsers.iter().map(|&node| async move {
+            self.peer(node, timeout)?
+                .endorse(proposal)
+                .await
+                .map_err(at(node))
+        });
+        let mut answers = concurrently(answers).await;
+        // One peer is enough. Another may still lack the private data of earlier approvals.
+        if call == Call::Approve && answers.iter().any(Result::is_ok) {
+            answers.retain(Result::is_ok);
+        }
+        let answers: Result<Vec<_>, _> = answers.into_iter().collect();
+        let transaction = &proposal
+            .transaction(&**admin, &answers?)
+            .map_err(at(first))?;
+        self.submit(transaction).await?;
+
+        let height = self
+            .observed
+            .channels
+            .get(channel)
+            .map_or(0, |it| it.height);
+        let commit = self
+            .peer(first, CALL)?
+            .wait_for_commit(transaction, height)
+            .await;
+        Ok(valid(first, commit.map_err(at(first))?)?)
+    }
+
+    fn peer(&self, node: &Node, timeout: Duration) -> Result<Peer, Failure> {
+        let peer = self.live.own_peer(node).map_err(at(node))?;
+        Ok(peer.with_timeout(timeout))
+    }
+}
+
+fn valid(node: &Node, Commit { code, .. }: Commit) -> Result<(), Failure> {
+    match code {
+        ValidationCode::VALID => Ok(()),
+        _ => Err(at(node)(fabric_client::Error::Refused(format!(
+            "the transaction is invalid: {code}"
+        )))),
+    }
+}

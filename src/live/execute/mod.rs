@@ -1,0 +1,205 @@
+//! Carries out the actions of a plan. It decides nothing, and repeats nothing: after a failure, the
+//! next observation shows what has happened.
+
+mod chaincodes;
+mod channels;
+mod snapshots;
+
+use super::ledger::{Failure, at};
+use super::{Deployment, Live, pod};
+use crate::cluster::{self, Mode, Script};
+use crate::crypto::Credentials;
+use crate::network::{Node, Role};
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Step};
+use crate::reconcile::desired::Key;
+use fabric_client::Transaction;
+use std::rc::Rc;
+use std::sync::Arc;
+
+/// Why an action failed.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Cluster(#[from] cluster::Error),
+    #[error(transparent)]
+    Node(#[from] Failure),
+    /// The plan no longer fits the network.
+    #[error("{0}")]
+    Outdated(String),
+}
+
+impl Error {
+    /// Whether it is likely to go away.
+    pub fn is_transient(&self) -> bool {
+        use cluster::Error::{Conflict, Unreachable};
+        match self {
+            Self::Cluster(error) => matches!(error, Conflict(_) | Unreachable { .. }),
+            Self::Node(failure) => failure.error.is_transient(),
+            Self::Outdated(_) => true,
+        }
+    }
+}
+
+/// Runs the actions that were planned from one observation.
+pub(super) struct Executor<'a> {
+    pub live: &'a Rc<Live>,
+    pub deployment: &'a Deployment,
+    pub observed: &'a Observed,
+}
+
+impl Executor<'_> {
+    pub async fn run(&self, step: &Step) -> Result<(), Error> {
+        let (cluster, manifests) = (&self.live.cluster, &self.deployment.manifests);
+        match &step.action {
+            Action::Apply(object) => cluster.apply(manifests, object).await?,
+            Action::Recreate(object) => cluster.recreate(manifests, object).await?,
+            Action::Delete(object) => cluster.delete(object).await?,
+            Action::Grow { claim, size } => cluster.grow(claim, size, Mode::Write).await?,
+            Action::Restart { node, pod, unjoin } => {
+                self.restart(self.node(node)?, pod, unjoin).await?
+            }
+            Action::Join {
+                node,
+                channel,
+                from,
+            } => self.join(self.node(node)?, channel, from).await?,
+            Action::Leave { node, channel } => self.leave(self.node(node)?, channel).await?,
+            Action::Create { channel } => self.create(channel, &step.signers).await?,
+            Action::Update {
+                channel,
+                sequence,
+                edit,
+                source,
+            } => {
+                let update = self
+                    .compute_update(self.node(source)?, channel, *sequence, edit)
+                    .await?;
+                self.update(channel, *sequence, &update, &step.signers)
+                    .await?;
+            }
+            Action::Install { node, package } => self.install(self.node(node)?, package).await?,
+            Action::Chaincode {
+                channel,
+                call,
+                definition,
+                endorsers,
+            } => {
+                let endorsers: Result<Vec<_>, _> =
+                    endorsers.iter().map(|it| self.node(it)).collect();
+                self.call(channel, *call, definition, &endorsers?).await?;
+            }
+            Action::Record(record) => {
+                let desired = &self.deployment.desired;
+                // The orderers come first, and their namespace is the least likely to be removed.
+                let home = desired.nodes.iter().find(|it| desired.manages(&it.org));
+                let namespace = home.map_or("", |it| &it.key.namespace);
+                cluster
+                    .write_record(&desired.name, namespace, record)
+                    .await?;
+            }
+            Action::Wait => {}
+        }
+        Ok(())
+    }
+
+    fn node(&self, key: &Key) -> Result<&Node, Error> {
+        let mut nodes = self.live.network.nodes();
+        let node = nodes.find(|it| it.name == key.name && it.namespace == key.namespace);
+        node.ok_or_else(|| Error::Outdated(format!("unknown node `{key}`")))
+    }
+
+    fn admin(&self, node: &Node) -> Result<&Arc<Credentials>, Failure> {
+        let admin = self.live.admin(node.id.org());
+        admin
+            .map_err(fabric_client::Error::Credentials)
+            .map_err(at(node))
+    }
+
+    async fn restart(&self, node: &Node, uid: &str, unjoin: &[String]) -> Result<(), Error> {
+        let pod = &pod_key(node);
+        for channel in unjoin {
+            let text = r#"mkdir -p "$1"; touch "$1/$2""#;
+            let arguments = &[node.paths.unjoin, channel];
+            self.live
+                .cluster
+                .exec(Script {
+                    pod,
+                    text,
+                    arguments,
+                })
+                .await?;
+        }
+        Ok(self.live.cluster.delete_pod(pod, uid).await?)
+    }
+
+    /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.
+    fn serving(&self, role: Role, channel: &str) -> Vec<&Node> {
+        let all = self
+            .live
+            .network
+            .nodes()
+            .zip(&self.deployment.desired.nodes);
+        let mut found = Vec::from_iter(all.filter_map(|(node, desired)| {
+            let ledger = self.observed.ledger(desired, channel)?;
+            (node.role == role && !ledger.is_passive).then_some((
+                ledger.is_leader,
+                ledger.height,
+                node,
+            ))
+        }));
+        found.sort_by_key(|it| std::cmp::Reverse((it.0, it.1)));
+        found.into_iter().map(|it| it.2).collect()
+    }
+
+    /// Sends a transaction to the first orderer that takes it, and returns that node. If the project
+    /// has no consenter, a gateway sends it. Sending it twice does no harm.
+    async fn submit(&self, transaction: &Transaction) -> Result<&Node, Error> {
+        let channel = &transaction.channel;
+        let mut nodes = self.serving(Role::Orderer, channel);
+        if nodes.is_empty() {
+            nodes = self.serving(Role::Peer, channel);
+        }
+
+        let mut failure = Error::Outdated(format!("no node serves `{channel}`"));
+        for node in nodes {
+            let sent = async {
+                match node.role {
+                    Role::Orderer => {
+                        self.live
+                            .own_orderer(node)?
+                            .broadcast(&transaction.envelope)
+                            .await
+                    }
+                    Role::Peer => self.live.own_peer(node)?.submit(transaction).await,
+                }
+            };
+            match sent.await {
+                Ok(()) => return Ok(node),
+                Err(error)
+                    if error.is_transient()
+                        || matches!(error, fabric_client::Error::NotFound(_)) =>
+                {
+                    failure = at(node)(error).into();
+                }
+                Err(error) => return Err(at(node)(error).into()),
+            }
+        }
+        Err(failure)
+    }
+}
+
+fn pod_key(node: &Node) -> Key {
+    Key {
+        namespace: node.namespace.clone(),
+        name: pod(node),
+    }
+}
+
+/// An action that finds its work done has succeeded.
+fn done<T>(node: &Node, result: fabric_client::Result<T>) -> Result<(), Failure> {
+    match result {
+        Ok(_) | Err(fabric_client::Error::AlreadyExists(_)) => Ok(()),
+        Err(error) => Err(at(node)(error)),
+    }
+}

@@ -1,0 +1,97 @@
+//! Joins a peer to a channel with a snapshot of another peer.
+
+use super::{Error, Executor, done, pod_key};
+use crate::cluster::Script;
+use crate::live::ledger::{PAUSE, at};
+use crate::network::Node;
+
+impl Executor<'_> {
+    pub(super) async fn join_by_snapshot(
+        &self,
+        node: &Node,
+        source: &Node,
+        channel: &str,
+    ) -> Result<(), Error> {
+        let cluster = &self.live.cluster;
+        let peer = self.live.own_peer(node).map_err(at(node))?;
+        let wait_for_import = async || {
+            while peer.is_joining_by_snapshot().await.map_err(at(node))? {
+                tokio::time::sleep(PAUSE).await;
+            }
+            let channels = peer.channels().await.map_err(at(node))?;
+            Ok::<_, Error>(channels.iter().any(|it| it == channel))
+        };
+
+        let (pod, copy) = (
+            &pod_key(node),
+            &*format!("{}/snapshots/import", node.paths.peer_data),
+        );
+        // A killed run may have started it.
+        if !wait_for_import().await? {
+            let snapshot = self.snapshot(source, channel).await?;
+            let from = Script {
+                pod: &pod_key(source),
+                text: r#"tar -c -C "$1" ."#,
+                arguments: &[&snapshot],
+            };
+            let text = r#"rm -rf "$1"; mkdir -p "$1"; tar -x -m -C "$1""#;
+            cluster
+                .pipe(
+                    from,
+                    Script {
+                        pod,
+                        text,
+                        arguments: &[copy],
+                    },
+                )
+                .await?;
+
+            done(node, peer.join_by_snapshot(copy).await)?;
+            if !wait_for_import().await? {
+                let reason = "it could not import the snapshot; its log says why".to_owned();
+                return Err(at(node)(fabric_client::Error::Refused(reason)).into());
+            }
+        }
+        let text = r#"rm -rf "$1""#;
+        Ok(cluster
+            .exec(Script {
+                pod,
+                text,
+                arguments: &[copy],
+            })
+            .await
+            .map(drop)?)
+    }
+
+    /// Makes a snapshot of the newest block, and returns its folder. It stays there, because a peer
+    /// makes no second one of the same block.
+    async fn snapshot(&self, source: &Node, channel: &str) -> Result<String, Error> {
+        let peer = self.live.own_peer(source).map_err(at(source))?;
+        done(source, peer.request_snapshot(channel, 0).await)?;
+        // Users can request snapshots of future blocks.
+        let height = peer.height(channel).await.map_err(at(source))?;
+        while (peer
+            .pending_snapshots(channel)
+            .await
+            .map_err(at(source))?
+            .iter())
+        .any(|it| *it <= height)
+        {
+            tokio::time::sleep(PAUSE).await;
+        }
+
+        let folder = format!("{}/snapshots/completed/{channel}", source.paths.peer_data);
+        let list = Script {
+            pod: &pod_key(source),
+            text: r#"ls "$1""#,
+            arguments: &[&folder],
+        };
+        let names = self.live.cluster.exec(list).await?;
+        let newest = names.lines().filter_map(|it| it.parse::<u64>().ok()).max();
+        let missing = || fabric_client::Error::NotFound(format!("`{folder}` has no snapshot"));
+        Ok(format!(
+            "{folder}/{}",
+            newest.ok_or_else(missing).map_err(at(source))?
+        ))
+    }
+}

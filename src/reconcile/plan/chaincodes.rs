@@ -1,0 +1,429 @@
+//! Installs packages, and approves, commits and initializes chaincode definitions.
+
+use super::definitions::record_key;
+use super::{Planner, View, earlier};
+use crate::diag::{Code, Problem};
+use crate::network::{Lifecycle, Rule};
+use crate::reconcile::action::{Action, Call, Effect, Step, Wait};
+use crate::reconcile::desired::{Chaincode, Node};
+use crate::reconcile::observed::{self, Runnable};
+use fabric_client::proto::common::Empty;
+use fabric_client::proto::rpc::lifecycle::{ChaincodeSource, Definition, LocalPackage};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// One chaincode in one channel.
+struct Rollout<'v, 'a> {
+    view: &'v View<'a>,
+    chaincode: &'a Chaincode,
+    found: &'v observed::Chaincode,
+    /// The project's peers in the channel, by MSP ID.
+    orgs: &'v BTreeMap<&'a str, Vec<&'a Node>>,
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn packages(&mut self) {
+        for peer in self.managed_nodes().filter(|it| !it.packages.is_empty()) {
+            let found = self.observed.nodes.get(&peer.key);
+            let wait = match found.and_then(|it| it.packages.as_ref()) {
+                // A restart can bring the builder that the package needs.
+                Some(Ok(_)) => earlier([self.is_outdated(peer)]),
+                Some(Err(error)) if !self.is_outdated(peer) => {
+                    self.add_for(peer, Step::waiting(&peer.key, error.to_string()));
+                    continue;
+                }
+                None if self.is_new(peer) => Some(Wait::Earlier),
+                _ => continue,
+            };
+            for package in &peer.packages {
+                if self.has_package(peer, package) {
+                    continue;
+                }
+                let action = Action::Install {
+                    node: peer.key.clone(),
+                    package: package.clone(),
+                };
+                let label = package.split(':').next().unwrap_or_default();
+                let step = Step::new(action, Effect::Add, format!("install `{label}`"), &peer.key);
+                self.add_for(peer, step.after(wait.clone()));
+            }
+        }
+    }
+
+    fn has_package(&self, peer: &Node, package: &str) -> bool {
+        let found = self.observed.nodes.get(&peer.key);
+        matches!(found.and_then(|it| it.packages.as_ref()), Some(Ok(all)) if all.contains_key(package))
+    }
+
+    pub(super) fn chaincodes(&mut self, view: &mut View<'a>) {
+        let mut orgs = BTreeMap::<_, Vec<_>>::new();
+        for &peer in &view.peers {
+            orgs.entry(&*peer.msp_id).or_default().push(peer);
+        }
+        let is_visible = view.peers.iter().any(|it| self.synced(it, view).is_some());
+        // Until the first peer has joined, a channel without transactions has no definitions.
+        let is_unused = view.desired.others.is_empty() && (view.is_new || view.height == 1);
+        let undefined = observed::Chaincode::default();
+
+        for chaincode in &view.desired.chaincodes {
+            let found = match view.found.and_then(|it| it.chaincodes.get(&chaincode.name)) {
+                Some(Ok(found)) if is_visible => found,
+                _ if is_unused => &undefined,
+                found => {
+                    view.record.keep(view.recorded, record_key(chaincode));
+                    // Otherwise, the peers have steps of their own.
+                    if let Some(Err(error)) = found {
+                        let reason =
+                            format!("cannot read its definition in `{}`: {error}", view.name());
+                        self.add(Step::waiting(&chaincode.name, reason));
+                    }
+                    continue;
+                }
+            };
+            let Some(hazards) = self.check_definition(view, chaincode, found.committed.as_ref())
+            else {
+                continue;
+            };
+
+            let rollout = Rollout {
+                view,
+                chaincode,
+                found,
+                orgs: &orgs,
+            };
+            let is_committed = found.committed.as_ref().is_some_and(|it| it.is(chaincode));
+            let is_lost = found
+                .approved
+                .iter()
+                .any(|(org, it)| it.is_lost && self.acts_for(&rollout, org));
+            let mut is_unconfirmed = false;
+            let mut steps = match chaincode.lifecycle {
+                Lifecycle::Instantiation if is_committed => Vec::new(),
+                Lifecycle::Instantiation => self.instantiate(&rollout).into_iter().collect(),
+                Lifecycle::Definition if is_committed && !is_lost => self.complete(&rollout),
+                Lifecycle::Definition => self.define(&rollout),
+            };
+            match steps.last_mut() {
+                _ if hazards.is_empty() => {}
+                Some(last) => last.destructive = Some(hazards.join("; ")),
+                // Without a step, there is no consent that the record could note.
+                None => is_unconfirmed = true,
+            }
+
+            if is_committed && !is_lost && steps.is_empty() {
+                self.endorsers(&rollout);
+            }
+            let wait = earlier([view.is_changing]).or_else(|| self.wait_for_ordering(view));
+            for step in steps {
+                self.add(step.after(wait.clone()));
+            }
+            if is_unconfirmed {
+                view.record.keep(view.recorded, record_key(chaincode));
+            }
+        }
+    }
+
+    fn acts_for(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
+        let mut peers = rollout.orgs.get(org).into_iter().flatten();
+        peers.any(|it| self.desired.manages(&it.org))
+    }
+
+    /// The approvals and the commit of the next definition.
+    fn define(&mut self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
+        let Rollout {
+            view,
+            chaincode,
+            found,
+            orgs,
+        } = *rollout;
+        let committed = found.committed.as_ref();
+        let sequence = committed
+            .map_or(0, |it| it.content.sequence)
+            .saturating_add(1);
+        let reason = match committed.map(|it| it.difference(chaincode)) {
+            None => String::new(),
+            Some(Some(key)) => format!("your files change `{key}`"),
+            Some(None) if view.desired.others.is_empty() => {
+                "the peers of an organization have lost its approval".to_owned()
+            }
+            Some(None) => {
+                let message = format!(
+                    "your peers have lost their approval of `{}` with their volumes",
+                    chaincode.name
+                );
+                let help = format!(
+                    "write `sequence: {sequence}` in network.yaml, as the other companies must"
+                );
+                let problem = Problem::new(Code::FK0925, message).at(&chaincode.place);
+                self.plan.obstacles.push(problem.help(help));
+                return Vec::new();
+            }
+        };
+
+        let mut steps = Vec::new();
+        for &org in orgs.keys().filter(|it| self.acts_for(rollout, it)) {
+            let wanted = approval(chaincode, org, sequence);
+            let approved = found.approved.get(org).and_then(|it| it.next.as_ref());
+            let is_counted = found
+                .pending
+                .iter()
+                .any(|it| it.approvals.get(org) == Some(&true));
+            // If the org has lost this approval, its hash still counts, and it cannot approve again.
+            if !is_counted || approved.is_some_and(|it| it.source != wanted.source) {
+                steps.push(self.approve(rollout, org, wanted).because(&reason));
+            }
+        }
+        let is_approving = !steps.is_empty();
+        if orgs.keys().any(|it| self.acts_for(rollout, it)) {
+            steps.push(
+                self.commit(rollout, sequence)
+                    .because(reason)
+                    .after(earlier([is_approving])),
+            );
+        }
+        steps
+    }
+
+    /// What a committed definition can still lack: approvals of the right packages, and `Init`.
+    fn complete(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
+        let Rollout {
+            view,
+            chaincode,
+            found,
+            ..
+        } = *rollout;
+        let committed = found.committed.as_ref().map(|it| &it.content);
+        let sequence = committed.map_or(0, |it| it.sequence);
+        let mut steps = Vec::new();
+        for (org, approved) in found
+            .approved
+            .iter()
+            .filter(|it| self.acts_for(rollout, it.0))
+        {
+            let wanted = approval(chaincode, org, sequence);
+            let is_counted = found
+                .committed
+                .iter()
+                .any(|it| it.approvals.get(org) == Some(&true));
+            if !is_counted
+                || approved
+                    .current
+                    .as_ref()
+                    .is_none_or(|it| it.source != wanted.source)
+            {
+                let reason = if is_counted {
+                    "its package has changed"
+                } else {
+                    ""
+                };
+                steps.push(self.approve(rollout, org, wanted).because(reason));
+            }
+        }
+
+        if let Some(Err(error)) = &found.is_initialized {
+            let reason = format!("cannot find out whether it is initialized: {error}");
+            steps.push(Step::waiting(&chaincode.name, reason));
+        } else if found.is_initialized == Some(Ok(false)) {
+            let runs = |it: &&&Node| {
+                self.desired.manages(&it.org) && self.runnable(rollout, it) == Some(Runnable::Yes)
+            };
+            let peer = Vec::from_iter(view.peers.iter().find(runs).copied());
+            let step = self.call(rollout, Call::Init, chaincode.definition.clone(), &peer);
+            let reason = format!(
+                "{}: the peers have not found enough endorsers yet",
+                chaincode.name
+            );
+            let wait =
+                earlier([!steps.is_empty()]).or(peer.is_empty().then_some(Wait::Network(reason)));
+            steps.push(Step { wait, ..step });
+        }
+        steps
+    }
+
+    /// All peers of the org endorse, so that each has the approval's private data without gossip.
+    fn approve(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
+        let mut step = self.call(
+            rollout,
+            Call::Approve,
+            definition,
+            &self.endorsing(rollout, org),
+        );
+        step.subject = org.to_owned();
+        step.signers = vec![org.to_owned()];
+        step.after(earlier([!rollout.found.approved.contains_key(org)]))
+            .after(self.wait_for_package(rollout, org))
+    }
+
+    fn commit(&self, rollout: &Rollout<'_, 'a>, sequence: i64) -> Step {
+        let Rollout {
+            view,
+            chaincode,
+            found,
+            orgs,
+        } = *rollout;
+        let has_approved = |org: &str| {
+            self.acts_for(rollout, org)
+                || found
+                    .pending
+                    .iter()
+                    .any(|it| it.approvals.get(org) == Some(&true))
+        };
+        let own = Vec::from_iter(orgs.keys().filter(|it| has_approved(it)));
+        let mut endorsers = Vec::from_iter(
+            own.iter()
+                .filter_map(|it| self.endorsing(rollout, it).first().copied()),
+        );
+        endorsers.sort_by_key(|it| !self.desired.manages(&it.org));
+
+        let policy = view.comparison.map(|it| &it.commit_policy);
+        let holds = |endorses: &dyn Fn(&str) -> bool| {
+            policy
+                .is_none_or(|rule| rule.holds(&|it| it.role.is_of_peers() && endorses(&it.msp_id)))
+        };
+        let reached = BTreeSet::from_iter(endorsers.iter().map(|it| &*it.msp_id));
+        let call = if holds(&|it| reached.contains(it)) {
+            Call::Commit
+        } else {
+            Call::CommitWithOthers
+        };
+        let definition = Definition {
+            sequence,
+            ..chaincode.definition.clone()
+        };
+        let mut step = self.call(rollout, call, definition, &endorsers);
+        // Transactions that were endorsed with the old definition are invalid after the commit.
+        step.interrupts = found.committed.is_some();
+        if !holds(&has_approved) && !view.is_changing {
+            let missing = policy
+                .into_iter()
+                .flat_map(Rule::msp_ids)
+                .filter(|it| !has_approved(it));
+            step.others = missing.map(str::to_owned).collect();
+            return step.after(Some(Wait::Others));
+        }
+
+        let mut managed = orgs.keys().filter(|it| self.acts_for(rollout, it));
+        let wait = managed.find_map(|it| {
+            earlier([!reached.contains(it)]).or_else(|| self.wait_for_package(rollout, it))
+        });
+        step.after(wait)
+    }
+
+    fn instantiate(&self, rollout: &Rollout<'_, 'a>) -> Option<Step> {
+        let Rollout {
+            chaincode, found, ..
+        } = *rollout;
+        let mut orgs = chaincode
+            .orgs
+            .iter()
+            .filter(|it| self.acts_for(rollout, it));
+        let mut peers = self.endorsing(rollout, orgs.clone().next()?);
+        peers.truncate(1);
+        let call = if found.committed.is_some() {
+            Call::Upgrade
+        } else {
+            Call::Instantiate
+        };
+        let step = self.call(rollout, call, chaincode.definition.clone(), &peers);
+        Some(step.after(orgs.find_map(|it| self.wait_for_package(rollout, it))))
+    }
+
+    fn call(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        call: Call,
+        definition: Definition,
+        peers: &[&Node],
+    ) -> Step {
+        let (verb, effect) = match (call, &rollout.found.committed) {
+            (Call::Approve, None) => ("approve", Effect::Add),
+            (Call::Approve, Some(_)) => ("approve", Effect::Change),
+            (Call::Commit | Call::CommitWithOthers, None) => ("commit", Effect::Add),
+            (Call::Commit | Call::CommitWithOthers, Some(_)) => ("commit", Effect::Change),
+            (Call::Init, _) => ("initialize", Effect::Change),
+            (Call::Instantiate, _) => ("instantiate", Effect::Add),
+            (Call::Upgrade, _) => ("upgrade to", Effect::Change),
+        };
+        let (name, channel) = (&definition.name, rollout.view.name());
+        let mut title = format!("{verb} `{name}` {}", definition.version);
+        if call == Call::Approve {
+            title += &format!(" in `{channel}`");
+        }
+        if matches!(call, Call::Approve | Call::Commit | Call::CommitWithOthers) {
+            title += &format!(" as sequence {}", definition.sequence);
+        }
+        let action = Action::Chaincode {
+            channel: channel.to_owned(),
+            call,
+            definition,
+            endorsers: peers.iter().map(|it| it.key.clone()).collect(),
+        };
+        Step::new(action, effect, title, &channel).after(earlier([peers.is_empty()]))
+    }
+
+    /// The peers of an org that have all blocks, and are not about to restart.
+    fn endorsing(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Vec<&'a Node> {
+        let peers = rollout.orgs.get(org).into_iter().flatten().copied();
+        let stays = |it: &Node| !self.is_outdated(it) || !self.desired.manages(&it.org);
+        peers
+            .filter(|it| self.synced(it, rollout.view).is_some() && stays(it))
+            .collect()
+    }
+
+    /// After the approval or the commit, peers no longer call the old package. So each of them needs
+    /// the new one, and its server must run.
+    fn wait_for_package(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Option<Wait> {
+        let chaincode = rollout.chaincode;
+        let package = chaincode.packages.get(org)?;
+        let peers = &rollout.orgs[org];
+        let lacking = peers.iter().map(|it| !self.has_package(it, package));
+        let servers = self.starting.get(&*peers[0].org).into_iter().flatten();
+        earlier(lacking.chain(servers.map(|it| chaincode.servers.contains(it))))
+    }
+
+    fn runnable(&self, rollout: &Rollout<'_, 'a>, peer: &Node) -> Option<Runnable> {
+        let ledger = self.synced(peer, rollout.view)?;
+        ledger.chaincodes.get(&rollout.chaincode.name)?.clone().ok()
+    }
+
+    /// Waits until each peer can serve the clients of a committed chaincode.
+    fn endorsers(&mut self, rollout: &Rollout<'_, 'a>) {
+        let Rollout {
+            view, chaincode, ..
+        } = *rollout;
+        let (name, channel) = (&chaincode.name, view.name());
+        let orgs = BTreeSet::from_iter(&chaincode.orgs);
+        let others = Vec::from_iter(self.others(view));
+        for &peer in &view.peers {
+            let is_checked = self.desired.manages(&peer.org) && orgs.contains(&peer.msp_id);
+            if !is_checked || self.synced(peer, view).is_none() {
+                continue;
+            }
+            let step = match self.runnable(rollout, peer) {
+                Some(Runnable::Yes) => continue,
+                Some(Runnable::NoEndorsers) => Step {
+                    others: others.clone(),
+                    ..Step::waiting(
+                        &peer.key,
+                        format!("has not found enough endorsers of `{name}` in `{channel}`"),
+                    )
+                },
+                _ => Step::waiting(&peer.key, format!("cannot run `{name}` in `{channel}` yet")),
+            };
+            self.add(step);
+        }
+    }
+}
+
+/// The definition that an org approves. Members that do not run the chaincode approve it too,
+/// because the channel's policy may need them.
+fn approval(chaincode: &Chaincode, org: &str, sequence: i64) -> Definition {
+    let package = chaincode.packages.get(org).cloned();
+    Definition {
+        sequence,
+        source: Some(ChaincodeSource {
+            unavailable: package.is_none().then_some(Empty {}),
+            local_package: package.map(|package_id| LocalPackage { package_id }),
+        }),
+        ..chaincode.definition.clone()
+    }
+}

@@ -1,0 +1,344 @@
+//! Compares a channel's configuration with the files, value by value, and plans its updates.
+
+use super::{Planner, View, earlier, joins, migration};
+use crate::channel::{ConsensusState, Edit, Part, Setting, SettingKey};
+use crate::diag::{Code, Problem, first};
+use crate::network::{PrincipalRole, Rule};
+use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::reconcile::desired::Node;
+use crate::reconcile::record::Origin;
+use std::collections::BTreeSet;
+
+/// A setting that differs.
+pub(super) struct Difference<'a> {
+    pub key: &'a SettingKey,
+    pub running: Option<&'a Setting>,
+    pub wanted: Option<&'a Setting>,
+    origin: Origin,
+    /// Who must sign its change.
+    guard: &'a Rule,
+}
+
+impl Difference<'_> {
+    /// A line for each fact that differs.
+    pub fn lines(&self) -> Vec<String> {
+        let sides = || self.running.into_iter().chain(self.wanted);
+        let key = match (&self.key.part, sides().next()) {
+            (Part::Group, _) if self.running.is_none() => return vec![format!("+ {}", self.key)],
+            (Part::Group, _) => return vec![format!("- {}", self.key)],
+            (Part::Consenter(_), Some(it)) if self.running.is_none() => {
+                return vec![format!("+ consenter {}", it.fact("address"))];
+            }
+            (Part::Consenter(_), Some(it)) if self.wanted.is_none() => {
+                return vec![format!("- consenter {}", it.fact("address"))];
+            }
+            (Part::Consenter(_), Some(it)) => format!("consenter {}", it.fact("address")),
+            _ => self.key.to_string(),
+        };
+        let names = BTreeSet::from_iter(sides().flat_map(|it| it.facts.keys()));
+        let line = |name: &String| {
+            let [old, new] = [self.running, self.wanted].map(|it| it?.facts.get(name));
+            let words = |text: &str| {
+                Vec::from_iter([&key, name, text].into_iter().filter(|it| !it.is_empty())).join(" ")
+            };
+            Some(match (old, new) {
+                (Some(old), Some(new)) if old != new => {
+                    format!("~ {}", words(&format!("{old} → {new}")))
+                }
+                (None, Some(new)) => format!("+ {}", words(new)),
+                (Some(old), None) => format!("- {}", words(old)),
+                _ => return None,
+            })
+        };
+        names.into_iter().filter_map(line).collect()
+    }
+
+    /// Why its change needs consent.
+    fn hazard(&self) -> Option<String> {
+        let (key, name) = (self.key, self.key.group.last());
+        match (&key.part, self.running, self.wanted) {
+            (Part::Group, Some(_), None) => return Some(format!("removes the member `{}`", name?)),
+            (Part::Consenter(_), Some(_), None) => {
+                return Some("removes a consenter".to_owned());
+            }
+            (_, Some(old), Some(new)) if key.is_value("MSP") => {
+                let mut lists = old.facts.keys().filter(|it| it.starts_with("crls "));
+                if lists.any(|it| !new.facts.contains_key(it)) {
+                    return Some(format!("removes a revocation list of `{}`", name?));
+                }
+                if !new.roots.is_subset(&old.roots) {
+                    return Some(format!("adds a root CA to `{}`", name?));
+                }
+            }
+            _ if key.is_value("Capabilities") => {
+                return Some("a change of capabilities cannot be undone".to_owned());
+            }
+            _ => {}
+        }
+        // A longer list overwrites nothing.
+        let is_extended = self.running.zip(self.wanted).is_some_and(|(old, new)| {
+            old.facts
+                .iter()
+                .all(|(name, it)| new.facts.get(name) == Some(it))
+        });
+        overwrites(self.origin, &self.key.to_string()).filter(|_| !is_extended)
+    }
+}
+
+/// Why the origin of a value makes its change destructive.
+pub(super) fn overwrites(origin: Origin, what: &str) -> Option<String> {
+    match origin {
+        Origin::Files | Origin::Channel => None,
+        Origin::Both => Some(format!("overwrites somebody else's change of `{what}`")),
+        Origin::Unknown => Some(format!(
+            "overwrites `{what}`, which fabkube has no record of"
+        )),
+    }
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn config(&mut self, view: &mut View<'a>, lost: &[&'a Node]) {
+        let Some(comparison) = view.comparison else {
+            return;
+        };
+        let all = self.differences(view, lost);
+        let (theirs, own): (Vec<_>, Vec<_>) =
+            all.iter().partition(|it| it.origin == Origin::Channel);
+        self.report_changes_of_others(view, &theirs);
+
+        let is_migrating = migration::types(comparison).is_some();
+        let (of_consensus, settings): (Vec<_>, Vec<_>) = own.into_iter().partition(|it| {
+            matches!(it.key.part, Part::Consenter(_)) || is_migrating && migration::is_part(it.key)
+        });
+        // An ordering org stays until its consenters have left.
+        let (last, settings): (Vec<_>, Vec<_>) = settings.into_iter().partition(|it| {
+            let is_org = it.key.part == Part::Group && it.key.group[0] == "Orderer";
+            is_org && it.wanted.is_none() && !of_consensus.is_empty()
+        });
+        // Peers learn about new orderers when these can serve them. Fabric 3 ties the addresses
+        // to its capability.
+        let is_adding = !is_migrating
+            && of_consensus.iter().any(|it| it.running.is_none())
+            && !settings.iter().any(|it| it.key.is_value("Capabilities"));
+        let (endpoints, settings): (Vec<_>, Vec<_>) = settings
+            .into_iter()
+            .partition(|it| is_adding && it.key.lists_orderers());
+        let last = [endpoints, last].concat();
+        // What needs no other company does not wait for one.
+        let (alone, shared): (Vec<_>, Vec<_>) =
+            settings.into_iter().partition(|it| self.can_sign(it.guard));
+
+        view.is_changing = !alone.is_empty();
+        let mut steps = Vec::new();
+        for group in [&alone, &shared].into_iter().filter(|it| !it.is_empty()) {
+            steps.push(
+                self.update(view, group)
+                    .after(self.wait_for_restarts(view, group)),
+            );
+        }
+        if !is_migrating {
+            steps.extend(self.consenter_updates(view, &of_consensus, lost));
+        } else if !of_consensus.is_empty() {
+            let wait = earlier([!steps.is_empty()]);
+            steps.extend(
+                self.begin_migration(view, &of_consensus)
+                    .into_iter()
+                    .map(|it| it.after(wait.clone())),
+            );
+            view.is_changing = true;
+        }
+        if !last.is_empty() {
+            steps.push(self.update(view, &last).after(Some(Wait::Earlier)));
+        }
+
+        if comparison.state == ConsensusState::Maintenance && view.record.migration.is_none() {
+            let message = format!(
+                "`{}` is in maintenance mode, and accepts no transactions",
+                view.name()
+            );
+            let help =
+                "end it with `fabkube channel update --state normal` (`fabkube explain channels`)";
+            self.plan
+                .obstacles
+                .push(Problem::new(Code::FK0926, message).help(help));
+        }
+        // Each update needs the configuration that the previous one leads to.
+        let mut is_taken = false;
+        // A new BFT consenter that misses exactly one block does not notice it.
+        let is_joining = self.quorum(view).own.iter().any(|it| {
+            let ledger = self.observed.ledger(it, view.name());
+            !is_migrating && ledger.is_some_and(|it| it.is_passive)
+        });
+        for step in steps {
+            let wait = earlier([is_joining && step.effect != Effect::Remove]);
+            let step = step.after(wait);
+            let step = step
+                .after(self.wait_for_ordering(view))
+                .after(earlier([is_taken]));
+            is_taken |= step.wait.is_none();
+            self.add(step);
+        }
+    }
+
+    /// The settings that differ, without those inside a group that is added or removed.
+    fn differences(&self, view: &mut View<'a>, lost: &[&'a Node]) -> Vec<Difference<'a>> {
+        let Some(comparison) = view.comparison else {
+            return Vec::new();
+        };
+        // The genesis block is what the files said when it was created.
+        let recorded = view.recorded.filter(|_| !view.is_new);
+        let is_lost = |key: &SettingKey| matches!(&key.part, Part::Consenter(key) if lost.iter().any(|it| it.tls_key.as_ref() == Some(key)));
+
+        let mut differences = Vec::new();
+        for key in BTreeSet::from_iter(comparison.running.keys().chain(comparison.wanted.keys())) {
+            let running = comparison.running.get(key);
+            let wanted = comparison.wanted.get(key).filter(|_| !is_lost(key));
+            let [old, new] = [running, wanted].map(|it| it.map(|it| &*it.digest));
+            let Some(origin) = view.record.compare(recorded, key.to_string(), old, new) else {
+                continue;
+            };
+            let origin = if view.is_new || is_lost(key) {
+                Origin::Files
+            } else {
+                origin
+            };
+            if origin == Origin::Files {
+                view.record.announce(key.to_string(), old, new);
+            }
+
+            let parent = key.parent().filter(|it| comparison.wanted.contains_key(it));
+            let Some(parent) = parent.and_then(|it| comparison.running.get(&it)) else {
+                continue;
+            };
+            let owner = match key.part {
+                Part::Consenter(_) => running.or(wanted),
+                _ => running.filter(|_| wanted.is_some()),
+            };
+            differences.push(Difference {
+                key,
+                running,
+                wanted,
+                origin,
+                guard: &owner.unwrap_or(parent).guard,
+            });
+        }
+        differences
+    }
+
+    fn report_changes_of_others(&mut self, view: &View<'a>, theirs: &[&Difference<'a>]) {
+        if theirs.is_empty() {
+            return;
+        }
+        let lines = theirs.iter().flat_map(|it| {
+            let (running, wanted) = (it.wanted, it.running);
+            Difference {
+                running,
+                wanted,
+                ..**it
+            }
+            .lines()
+        });
+        let message = format!(
+            "somebody else has changed `{}`, and fabkube keeps that",
+            view.name()
+        );
+        let help = format!(
+            "make the same changes in configtx.yaml:\n{}",
+            Vec::from_iter(lines).join("\n")
+        );
+        let problem = Problem::new(Code::FK0926, message).at(&view.desired.place);
+        self.plan.obstacles.push(problem.help(help));
+    }
+
+    /// Nodes must have their new version and their new certificates before a channel requires them.
+    fn wait_for_restarts(&self, view: &View<'a>, differences: &[&Difference<'a>]) -> Option<Wait> {
+        let mut keys = differences.iter().map(|it| it.key);
+        keys.find(|it| it.is_value("Capabilities") || it.is_value("MSP"))?;
+        let nodes = view.orderers.iter().chain(&view.peers);
+        let nodes = nodes.filter(|it| self.desired.manages(&it.org));
+        earlier(nodes.map(|it| self.is_outdated(it)))
+    }
+
+    fn can_sign(&self, rule: &Rule) -> bool {
+        rule.holds(&|it| {
+            matches!(it.role, PrincipalRole::Admin | PrincipalRole::Member)
+                && self.desired.signers.contains(&it.msp_id)
+        })
+    }
+
+    /// One update with all these differences.
+    pub(super) fn update(&self, view: &View<'a>, differences: &[&Difference<'a>]) -> Step {
+        let edit = match differences {
+            [
+                Difference {
+                    key:
+                        SettingKey {
+                            part: Part::Consenter(key),
+                            ..
+                        },
+                    wanted: None,
+                    ..
+                },
+            ] => Edit::RemoveConsenter(key.clone()),
+            _ => Edit::Settings(differences.iter().map(|it| it.key.clone()).collect()),
+        };
+        let mut step = self.signed(view, edit, differences.iter().map(|it| it.guard));
+        step.details = differences.iter().flat_map(|it| it.lines()).collect();
+
+        let hazards = BTreeSet::from_iter(differences.iter().filter_map(|it| it.hazard()));
+        step.destructive = (!hazards.is_empty()).then(|| Vec::from_iter(hazards).join("; "));
+        let anchors = differences
+            .iter()
+            .filter(|it| it.key.is_value("AnchorPeers") && it.wanted.is_some());
+        let orgs = anchors.filter_map(|it| it.key.group.last());
+        let orgs = Vec::from_iter(orgs.filter(|it| view.desired.without_anchors.contains(it)));
+        if !orgs.is_empty() {
+            step.reason = format!(
+                "configtx.yaml has no anchor peers for {}, so each gets its first peer",
+                first(5, orgs.iter())
+            );
+        }
+        step
+    }
+
+    /// An update with the signatures that its `guards` need.
+    pub(super) fn signed(
+        &self,
+        view: &View<'a>,
+        edit: Edit,
+        guards: impl Iterator<Item = &'a Rule>,
+    ) -> Step {
+        let compared = view
+            .found
+            .and_then(|it| it.comparison.iter().flatten().next());
+        let action = Action::Update {
+            channel: view.name().to_owned(),
+            sequence: compared.map_or(0, |it| it.sequence),
+            edit,
+            source: view.source.map(|it| it.key.clone()).unwrap_or_default(),
+        };
+        let mut step = Step::new(action, Effect::Change, "update channel", &view.name());
+
+        let (mut named, mut missing) = (BTreeSet::new(), BTreeSet::new());
+        for guard in guards {
+            named.extend(guard.msp_ids());
+            if !self.can_sign(guard) {
+                missing.extend(guard.msp_ids());
+                step.wait = Some(Wait::Others);
+            }
+        }
+        let members = view.comparison.map(joins::members).unwrap_or_default();
+        let is_own = |it: &&str| self.desired.signers.contains(*it);
+        let signers = named
+            .into_iter()
+            .filter(is_own)
+            .filter(|it| members.contains(it));
+        step.signers = signers.map(str::to_owned).collect();
+        step.others = missing
+            .into_iter()
+            .filter(|it| !is_own(it))
+            .map(str::to_owned)
+            .collect();
+        step
+    }
+}

@@ -1,0 +1,187 @@
+//! Reasons to change nothing at all: another network, missing keys, or a jump between versions.
+
+use super::Planner;
+use crate::diag::{Code, Problem};
+use crate::network::{Beginning, FabricVersion, Role};
+use crate::reconcile::desired::Node;
+use crate::reconcile::observed::Object;
+use crate::reconcile::{Desired, Observed};
+use fabric_client::Error;
+use std::collections::BTreeSet;
+
+/// Why the cluster has another project's network, if it has.
+pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> {
+    let reason = other_keys(desired, observed)
+        .or_else(|| other_objects(desired, observed))
+        .or_else(|| other_channel(desired, observed))?;
+    Some(Problem::new(Code::FK0920, reason).help(
+        "select the right project with `-C`, namespace with `-n`, or cluster with `--context`; to replace that network and lose its data, delete its namespace",
+    ))
+}
+
+fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
+    if let Some(org) = desired.orgs.iter().find(|it| observed.is_foreign(it)) {
+        return Some(format!(
+            "the namespace `{}` contains another project's network: the CAs in its Secret `{}` are not in your `crypto-config`",
+            org.secret.namespace, org.secret
+        ));
+    }
+
+    // Without the right to read Secrets.
+    let mut nodes = observed
+        .nodes
+        .iter()
+        .filter(|_| observed.authorities.is_empty());
+    if let Some((key, _)) = nodes.find(|it| matches!(it.1.ledgers, Err(Error::UnknownAuthority))) {
+        return Some(format!(
+            "the TLS certificate of `{key}` is not from a CA in your `crypto-config`"
+        ));
+    }
+
+    let own = BTreeSet::from_iter(desired.orgs.iter().flat_map(|it| &it.authorities));
+    let inventory = &observed.inventory;
+    let records = inventory.records.values().chain(&inventory.other_records);
+    let foreign = records.filter(|record| !record.authorities.iter().any(|it| own.contains(it)));
+    let names = BTreeSet::from_iter(foreign.flat_map(|it| &it.nodes));
+    let nodes = desired
+        .nodes
+        .iter()
+        .filter(|it| names.contains(&it.key.name));
+    let claim = nodes
+        .map(|it| it.key.claim("data"))
+        .find(|it| inventory.claims.contains_key(it))?;
+    Some(format!(
+        "the volume `{}/{claim}` belongs to another project's network, with other CAs",
+        claim.namespace
+    ))
+}
+
+fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
+    for (object, found) in &observed.inventory.objects {
+        if let Object::Foreign(network) = found {
+            return Some(format!(
+                "the {} `{}/{}` belongs to the network `{network}`, but `network.name` in your files is `{}`",
+                object.kind, object.key.namespace, object.key, desired.name
+            ));
+        }
+    }
+
+    // Two projects can have the same name, and no organization in common.
+    let mut all = observed.workloads.iter();
+    let (key, _) = all.find(|(_, it)| it.is_node && it.network == desired.name)?;
+    let is_known = |node: &Node| observed.workloads.contains_key(&node.key);
+    (observed.authorities.is_empty() && !desired.nodes.iter().any(is_known)).then(|| {
+        format!(
+            "the namespace `{}` contains another project's network, with nodes such as `{key}`",
+            key.namespace
+        )
+    })
+}
+
+fn other_channel(desired: &Desired, observed: &Observed) -> Option<String> {
+    desired.channels.iter().find_map(|channel| {
+        let own = &channel.genesis.as_ref()?.hash;
+        let node = desired.members(channel).find(|node| {
+            let ledger = observed.ledger(node, &channel.name);
+            ledger.is_some_and(|it| it.genesis.as_ref().is_some_and(|found| found != own))
+        })?;
+        Some(format!(
+            "`{}` has another channel `{}`: its genesis block is not the one in your `channel-artifacts`",
+            node.key, channel.name
+        ))
+    })
+}
+
+impl Planner<'_> {
+    /// Refuses to touch another project's network.
+    pub(super) fn is_own_network(&mut self) -> bool {
+        let refusal = other_network(self.desired, self.observed);
+        self.plan.refusals.extend(refusal);
+        self.plan.refusals.is_empty()
+    }
+
+    /// Without an administrator, a node's state is unknown, and stays so.
+    pub(super) fn check_keys(&mut self) {
+        let found = self
+            .managed_nodes()
+            .filter_map(|it| self.observed.nodes.get(&it.key));
+        let reasons = BTreeSet::from_iter(found.filter_map(|it| it.anonymous.as_ref()));
+        self.plan.refusals.extend(reasons.into_iter().map(|reason| {
+            Problem::new(Code::FK0307, reason).help(
+                "copy the key into `crypto-config`, renew the certificate with `fabkube crypto renew`, or select another organization with `--org`",
+            )
+        }));
+    }
+
+    /// The version of Fabric that a node reports.
+    pub(super) fn version(&self, node: &Node) -> Option<FabricVersion> {
+        self.observed
+            .nodes
+            .get(&node.key)?
+            .version
+            .as_ref()?
+            .parse()
+            .ok()
+    }
+
+    pub(super) fn check_version(&mut self) {
+        let wanted = self.desired.version;
+        let records = self.observed.inventory.records.values();
+        let recorded = records
+            .filter_map(|it| it.fabric_version.as_ref()?.parse().ok())
+            .max();
+        let refusal = self.managed_nodes().find_map(|node| {
+            // After `destroy`, only the volumes and the record are left.
+            let has_pod = self.pod(node).is_some();
+            let recorded = recorded.filter(|_| !has_pod && !self.is_new(node));
+            let running = self.version(node).or(recorded)?;
+            let stage = match (running.major, wanted.major) {
+                (old, new) if old > new && (self.is_outdated(node) || !has_pod) => {
+                    format!("set `fabric.version` to {running} or later in values.yaml")
+                }
+                (1, 3..) => "first upgrade to Fabric 2.5".to_owned(),
+                (1, 2) if !self.has_system_channel() => {
+                    "keep the system channel during the upgrade".to_owned()
+                }
+                (2, 3..) => self.stage_before_fabric_3(node)?.to_owned(),
+                _ => return None,
+            };
+            let message = format!(
+                "`{}` cannot change from Fabric {running} to {wanted}",
+                node.key
+            );
+            let help = format!("{stage}, and run `fabkube apply` (`fabkube explain upgrade`)");
+            Some(Problem::new(Code::FK0924, message).help(help))
+        });
+        self.plan.refusals.extend(refusal);
+    }
+
+    fn stage_before_fabric_3(&self, node: &Node) -> Option<&'static str> {
+        if node.role == Role::Peer {
+            return None;
+        }
+
+        let mut configs = self
+            .observed
+            .channels
+            .values()
+            .filter_map(|it| it.config.as_ref());
+        if configs.any(|it| it.as_ref().is_ok_and(|it| it.quorum().is_none())) {
+            return Some("keep Fabric 2.5, change to Raft");
+        }
+        self.has_former_system_channel(node)
+            .then_some("keep Fabric 2.5, remove the system channel")
+    }
+
+    /// Whether an orderer still has the system channel that the files no longer have.
+    pub(super) fn has_former_system_channel(&self, orderer: &Node) -> bool {
+        let name = self.desired.former_system_channel.as_ref();
+        name.is_some_and(|it| self.observed.ledger(orderer, it).is_some())
+    }
+
+    /// Whether orderers create channels themselves, and cannot join or leave them on request.
+    pub(super) fn has_system_channel(&self) -> bool {
+        let mut channels = self.desired.channels.iter();
+        channels.any(|it| it.beginning == Beginning::SystemBlock)
+    }
+}

@@ -1,0 +1,264 @@
+//! Which nodes join and leave channels, and with which block.
+
+use super::{Planner, Presence, View, earlier};
+use crate::channel::Comparison;
+use crate::diag::{Code, Problem};
+use crate::network::{Beginning, JoinBy, Role};
+use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
+use crate::reconcile::desired::Node;
+use std::collections::{BTreeMap, BTreeSet};
+
+impl<'a> Planner<'a> {
+    /// Creates a channel through the system channel.
+    pub(super) fn create(&mut self, view: &View<'a>, wait: Option<Wait>) {
+        if view.desired.beginning != Beginning::Transaction || !view.is_new {
+            return;
+        }
+
+        let (name, channel) = (view.name(), view.name().to_owned());
+        if view.orderers.is_empty() {
+            let message = format!("fabkube cannot reach the orderers that create `{name}`");
+            let help =
+                "let Jobs in the cluster do this: `fabkube flow channels | kubectl apply -f -`";
+            let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
+            return self.plan.obstacles.push(problem.help(help));
+        }
+        let members = BTreeSet::from_iter(view.peers.iter().map(|it| it.msp_id.clone()));
+        let step = Step {
+            signers: members
+                .intersection(&self.desired.signers)
+                .cloned()
+                .collect(),
+            ..Step::new(
+                Action::Create { channel },
+                Effect::Add,
+                "create channel",
+                &name,
+            )
+        };
+        if !step.signers.is_empty() {
+            let starting = view.orderers.iter().map(|it| !self.is_ready(it));
+            self.add(step.after(wait).after(earlier(starting)));
+        }
+    }
+
+    /// `lost` are the consenters that must leave the configuration before they join again.
+    pub(super) fn join_orderers(&mut self, view: &View<'a>, lost: &[&'a Node]) {
+        let name = view.name();
+        let quorum = self.quorum(view);
+        for &node in view
+            .orderers
+            .iter()
+            .filter(|it| self.desired.manages(&it.org))
+        {
+            let is_wanted = view.desired.consenters.contains(&node.key);
+            let is_consenter = quorum.own.iter().any(|it| it.key == node.key);
+            match self.presence(node, name) {
+                Presence::Unknown => continue,
+                Presence::Has(ledger) => {
+                    let is_raft = view.membership().is_some_and(|it| it.is_raft());
+                    // It has missed its removal, and would keep using its old Raft ID.
+                    let is_stale = is_raft && is_wanted && !is_consenter && !ledger.is_passive;
+                    if is_stale && !self.has_system_channel() {
+                        let step = leave(node, name).because("it joins again as a new consenter");
+                        self.add_for(node, step.after(self.wait_for_ordering(view)));
+                    }
+                    continue;
+                }
+                Presence::Lacks | Presence::New => {}
+            }
+            if self.has_system_channel() {
+                if is_consenter && view.found.is_some() {
+                    let reason = format!("has not received `{name}` from the other orderers");
+                    self.add_for(node, Step::waiting(&node.key, reason));
+                }
+                continue;
+            }
+
+            let from = view
+                .source
+                .map_or(Source::Genesis, |it| Source::ConfigBlock(it.key.clone()));
+            let mut step = self.join(node, view, from);
+            // Blocks that only an unreachable node has must not be created a second time.
+            let is_certain = view.is_new || view.comparison.is_some();
+            step = step.after(earlier([
+                !is_certain,
+                lost.iter().any(|it| it.key == node.key),
+            ]));
+            if is_consenter {
+                step = step.after(self.wait_to_rejoin(node, view, &quorum));
+            }
+            if view
+                .recorded
+                .is_some_and(|it| it.orderers.contains(&node.key.name))
+            {
+                step = step.because("it has lost its ledger");
+            }
+            self.add_for(node, step);
+        }
+    }
+
+    pub(super) fn join_peers(&mut self, view: &View<'a>) {
+        let name = view.name();
+        let (mut sources, mut may_have) = (BTreeMap::new(), BTreeSet::new());
+        for &peer in &view.peers {
+            if matches!(
+                self.presence(peer, name),
+                Presence::Unknown | Presence::Has(_)
+            ) {
+                may_have.insert(&peer.org);
+            }
+            if self.synced(peer, view).is_some() {
+                // The last one, because peers make no blocks meanwhile, and most clients use the first.
+                sources.insert(&peer.org, &peer.key);
+            }
+        }
+        let members = view.comparison.map(members);
+        // See `View::is_new`.
+        let is_early = view.desired.beginning == Beginning::Block
+            && view.desired.others.is_empty()
+            && self
+                .quorum(view)
+                .own
+                .iter()
+                .any(|it| self.desired.manages(&it.org))
+            && view.recorded.is_none_or(|it| it.orderers.is_empty())
+            && view.height < 2;
+
+        for &peer in view.peers.iter().filter(|it| self.desired.manages(&it.org)) {
+            if !matches!(self.presence(peer, name), Presence::Lacks | Presence::New) {
+                continue;
+            }
+            let wants_snapshot = peer.join_by == JoinBy::Snapshot
+                && self.desired.version.features().snapshots
+                && view.height > 1;
+            let snapshot = sources.get(&peer.org).filter(|_| wants_snapshot);
+            let mut step = match (snapshot, &view.desired.genesis) {
+                (Some(&source), _) => Step {
+                    interrupts: true,
+                    ..self.join(peer, view, Source::Snapshot(source.clone()))
+                }
+                .because(format!(
+                    "from a snapshot of {source}, which commits no blocks meanwhile"
+                ))
+                // A peer makes or imports one snapshot at a time.
+                .after(earlier([self.has_snapshot])),
+                (None, Some(_)) => self.join(peer, view, Source::Genesis),
+                (None, None) => {
+                    let source = view.source.map(|it| it.key.clone());
+                    self.join(peer, view, Source::FirstBlock(source.unwrap_or_default()))
+                        .after(earlier([view.source.is_none()]))
+                }
+            };
+            // A peer that is about to get a snapshot must not start with all blocks instead.
+            let is_source_away =
+                wants_snapshot && snapshot.is_none() && may_have.contains(&peer.org);
+            let is_outside = members
+                .as_ref()
+                .is_some_and(|it| !it.contains(&*peer.msp_id));
+            // In a shared channel, the peer's own blocks may be the only ones that show the update.
+            let is_outside = is_outside && view.desired.others.is_empty();
+            step = step.after(earlier([is_early, is_outside, is_source_away]));
+            self.has_snapshot |= snapshot.is_some() && step.wait.is_none();
+            self.add_for(peer, step);
+        }
+    }
+
+    fn join(&self, node: &Node, view: &View<'a>, from: Source) -> Step {
+        let name = view.name();
+        let action = Action::Join {
+            node: node.key.clone(),
+            channel: name.to_owned(),
+            from,
+        };
+        // An old version crashes on new capabilities.
+        let is_old = self.is_outdated(node)
+            && (node.role == Role::Peer || self.version(node) != Some(self.desired.version));
+        let is_away = !matches!(self.presence(node, name), Presence::Lacks);
+        Step::new(action, Effect::Add, format!("join `{name}`"), &node.key)
+            .after(is_away.then(|| Wait::Network(format!("{}: the pod does not run", node.key))))
+            .after(earlier([is_old]))
+    }
+
+    /// Removes nodes from channels that the files do not give them.
+    pub(super) fn departures(&mut self, views: &[View<'a>]) {
+        for node in self.managed_nodes() {
+            let found = self.observed.nodes.get(&node.key);
+            let ledgers = found.into_iter().flat_map(|it| it.ledgers.iter().flatten());
+            for (name, _) in ledgers.filter(|(name, _)| !node.channels.contains(name)) {
+                match node.role {
+                    Role::Peer => self.unjoin(node, name),
+                    // Fabric lets orderers keep all channels that the system channel has created.
+                    Role::Orderer if self.has_system_channel() => {}
+                    Role::Orderer => {
+                        let view = views.iter().find(|it| it.name() == name);
+                        if view.is_none() {
+                            self.check_shared(node, name);
+                        }
+                        let is_needed =
+                            view.map(|it| it.comparison.is_none() || it.has_consenter(node));
+                        let step =
+                            leave(node, name).destroying(format!("deletes its ledger of `{name}`"));
+                        self.add(step.because("not in your files").after(earlier(is_needed)));
+                    }
+                }
+            }
+        }
+    }
+
+    /// Other companies keep a channel that the files no longer have, and need its consenters.
+    fn check_shared(&mut self, orderer: &Node, channel: &str) {
+        let record = self.observed.inventory.records.get(channel);
+        let is_consenter = self
+            .observed
+            .ledger(orderer, channel)
+            .is_some_and(|it| !it.is_passive);
+        let message =
+            format!("other companies use `{channel}`, and your orderers are its consenters");
+        let problem = Problem::new(Code::FK0923, message).help(
+            "keep the channel in network.yaml, and first remove your consenters or these companies from its profile",
+        );
+        if is_consenter
+            && record.is_some_and(|it| it.is_shared)
+            && !self.plan.refusals.contains(&problem)
+        {
+            self.plan.refusals.push(problem);
+        }
+    }
+
+    fn unjoin(&mut self, peer: &'a Node, channel: &str) {
+        let version = self.desired.version;
+        if version.features().unjoin {
+            return self
+                .unjoins
+                .entry(&peer.key)
+                .or_default()
+                .push(channel.to_owned());
+        }
+        let message = format!("peers of Fabric {version} cannot leave the channel `{channel}`");
+        let problem = Problem::new(Code::FK0923, message)
+            .help("keep the channel and its `orgs` in network.yaml, or upgrade to Fabric 2.5");
+        if !self.plan.refusals.contains(&problem) {
+            self.plan.refusals.push(problem);
+        }
+    }
+}
+
+fn leave(orderer: &Node, channel: &str) -> Step {
+    let action = Action::Leave {
+        node: orderer.key.clone(),
+        channel: channel.to_owned(),
+    };
+    Step::new(
+        action,
+        Effect::Remove,
+        format!("leave `{channel}`"),
+        &orderer.key,
+    )
+}
+
+/// The MSP IDs in a running configuration.
+pub(super) fn members(comparison: &Comparison) -> BTreeSet<&str> {
+    let msps = comparison.running.iter().filter(|it| it.0.is_value("MSP"));
+    msps.map(|(_, it)| it.fact("ID")).collect()
+}

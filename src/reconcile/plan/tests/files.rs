@@ -1,0 +1,303 @@
+//! The files of a simulated network.
+
+use crate::channel::{Comparison, ConsensusState, Membership, Part, Setting, SettingKey, Settings};
+use crate::diag::Place;
+use crate::network::{
+    Beginning, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
+};
+use crate::reconcile::Desired;
+use crate::reconcile::desired::{self, Genesis, Key, ObjectKey};
+use fabric_client::proto::msp::MspPrincipal;
+use fabric_client::proto::policies::SignaturePolicyEnvelope;
+use fabric_client::proto::rpc::lifecycle::{
+    CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
+    StaticCollectionConfig,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Orderers are called `o0`, `o1` and so on. The peers of the org `a` are `a0` and `a1`, and its
+/// server for version 1 of the chaincode is `a-1`.
+#[derive(Clone, Debug)]
+pub struct Files {
+    pub orderers: usize,
+    /// The number of peers, by org.
+    pub peers: BTreeMap<&'static str, usize>,
+    pub channels: BTreeSet<&'static str>,
+    pub consensus: &'static str,
+    pub batch_size: usize,
+    /// Stands for all settings of pods.
+    pub setting: usize,
+    /// Of the chaincode `cc`, which all channels have.
+    pub version: usize,
+    /// Whether the org `b` may read its collection.
+    pub shares_data: bool,
+}
+
+/// A channel's configuration.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Config {
+    pub consensus: &'static str,
+    pub batch_size: usize,
+    pub members: BTreeSet<String>,
+    pub consenters: BTreeSet<String>,
+    pub endpoints: BTreeSet<String>,
+}
+
+pub fn key(name: &str) -> Key {
+    Key {
+        namespace: "fabric".into(),
+        name: name.into(),
+    }
+}
+
+pub fn object(name: &str) -> ObjectKey {
+    let kind = if name.contains('-') {
+        "Deployment"
+    } else {
+        "StatefulSet"
+    };
+    ObjectKey {
+        kind: kind.into(),
+        key: key(name),
+    }
+}
+
+pub fn org(name: &str) -> &str {
+    &name[..1]
+}
+
+impl Default for Files {
+    fn default() -> Self {
+        Self {
+            orderers: 3,
+            peers: [("a", 2), ("b", 2)].into(),
+            channels: ["one"].into(),
+            consensus: "etcdraft",
+            batch_size: 0,
+            setting: 0,
+            version: 1,
+            shares_data: false,
+        }
+    }
+}
+
+impl Files {
+    pub fn nodes(&self) -> Vec<String> {
+        let orgs = [(&"o", &self.orderers)].into_iter().chain(&self.peers);
+        orgs.flat_map(|(org, count)| (0..*count).map(move |it| format!("{org}{it}")))
+            .collect()
+    }
+
+    pub fn server(&self, org: &str) -> String {
+        format!("{org}-{}", self.version)
+    }
+
+    pub fn workloads(&self) -> Vec<String> {
+        self.nodes()
+            .into_iter()
+            .chain(self.peers.keys().map(|it| self.server(it)))
+            .collect()
+    }
+
+    pub fn config(&self) -> Config {
+        Config {
+            consensus: self.consensus,
+            batch_size: self.batch_size,
+            members: self.peers.keys().map(ToString::to_string).collect(),
+            consenters: self.nodes().into_iter().take(self.orderers).collect(),
+            endpoints: self.nodes().into_iter().take(self.orderers).collect(),
+        }
+    }
+
+    pub fn definition(&self) -> Definition {
+        // An encoded `MSPRole` with only its MSP ID.
+        let member = |org: &u8| MspPrincipal {
+            principal: vec![10, 1, *org],
+            ..Default::default()
+        };
+        let policy = SignaturePolicyEnvelope {
+            identities: b"ab"[..=usize::from(self.shares_data)]
+                .iter()
+                .map(member)
+                .collect(),
+            ..Default::default()
+        };
+        let collection = StaticCollectionConfig {
+            name: "prices".into(),
+            member_orgs_policy: Some(CollectionPolicyConfig {
+                signature_policy: Some(policy),
+            }),
+            ..Default::default()
+        };
+        let config = vec![CollectionConfig {
+            static_collection_config: Some(collection),
+        }];
+        Definition {
+            name: "cc".into(),
+            version: self.version.to_string(),
+            collections: Some(CollectionConfigPackage { config }),
+            ..Default::default()
+        }
+    }
+
+    /// `blocks` has the configuration in the genesis block of each channel.
+    pub fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
+        let node = |name: &String| desired::Node {
+            key: key(name),
+            role: if org(name) == "o" {
+                Role::Orderer
+            } else {
+                Role::Peer
+            },
+            org: org(name).into(),
+            msp_id: org(name).into(),
+            common_name: name.clone(),
+            tls_key: Some(name.clone()),
+            channels: self.channels.iter().map(ToString::to_string).collect(),
+            join_by: JoinBy::Genesis,
+            packages: Vec::from_iter((org(name) != "o").then(|| self.server(org(name)))),
+        };
+        let chaincode = desired::Chaincode {
+            name: "cc".into(),
+            definition: self.definition(),
+            lifecycle: Lifecycle::Definition,
+            orgs: self.config().members.into_iter().collect(),
+            servers: self.peers.keys().map(|it| key(&self.server(it))).collect(),
+            packages: self
+                .peers
+                .keys()
+                .map(|it| (it.to_string(), self.server(it)))
+                .collect(),
+            place: Place::default(),
+        };
+        let channel = |name: &&str| desired::Channel {
+            name: name.to_string(),
+            consenters: self.config().consenters.iter().map(|it| key(it)).collect(),
+            chaincodes: vec![chaincode.clone()],
+            beginning: Beginning::Block,
+            genesis: Some(Genesis {
+                hash: Vec::new(),
+                comparison: Some(blocks[name].compare(&self.config())),
+            }),
+            others: BTreeSet::new(),
+            without_anchors: Vec::new(),
+            place: Place::default(),
+        };
+        let workload = |name: &String| desired::Workload {
+            key: key(name),
+            image: String::new(),
+            settings: BTreeSet::new(),
+            org: org(name).into(),
+        };
+        Desired {
+            name: "fabric".into(),
+            version: FabricVersion::new(2, 5, 16),
+            orgs: vec![desired::Org {
+                secret: key("msp"),
+                authorities: ["ca".into()].into(),
+            }],
+            workloads: self.workloads().iter().map(workload).collect(),
+            volumes: Vec::new(),
+            nodes: self.nodes().iter().map(node).collect(),
+            channels: self.channels.iter().map(channel).collect(),
+            certificates: Vec::new(),
+            objects: Some(self.workloads().iter().map(|it| object(it)).collect()),
+            former_system_channel: None,
+            signers: self
+                .peers
+                .keys()
+                .chain(&["o"])
+                .map(ToString::to_string)
+                .collect(),
+            only_org: None,
+        }
+    }
+}
+
+impl Config {
+    pub fn membership(&self) -> Membership {
+        Membership {
+            consensus: self.consensus.into(),
+            consenters: self.consenters.iter().cloned().collect(),
+            anchor_peers: BTreeMap::new(),
+        }
+    }
+
+    pub fn compare(&self, wanted: &Self) -> Comparison {
+        Comparison {
+            running: self.settings(),
+            wanted: wanted.settings(),
+            membership: self.membership(),
+            state: ConsensusState::Normal,
+            commit_policy: self.majority(PrincipalRole::Peer),
+        }
+    }
+
+    fn majority(&self, role: PrincipalRole) -> Rule {
+        let rules = self.members.iter().map(|it| {
+            Rule::SignedBy(Principal {
+                msp_id: it.clone(),
+                role,
+            })
+        });
+        Rule::OutOf {
+            n: self.members.len() as u32 / 2 + 1,
+            rules: rules.collect(),
+        }
+    }
+
+    fn settings(&self) -> Settings {
+        let mut all = Settings::new();
+        let mut add = |group: &[&str], part, (name, fact): (&str, &str)| {
+            let guard = match group.first() {
+                Some(&"Application") => self.majority(PrincipalRole::Admin),
+                _ => Rule::SignedBy(Principal {
+                    msp_id: "o".into(),
+                    role: PrincipalRole::Admin,
+                }),
+            };
+            let setting = Setting {
+                facts: [(name.into(), fact.into())].into(),
+                digest: fact.into(),
+                roots: BTreeSet::new(),
+                guard,
+            };
+            all.insert(SettingKey::new(group, part), setting);
+        };
+        let value = |name: &str| Part::Value(name.into());
+        add(&["Orderer"], Part::Group, ("", ""));
+        add(
+            &["Orderer"],
+            value("BatchSize"),
+            ("", &self.batch_size.to_string()),
+        );
+        add(
+            &["Orderer"],
+            value("ConsensusType"),
+            ("type", self.consensus),
+        );
+        add(&["Orderer", "o"], value("MSP"), ("ID", "o"));
+        let addresses = Vec::from_iter(self.endpoints.iter().map(String::as_str)).join(" ");
+        add(&["Orderer", "o"], Part::Group, ("", ""));
+        add(&["Orderer", "o"], value("Endpoints"), ("", &addresses));
+        for consenter in &self.consenters {
+            add(
+                &["Orderer"],
+                Part::Consenter(consenter.clone()),
+                ("address", consenter),
+            );
+        }
+        add(&["Application"], Part::Group, ("", ""));
+        for member in &self.members {
+            add(&["Application", member], Part::Group, ("", ""));
+            add(&["Application", member], value("MSP"), ("ID", member));
+        }
+        let endpoints = all.iter_mut().find(|it| it.0.lists_orderers()).unwrap().1;
+        endpoints.facts = self
+            .endpoints
+            .iter()
+            .map(|it| (it.clone(), String::new()))
+            .collect();
+        all
+    }
+}

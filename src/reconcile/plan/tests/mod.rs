@@ -1,0 +1,354 @@
+//! Plans for a simulated network: random histories, and the cases that they do not contain.
+
+mod actions;
+mod files;
+mod histories;
+mod world;
+
+use super::{Plan, plan};
+use crate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey};
+use crate::diag::Code;
+use crate::network::{FabricVersion, JoinBy, Storage};
+use crate::reconcile::action::{Action, Source, Step, Wait};
+use crate::reconcile::desired::Volume;
+use crate::reconcile::observed::{self, Claim};
+use crate::reconcile::record::Migration;
+use crate::reconcile::{Desired, Observed};
+use actions::Consent;
+use fabric_client::Error;
+use fabric_client::proto::rpc::lifecycle::StaticCollectionConfig;
+use files::key;
+use world::World;
+
+impl World {
+    /// Runs with consent until nothing more happens, and returns the last plan.
+    fn converge(&mut self) -> Plan {
+        for _ in 0..100 {
+            self.tick(|| true);
+            let plan = self.plan();
+            if !plan.refusals.is_empty() || plan.ready().next().is_none() {
+                return plan;
+            }
+            plan.ready()
+                .for_each(|it| self.execute(&it.action, Consent::Given));
+        }
+        panic!("the run does not end: {:#?}", self.plan());
+    }
+
+    fn assert_equals_files(&self) {
+        let mut wanted = self.files.workloads();
+        wanted.sort();
+        assert!(self.workloads.keys().eq(&wanted));
+        for node in self.files.nodes() {
+            assert_eq!(self.workloads[&node].setting, self.files.setting);
+            assert!(self.volumes[&node].heights.keys().eq(&self.files.channels));
+        }
+        for channel in self.files.channels.iter().map(|it| &self.channels[*it]) {
+            let mut committed = channel.committed.clone().unwrap();
+            committed.sequence = 0;
+            assert_eq!(
+                (&channel.config, committed),
+                (&self.files.config(), self.files.definition())
+            );
+            for org in self.files.peers.keys() {
+                assert_eq!(channel.package(org), Some(&self.files.server(org)));
+            }
+        }
+    }
+}
+
+/// A running network, whose files and observation a test changes.
+struct Case {
+    desired: Desired,
+    observed: Observed,
+}
+
+impl Case {
+    fn new(change: impl FnOnce(&mut World)) -> Self {
+        let mut world = World::default();
+        assert!(world.converge().is_empty());
+        change(&mut world);
+        let desired = world.desired();
+        Self {
+            observed: world.observe(&desired),
+            desired,
+        }
+    }
+
+    /// The plan after the record is written.
+    fn plan(&mut self) -> Plan {
+        for step in plan(&self.desired, &self.observed).ready() {
+            if let Action::Record(record) = &step.action {
+                self.observed
+                    .inventory
+                    .records
+                    .insert(record.channel.clone(), record.clone());
+            }
+        }
+        plan(&self.desired, &self.observed)
+    }
+
+    fn ready(&mut self) -> Vec<String> {
+        self.plan().ready().map(Step::label).collect()
+    }
+
+    fn refusals(&mut self) -> Vec<Code> {
+        self.plan().refusals.iter().map(|it| it.code).collect()
+    }
+
+    fn comparison(&mut self) -> &mut Comparison {
+        let channel = self.observed.channels.get_mut("one").unwrap();
+        &mut channel
+            .comparison
+            .as_mut()
+            .unwrap()
+            .as_mut()
+            .unwrap()
+            .comparison
+    }
+
+    fn chaincode(&mut self) -> &mut observed::Chaincode {
+        let channel = self.observed.channels.get_mut("one").unwrap();
+        channel.chaincodes.get_mut("cc").unwrap().as_mut().unwrap()
+    }
+
+    fn collection(&mut self) -> &mut StaticCollectionConfig {
+        let all = self.desired.channels[0].chaincodes[0]
+            .definition
+            .collections
+            .as_mut()
+            .unwrap();
+        all.config[0].static_collection_config.as_mut().unwrap()
+    }
+}
+
+/// Applies a new setting, but restarts nothing.
+fn outdate(world: &mut World) {
+    world.files.setting = 1;
+    world.workloads.values_mut().for_each(|it| it.template = 1);
+}
+
+#[test]
+fn the_first_plan_lists_all_steps() {
+    let titles = Vec::from_iter(World::default().plan().changes().map(|it| it.title.clone()));
+    for verb in ["create", "join", "install", "approve", "commit"] {
+        assert!(titles.iter().any(|it| it.starts_with(verb)), "{verb}");
+    }
+}
+
+#[test]
+fn another_network_is_refused() {
+    let mut keys = Case::new(|_| {});
+    keys.observed
+        .authorities
+        .insert(key("msp"), ["other".into()].into());
+    let mut volumes = Case::new(|world| world.workloads.clear());
+    volumes.desired.orgs[0].authorities = ["other".into()].into();
+    let mut blocks = Case::new(|_| {});
+    let ledgers = blocks
+        .observed
+        .nodes
+        .get_mut(&key("a0"))
+        .unwrap()
+        .ledgers
+        .as_mut()
+        .unwrap();
+    ledgers.get_mut("one").unwrap().as_mut().unwrap().genesis = Some(vec![1]);
+
+    for mut case in [keys, volumes, blocks] {
+        assert_eq!(case.refusals(), [Code::FK0920]);
+    }
+}
+
+#[test]
+fn volumes_only_grow() {
+    let resized = |size: &str, refusal: Option<&str>| {
+        let mut case = Case::new(|_| {});
+        let storage = Storage {
+            size: size.into(),
+            class: None,
+        };
+        case.desired.volumes.push(Volume {
+            workload: key("a0"),
+            name: "data",
+            storage,
+        });
+        let claim = Claim {
+            size: "1Gi".into(),
+            refusal: refusal.map(Into::into),
+            ..Claim::default()
+        };
+        case.observed
+            .inventory
+            .claims
+            .insert(key("a0").claim("data"), claim);
+        case
+    };
+    assert_eq!(resized("2Gi", None).ready(), ["enlarge volume: data-a0-0"]);
+    assert!(resized("1024Mi", None).plan().is_empty());
+    assert_eq!(resized("1G", None).refusals(), [Code::FK0921]);
+    assert_eq!(
+        resized("2Gi", Some("not expandable")).refusals(),
+        [Code::FK0921]
+    );
+}
+
+#[test]
+fn the_leader_restarts_last_and_peers_after_orderers() {
+    assert_eq!(Case::new(outdate).ready(), ["restart: o1"]);
+}
+
+#[test]
+fn orderers_with_expired_certificates_restart_one_by_one() {
+    let mut case = Case::new(outdate);
+    case.observed.channels.clear();
+    for node in case.observed.nodes.values_mut() {
+        node.ledgers = Err(Error::CertificateExpired);
+    }
+    assert_eq!(case.ready(), ["restart: o0"]);
+}
+
+#[test]
+fn a_jump_between_versions_is_refused() {
+    let mut case = Case::new(outdate);
+    case.desired.version = FabricVersion::new(3, 1, 5);
+    assert_eq!(case.refusals(), []);
+    case.desired.former_system_channel = Some("one".into());
+    assert_eq!(case.refusals(), [Code::FK0924]);
+    case.desired.version = FabricVersion::new(1, 4, 12);
+    assert_eq!(case.refusals(), [Code::FK0924]);
+}
+
+#[test]
+fn old_peers_cannot_leave_a_channel() {
+    let mut case = Case::new(|world| world.files.channels = ["two"].into());
+    case.desired.version = FabricVersion::new(2, 2, 15);
+    assert_eq!(case.refusals(), [Code::FK0923]);
+}
+
+#[test]
+fn a_collection_keeps_its_name_and_its_lifetime() {
+    let mut case = Case::new(|_| {});
+    case.collection().block_to_live = 5;
+    assert_eq!(case.refusals(), [Code::FK0923]);
+    let mut case = Case::new(|_| {});
+    case.collection().name = "other".into();
+    assert_eq!(case.refusals(), [Code::FK0923]);
+}
+
+#[test]
+fn shared_channels_need_the_next_sequence() {
+    let mut case = Case::new(|world| world.files.version = 2);
+    case.desired.channels[0].others.insert("x".into());
+    for (sequence, refusals) in [(0, 1), (1, 1), (2, 0)] {
+        case.desired.channels[0].chaincodes[0].definition.sequence = sequence;
+        assert_eq!(case.refusals().len(), refusals, "{sequence}");
+    }
+}
+
+#[test]
+fn a_lost_approval_leads_to_the_next_sequence() {
+    let mut case = Case::new(|_| {});
+    case.chaincode().approved.get_mut("a").unwrap().is_lost = true;
+    assert!(case.ready()[0].ends_with("as sequence 2: a"));
+}
+
+#[test]
+fn an_update_names_those_who_must_sign() {
+    let mut case = Case::new(|world| world.files.batch_size = 1);
+    case.desired.signers.remove("o");
+    let steps = case.plan().steps;
+    assert_eq!(
+        (&steps[0].wait, &steps[0].others),
+        (&Some(Wait::Others), &vec!["o".to_owned()])
+    );
+}
+
+#[test]
+fn new_roots_and_lost_revocations_need_consent() {
+    let msp = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
+    let changed = || {
+        let mut case = Case::new(|_| {});
+        case.comparison().wanted.get_mut(&msp).unwrap().digest = "new".into();
+        case
+    };
+    assert!(changed().plan().hazards().is_empty());
+
+    let (mut root, mut revocation) = (changed(), changed());
+    root.comparison()
+        .wanted
+        .get_mut(&msp)
+        .unwrap()
+        .roots
+        .insert("new".into());
+    revocation
+        .comparison()
+        .running
+        .get_mut(&msp)
+        .unwrap()
+        .facts
+        .insert("crls 1".into(), String::new());
+    assert_eq!(
+        (
+            root.plan().hazards().len(),
+            revocation.plan().hazards().len()
+        ),
+        (1, 1)
+    );
+}
+
+#[test]
+fn a_new_peer_can_start_from_a_snapshot() {
+    let mut case = Case::new(|world| world.volumes.get_mut("a1").unwrap().heights.clear());
+    case.desired
+        .nodes
+        .iter_mut()
+        .for_each(|it| it.join_by = JoinBy::Snapshot);
+    let from = Source::Snapshot(key("a0"));
+    assert_eq!(
+        case.plan().steps[0].action,
+        Action::Join {
+            node: key("a1"),
+            channel: "one".into(),
+            from
+        }
+    );
+}
+
+#[test]
+fn a_migration_restarts_all_orderers_in_maintenance_mode() {
+    let mut case = Case::new(|world| world.files.consensus = "BFT");
+    assert_eq!(case.ready(), ["start maintenance mode: one"]);
+    case.comparison().state = ConsensusState::Maintenance;
+    assert_eq!(case.ready(), ["change the consensus type: one"]);
+    case.comparison().running = case.comparison().wanted.clone();
+    assert_eq!(case.ready(), ["restart: o0", "restart: o1", "restart: o2"]);
+
+    let record = case.observed.inventory.records.get_mut("one").unwrap();
+    record.migration = Some(Migration::Restarting(Default::default()));
+    let end = Edit::State(ConsensusState::Normal);
+    assert!(matches!(&case.plan().steps[0].action, Action::Update { edit, .. } if *edit == end));
+}
+
+#[test]
+fn peers_restart_before_an_orderer_is_removed() {
+    let mut world = World::default();
+    world.converge();
+    world.files.orderers = 2;
+    let mut done = Vec::new();
+    while !world.plan().is_empty() {
+        for step in world.plan().ready() {
+            world.execute(&step.action, Consent::Given);
+            done.extend(
+                step.title
+                    .split(' ')
+                    .next()
+                    .filter(|it| *it != "record")
+                    .map(str::to_owned),
+            );
+        }
+        world.tick(|| true);
+    }
+    done.dedup();
+    assert_eq!(done, ["update", "restart", "remove", "delete"]);
+}

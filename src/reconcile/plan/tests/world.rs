@@ -1,0 +1,328 @@
+//! A simulated cluster with a network, and what can be observed of it.
+
+use super::files::{Config, Files, key, object, org};
+use crate::reconcile::observed::{
+    self, Approved, Changed, Compared, Object, PackageUse, PodState, Runnable,
+};
+use crate::reconcile::record::Record;
+use crate::reconcile::{Desired, Observed, Plan, plan};
+use fabric_client::Error;
+use fabric_client::proto::rpc::lifecycle::Definition;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Default)]
+pub struct World {
+    pub files: Files,
+    /// The configurations in the project's genesis blocks.
+    pub blocks: BTreeMap<&'static str, Config>,
+    pub workloads: BTreeMap<String, Workload>,
+    /// By node. They outlive their workloads.
+    pub volumes: BTreeMap<String, Volume>,
+    pub channels: BTreeMap<String, Channel>,
+    pub records: BTreeMap<String, Record>,
+    /// Nodes that work, but do not answer fabkube.
+    pub unreachable: BTreeSet<String>,
+    /// Pods that cannot start.
+    pub down: BTreeSet<String>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Workload {
+    /// [`Files::setting`] in its pod template, and in its pod.
+    pub template: usize,
+    pub setting: usize,
+    pub uid: usize,
+    pub has_started: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Volume {
+    /// By channel.
+    pub heights: BTreeMap<String, u64>,
+    pub packages: BTreeSet<String>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Channel {
+    pub config: Config,
+    pub sequence: u64,
+    pub height: u64,
+    /// The consenters that have voted.
+    pub voters: BTreeSet<String>,
+    /// Those that the leader expects to remember their votes. A new leader expects nothing.
+    pub followers: BTreeSet<String>,
+    /// Whether its batch size comes from somebody else.
+    pub has_foreign_change: bool,
+    pub committed: Option<Definition>,
+    /// By org and sequence.
+    pub approvals: BTreeMap<(String, i64), Definition>,
+}
+
+impl Channel {
+    pub fn quorum(&self) -> usize {
+        self.config.membership().quorum().unwrap()
+    }
+
+    /// The package with which an org runs the committed definition.
+    pub fn package(&self, org: &str) -> Option<&String> {
+        let committed = self.committed.as_ref()?;
+        let approval = self.approvals.get(&(org.into(), committed.sequence))?;
+        let package = &approval.source.as_ref()?.local_package.as_ref()?.package_id;
+        self.has_approved(org, committed).then_some(package)
+    }
+
+    pub fn has_approved(&self, org: &str, definition: &Definition) -> bool {
+        let approval = self.approvals.get(&(org.into(), definition.sequence));
+        approval.is_some_and(|it| {
+            Definition {
+                source: None,
+                ..it.clone()
+            } == *definition
+        })
+    }
+
+    fn with_approvals(&self, definition: &Definition) -> observed::Definition {
+        let orgs = self.config.members.iter();
+        let approvals = orgs.map(|it| (it.clone(), self.has_approved(it, definition)));
+        observed::Definition::new(definition.clone(), approvals.collect())
+    }
+}
+
+impl World {
+    pub fn runs(&self, name: &str) -> bool {
+        self.workloads.get(name).is_some_and(|it| it.has_started) && !self.down.contains(name)
+    }
+
+    pub fn height(&self, node: &str, channel: &str) -> Option<u64> {
+        self.volumes.get(node)?.heights.get(channel).copied()
+    }
+
+    /// How many consenters can vote.
+    pub fn votes(&self, name: &str) -> usize {
+        let consenters = self.channels[name].config.consenters.iter();
+        consenters
+            .filter(|it| self.runs(it) && self.height(it, name).is_some())
+            .count()
+    }
+
+    pub fn has_quorum(&self, name: &str) -> bool {
+        self.channels
+            .get(name)
+            .is_some_and(|it| self.votes(name) >= it.quorum())
+    }
+
+    /// Pods start and nodes fetch blocks, each if `happens` says so.
+    pub fn tick(&mut self, mut happens: impl FnMut() -> bool) {
+        for workload in self.workloads.values_mut() {
+            workload.has_started |= happens();
+        }
+        for name in Vec::from_iter(self.channels.keys().cloned()) {
+            if !self.has_quorum(&name) {
+                self.channels.get_mut(&name).unwrap().followers.clear();
+                continue;
+            }
+            let nodes = self
+                .volumes
+                .keys()
+                .filter(|it| self.runs(it) && self.height(it, &name).is_some());
+            for node in Vec::from_iter(nodes.cloned()) {
+                let channel = self.channels.get_mut(&name).unwrap();
+                let is_consenter = channel.config.consenters.contains(&node);
+                if is_consenter {
+                    channel.voters.insert(node.clone());
+                    channel.followers.insert(node.clone());
+                }
+                if is_consenter || happens() {
+                    self.volumes
+                        .get_mut(&node)
+                        .unwrap()
+                        .heights
+                        .insert(name.clone(), channel.height);
+                }
+            }
+        }
+    }
+
+    pub fn desired(&mut self) -> Desired {
+        for channel in &self.files.channels {
+            self.blocks
+                .entry(channel)
+                .or_insert_with(|| self.files.config());
+        }
+        self.files.desired(&self.blocks)
+    }
+
+    pub fn plan(&mut self) -> Plan {
+        let desired = self.desired();
+        plan(&desired, &self.observe(&desired))
+    }
+
+    pub fn observe(&self, desired: &Desired) -> Observed {
+        let mut observed = Observed::default();
+        let wanted = self.files.workloads();
+        for (name, workload) in &self.workloads {
+            let is_node = !name.contains('-');
+            let state = match wanted.contains(name) {
+                false => Object::Extra {
+                    org: org(name).into(),
+                    component: "chaincode".into(),
+                },
+                true if !is_node || workload.template == self.files.setting => Object::Same,
+                true => Object::Changed(Changed {
+                    fields: vec!["spec.template.x".into()],
+                    claims: None,
+                }),
+            };
+            observed.inventory.objects.insert(object(name), state);
+            observed
+                .workloads
+                .insert(key(name), self.workload(name, workload));
+            if is_node && self.runs(name) && wanted.contains(name) {
+                observed.nodes.insert(key(name), self.node(name));
+            }
+        }
+        let claims = self
+            .volumes
+            .keys()
+            .map(|it| (key(it).claim("data"), Default::default()));
+        observed.inventory.claims = claims.collect();
+        observed.inventory.records = self.records.clone();
+
+        for channel in &desired.channels {
+            let name = &channel.name;
+            let heights = desired
+                .nodes
+                .iter()
+                .filter_map(|it| Some((it, observed.ledger(it, name)?.height)));
+            let Some(height) = heights.clone().map(|it| it.1).max() else {
+                continue;
+            };
+            let orgs = heights.filter(|(node, it)| *it == height && node.org != "o");
+            let found = self.channel(name, height, &orgs.map(|it| &*it.0.org).collect());
+            observed.channels.insert(name.clone(), found);
+        }
+        observed
+    }
+
+    fn workload(&self, name: &str, workload: &Workload) -> observed::Workload {
+        let is_node = !name.contains('-');
+        let is_empty = |it: &Volume| it.heights.is_empty() || it.packages.is_empty();
+        let pod = observed::Pod {
+            uid: workload.uid.to_string(),
+            state: match self.volumes.get(name) {
+                _ if !self.runs(name) => PodState::Starting,
+                Some(volume) if org(name) != "o" && is_empty(volume) => PodState::NotReady,
+                _ => PodState::Ready,
+            },
+            is_outdated: is_node && workload.setting != workload.template,
+            ..Default::default()
+        };
+        observed::Workload {
+            package: (!is_node).then(|| name.into()),
+            pods: vec![pod],
+            ..Default::default()
+        }
+    }
+
+    fn node(&self, name: &str) -> observed::Node {
+        let volume = &self.volumes[name];
+        let mut packages = observed::Packages::from_iter(
+            volume.packages.iter().map(|it| (it.clone(), Vec::new())),
+        );
+        let ledgers = volume.heights.iter().map(|(of, &height)| {
+            let channel = &self.channels[of];
+            let mut ledger = observed::Ledger {
+                height,
+                ..Default::default()
+            };
+            let consenters = &channel.config.consenters;
+            if consenters.contains(name) {
+                let leader = consenters
+                    .iter()
+                    .find(|it| self.runs(it) && self.height(it, of).is_some());
+                let has_leader = self.has_quorum(of);
+                ledger.has_leader = Some(has_leader);
+                ledger.is_leader = Some(has_leader && leader.unwrap() == name);
+                let is_raft = channel.config.consensus == "etcdraft";
+                ledger.active_consenters =
+                    is_raft.then(|| self.votes(of) * usize::from(has_leader));
+            }
+            ledger.is_passive = org(name) == "o" && !consenters.contains(name);
+
+            let mut runnable = Runnable::NoPackage;
+            if let Some(uses) = channel
+                .package(org(name))
+                .and_then(|it| packages.get_mut(it))
+            {
+                uses.push(PackageUse {
+                    channel: of.clone(),
+                    chaincode: "cc".into(),
+                    version: String::new(),
+                });
+                runnable = Runnable::Yes;
+            }
+            ledger.chaincodes.insert("cc".into(), Ok(runnable));
+            (of.clone(), Ok(ledger))
+        });
+        let ledgers = ledgers.collect();
+        let answers = !self.unreachable.contains(name);
+        observed::Node {
+            version: Some("2.5.16".into()),
+            ledgers: if answers {
+                Ok(ledgers)
+            } else {
+                Err(Error::NoRoute(String::new()))
+            },
+            packages: answers.then_some(Ok(packages)),
+            anonymous: None,
+            details: Vec::new(),
+        }
+    }
+
+    /// `orgs` have a peer with the highest ledger. If that lags, its configuration is an old one.
+    fn channel(&self, name: &str, height: u64, orgs: &BTreeSet<&str>) -> observed::Channel {
+        let channel = &self.channels[name];
+        let mut found = observed::Channel {
+            height,
+            ..Default::default()
+        };
+        if height < channel.height {
+            return found;
+        }
+        found.config = Some(Ok(channel.config.membership()));
+        found.comparison = Some(Ok(Compared {
+            sequence: channel.sequence,
+            comparison: channel.config.compare(&self.files.config()),
+        }));
+
+        let sequence = channel.committed.as_ref().map_or(0, |it| it.sequence);
+        let approved = |org: &&str| {
+            let of = |sequence| channel.approvals.get(&(org.to_string(), sequence)).cloned();
+            (
+                org.to_string(),
+                Approved {
+                    current: of(sequence),
+                    next: of(sequence + 1),
+                    is_lost: false,
+                },
+            )
+        };
+        let next = Definition {
+            sequence: sequence + 1,
+            ..self.files.definition()
+        };
+        let chaincode = observed::Chaincode {
+            committed: channel
+                .committed
+                .as_ref()
+                .map(|it| channel.with_approvals(it)),
+            pending: Some(channel.with_approvals(&next)),
+            approved: orgs.iter().map(approved).collect(),
+            is_initialized: None,
+        };
+        found
+            .chaincodes
+            .extend((!orgs.is_empty()).then(|| ("cc".into(), Ok(chaincode))));
+        found
+    }
+}

@@ -1,0 +1,157 @@
+//! What was last applied to a channel. With it, a plan tells changes of the files from changes that
+//! somebody else made. It is kept in the cluster, and contains no secrets.
+
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The digest of a value that does not exist.
+const ABSENT: &str = "none";
+
+/// The record of one channel.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Record {
+    pub channel: String,
+    /// Whether other companies are in the channel.
+    pub is_shared: bool,
+    /// The oldest version that a node has last reported.
+    pub fabric_version: Option<String>,
+    /// It grows with each write. If several namespaces have a record, the highest counts.
+    pub revision: u64,
+    /// Fingerprints of the keys of the project's CAs. They identify the volumes of a network whose
+    /// Secrets were deleted.
+    pub authorities: BTreeSet<String>,
+    /// The namespaces in which the network may have objects.
+    pub namespaces: BTreeSet<String>,
+    /// The names of all nodes that the network has had. Their volumes outlive them.
+    pub nodes: BTreeSet<String>,
+    /// For each setting and each chaincode, the digests that are not somebody else's change: one
+    /// after a change, two during it, and none if its origin is unknown. Without an entry, it did
+    /// not exist.
+    pub values: BTreeMap<String, Vec<String>>,
+    /// The versions that each chaincode has had, by its name.
+    pub versions: BTreeMap<String, BTreeSet<String>>,
+    /// The names of the orderers that have taken part in the consensus. If one of them lacks the
+    /// channel, it has lost its volume.
+    pub orderers: BTreeSet<String>,
+    /// The addresses of the orderers in the running configuration.
+    pub endpoints: BTreeSet<String>,
+    /// The UIDs of the peers' pods that were running when the channel lost one of these addresses.
+    pub stale_gateways: BTreeSet<String>,
+    /// Set while the consensus type changes.
+    pub migration: Option<Migration>,
+}
+
+/// The progress of a change of the consensus type.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Migration {
+    Begun,
+    /// All channels have the new type, but the pods with these UIDs still run the old one.
+    Restarting(BTreeSet<String>),
+}
+
+/// Why a value in a channel differs from the files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// The files have changed, or they add a value that has no record.
+    Files,
+    /// Only the channel has changed.
+    Channel,
+    /// Both have changed.
+    Both,
+    /// There is no record of the value.
+    Unknown,
+}
+
+impl Record {
+    /// Compares the digests of a value, and updates its entry. Returns `None` if they are equal.
+    /// `before` is the record in the cluster.
+    pub fn compare(
+        &mut self,
+        before: Option<&Record>,
+        key: String,
+        running: Option<&str>,
+        wanted: Option<&str>,
+    ) -> Option<Origin> {
+        if running == wanted {
+            self.values
+                .extend(running.map(|it| (key, vec![it.to_owned()])));
+            return None;
+        }
+
+        let (running, wanted) = (running.unwrap_or(ABSENT), wanted.unwrap_or(ABSENT));
+        let known = match before {
+            None => Vec::new(),
+            Some(before) => (before.values.get(&key).cloned()).unwrap_or(vec![ABSENT.to_owned()]),
+        };
+        let has = |digest| known.iter().any(|it| it == digest);
+        let origin = match (has(running), has(wanted)) {
+            (true, _) => Origin::Files,
+            _ if known.is_empty() && running == ABSENT => Origin::Files,
+            _ if known.is_empty() => Origin::Unknown,
+            (false, true) => Origin::Channel,
+            (false, false) => Origin::Both,
+        };
+        match origin {
+            Origin::Channel => drop(self.values.insert(key, known)),
+            _ => self.announce(key, Some(running), Some(wanted)),
+        }
+        Some(origin)
+    }
+
+    /// Accepts both sides of a change: a run can be killed before or after it, and the files can
+    /// then be reverted.
+    pub fn announce(&mut self, key: String, running: Option<&str>, wanted: Option<&str>) {
+        let both = [running, wanted].map(|it| it.unwrap_or(ABSENT).to_owned());
+        self.values.insert(key, both.into());
+    }
+
+    /// Keeps the entry of a value that cannot be seen now.
+    pub fn keep(&mut self, before: Option<&Record>, key: String) {
+        match before.map(|it| it.values.get(&key)) {
+            None => self.values.insert(key, Vec::new()),
+            Some(Some(known)) => self.values.insert(key, known.clone()),
+            Some(None) => self.values.remove(&key),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The origin of the last of several comparisons, each of a running and a wanted value.
+    fn origin(history: &[(&str, &str)]) -> Option<Origin> {
+        let (mut before, mut origin) = (None, None);
+        for (running, wanted) in history {
+            let [running, wanted] =
+                [running, wanted].map(|it| Some(*it).filter(|it| !it.is_empty()));
+            let mut record = Record::default();
+            origin = record.compare(before.as_ref(), "key".into(), running, wanted);
+            before = Some(record);
+        }
+        origin
+    }
+
+    #[test]
+    fn the_record_shows_who_has_changed_a_value() {
+        assert_eq!(origin(&[("a", "a"), ("a", "b")]), Some(Origin::Files));
+        assert_eq!(origin(&[("a", "a"), ("b", "a")]), Some(Origin::Channel));
+        assert_eq!(origin(&[("", ""), ("b", "")]), Some(Origin::Channel));
+        assert_eq!(origin(&[("a", "a"), ("b", "c")]), Some(Origin::Both));
+        assert_eq!(origin(&[("a", "a"), ("b", "b")]), None);
+    }
+
+    #[test]
+    fn without_a_record_only_additions_are_safe() {
+        assert_eq!(origin(&[("", "a")]), Some(Origin::Files));
+        assert_eq!(origin(&[("a", "b")]), Some(Origin::Unknown));
+    }
+
+    #[test]
+    fn the_change_of_a_killed_run_can_be_reverted() {
+        let history = [("a", "a"), ("a", "b"), ("b", "a")];
+        assert_eq!(origin(&history), Some(Origin::Files));
+    }
+}
