@@ -144,7 +144,10 @@ impl Cluster {
     ) -> Result<Object, Error> {
         let manifest = &manifests.0[object];
         let live = match listed {
-            None => self.get(manifests, object).await?,
+            None => match self.get(manifests, object).await {
+                Err(error) => return rejected(error),
+                Ok(live) => live,
+            },
             listed => listed,
         };
         let Some(live) = live else {

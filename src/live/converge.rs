@@ -23,6 +23,9 @@ const PATIENCE: Duration = Duration::from_secs(20);
 /// Every new claim is unbound for a moment.
 const PROVISIONING: Duration = Duration::from_secs(10);
 
+/// Probes fail while a pod starts.
+const START: Duration = Duration::from_secs(60);
+
 /// How long nodes get to find those of other companies. Gossip takes up to half a minute.
 const PATIENCE_WITH_OTHERS: Duration = Duration::from_secs(45);
 
@@ -242,11 +245,11 @@ impl Run<'_> {
         memory.faults.retain(|_, it| now - it.last_seen < PATIENCE);
         let mut broken = Vec::new();
         for finding in &memory.findings {
-            let can_heal = match finding.cause {
-                Cause::NoImage | Cause::Crashing => false,
-                // An autoscaler, a provisioner or the controller of a Secret can take minutes.
-                Cause::Unschedulable | Cause::UnboundClaim => true,
-                Cause::NotRunning if !finding.details.is_empty() => true,
+            // An autoscaler, a provisioner or the controller of a Secret can take minutes.
+            let (can_heal, usual) = match finding.cause {
+                Cause::NoImage | Cause::Crashing => (false, Duration::ZERO),
+                Cause::Unschedulable | Cause::UnboundClaim => (true, PROVISIONING),
+                Cause::NotRunning if !finding.details.is_empty() => (true, START),
                 _ => continue,
             };
             let (mut is_new, mut is_broken) = (false, false);
@@ -261,7 +264,7 @@ impl Run<'_> {
                     .entry((subject.clone(), finding.cause))
                     .or_insert(new);
                 fault.last_seen = now;
-                if !can_heal || now - fault.first_seen > PROVISIONING {
+                if now - fault.first_seen >= usual {
                     is_new |= !std::mem::replace(&mut fault.is_reported, true);
                 }
                 is_broken |= !can_heal && now - fault.first_seen > PATIENCE;

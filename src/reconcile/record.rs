@@ -34,6 +34,9 @@ pub struct Record {
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
+    /// For each follower, the height of the channel when it had joined. In a busy channel, followers
+    /// never have the newest block.
+    pub goals: BTreeMap<String, u64>,
     /// The addresses of the orderers in the running configuration.
     pub endpoints: BTreeSet<String>,
     /// The UIDs of the peers' pods that were running when the channel lost one of these addresses.

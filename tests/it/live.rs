@@ -23,7 +23,10 @@ fn server(status: u16, body: &'static str) -> String {
 
 /// The exit code, followed by stdout and stderr. `user` is the entry in the kubeconfig.
 fn run(server: &str, user: &str, arguments: &str) -> String {
-    let project = Project::sample_with_stores();
+    run_in(&Project::sample_with_stores(), server, user, arguments)
+}
+
+fn run_in(project: &Project, server: &str, user: &str, arguments: &str) -> String {
     let config = format!(
         "current-context: c
 contexts: [{{name: c, context: {{cluster: c, user: u}}}}]
@@ -94,4 +97,22 @@ fn errors_do_not_quote_secrets() {
     let transient = run(CLOSED, "{}", "chaincode invoke a b --transient hunter2");
     expect(&transient, '1', "KEY=VALUE");
     assert!(!(login + &transient).contains("hunter2"));
+}
+
+#[test]
+fn a_password_in_the_address_is_not_printed() {
+    let ran = run(&format!("bob:hunter2@{CLOSED}"), "{}", "status");
+    assert!(ran.contains(CLOSED) && !ran.contains("hunter2"), "{ran}");
+}
+
+#[test]
+fn nothing_is_written_before_a_plan_is_accepted() {
+    let (project, empty) = (Project::sample(), server(200, r#"{"items": []}"#));
+    let run = |arguments| run_in(&project, &empty, "{}", arguments);
+    expect(&run("plan --skip-manifests"), '0', "+ join `mychannel`");
+    expect(&run("plan --skip-manifests --check"), '1', "to add");
+    expect(&run("apply --skip-manifests"), '1', "add `--yes`");
+    for generated in ["crypto-config", "channel-artifacts", "fabkube.lock"] {
+        assert!(!project.path().join(generated).exists(), "{generated}");
+    }
 }

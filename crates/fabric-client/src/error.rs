@@ -105,6 +105,8 @@ const TEXTS: &[(&str, Variant)] = &[
     ("failed constructing descriptor", Error::NoEndorsers),
     ("failed to find any endorsing peers", Error::NoEndorsers),
     ("failed to select a set of endorsers", Error::NoEndorsers),
+    // The leader counts a new consenter only after some seconds.
+    ("will result in quorum loss", Error::Unavailable),
     ("SERVICE_UNAVAILABLE", Error::Unavailable),
     ("code = Unavailable", Error::Unavailable),
     ("too many requests for", Error::Unavailable),

@@ -54,7 +54,9 @@ impl Printer {
             Event::Done(steps) => {
                 let visible =
                     Vec::from_iter(steps.iter().copied().filter(|it| it.effect < Effect::Wait));
-                for group in text::groups(&visible, |one, other| one.title == other.title) {
+                for group in text::groups(&visible, |one, other| {
+                    (&one.title, &one.reason) == (&other.title, &other.reason)
+                }) {
                     let subjects = first(4, group.iter().map(|it| &it.subject));
                     let Step { title, reason, .. } = group[0];
                     let reason = if reason.is_empty() {

@@ -1,4 +1,4 @@
-//! Installs packages, and approves, commits and initializes chaincode definitions.
+//! Approves, commits and initializes chaincode definitions.
 
 use super::definitions::record_key;
 use super::{Planner, View, earlier};
@@ -21,39 +21,6 @@ struct Rollout<'v, 'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn packages(&mut self) {
-        for peer in self.managed_nodes().filter(|it| !it.packages.is_empty()) {
-            let found = self.observed.nodes.get(&peer.key);
-            let wait = match found.and_then(|it| it.packages.as_ref()) {
-                // A restart can bring the builder that the package needs.
-                Some(Ok(_)) => earlier([self.is_outdated(peer)]),
-                Some(Err(error)) if !self.is_outdated(peer) => {
-                    self.add_for(peer, Step::waiting(&peer.key, error.to_string()));
-                    continue;
-                }
-                None if self.is_new(peer) => Some(Wait::Earlier),
-                _ => continue,
-            };
-            for package in &peer.packages {
-                if self.has_package(peer, package) {
-                    continue;
-                }
-                let action = Action::Install {
-                    node: peer.key.clone(),
-                    package: package.clone(),
-                };
-                let label = package.split(':').next().unwrap_or_default();
-                let step = Step::new(action, Effect::Add, format!("install `{label}`"), &peer.key);
-                self.add_for(peer, step.after(wait.clone()));
-            }
-        }
-    }
-
-    fn has_package(&self, peer: &Node, package: &str) -> bool {
-        let found = self.observed.nodes.get(&peer.key);
-        matches!(found.and_then(|it| it.packages.as_ref()), Some(Ok(all)) if all.contains_key(package))
-    }
-
     pub(super) fn chaincodes(&mut self, view: &mut View<'a>) {
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
         for &peer in &view.peers {
@@ -71,7 +38,9 @@ impl<'a> Planner<'a> {
                 found => {
                     view.record.keep(view.recorded, record_key(chaincode));
                     // Otherwise, the peers have steps of their own.
-                    if let Some(Err(error)) = found {
+                    if let Some(Err(error)) = found
+                        && !view.peers.iter().any(|it| self.is_outdated(it))
+                    {
                         let reason =
                             format!("cannot read its definition in `{}`: {error}", view.name());
                         self.add(Step::waiting(&chaincode.name, reason));

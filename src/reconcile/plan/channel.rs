@@ -141,6 +141,7 @@ impl<'a> Planner<'a> {
             self.create(view, earlier([is_system_changing]));
             self.join_orderers(view, &lost);
             self.join_peers(view);
+            self.set_goals(view);
             self.find_stale_gateways(view);
             self.config(view, &lost);
             self.migrate(view, earlier([is_migrating]));

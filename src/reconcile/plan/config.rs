@@ -107,9 +107,10 @@ impl<'a> Planner<'a> {
         self.report_changes_of_others(view, &theirs);
 
         let is_migrating = migration::types(comparison).is_some();
-        let (of_consensus, settings): (Vec<_>, Vec<_>) = own.into_iter().partition(|it| {
+        let (mut of_consensus, settings): (Vec<_>, Vec<_>) = own.into_iter().partition(|it| {
             matches!(it.key.part, Part::Consenter(_)) || is_migrating && migration::is_part(it.key)
         });
+        of_consensus.sort_by_key(|it| it.running.or(it.wanted).map(|it| it.fact("address")));
         // An ordering org stays until its consenters have left.
         let (last, settings): (Vec<_>, Vec<_>) = settings.into_iter().partition(|it| {
             let is_org = it.key.part == Part::Group && it.key.group[0] == "Orderer";

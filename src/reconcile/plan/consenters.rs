@@ -47,6 +47,23 @@ impl<'a> Planner<'a> {
         lost
     }
 
+    /// Notes the height that each follower must reach before it becomes a consenter.
+    pub(super) fn set_goals(&self, view: &mut View<'a>) {
+        let known = std::mem::take(&mut view.record.goals);
+        for orderer in &view.orderers {
+            let name = &orderer.key.name;
+            let goal = match self.presence(orderer, view.name()) {
+                Presence::Has(ledger) if ledger.is_passive => {
+                    known.get(name).or(Some(&view.height))
+                }
+                Presence::Unknown => known.get(name),
+                _ => None,
+            };
+            let goal = goal.filter(|_| view.desired.consenters.contains(&orderer.key));
+            view.record.goals.extend(goal.map(|it| (name.clone(), *it)));
+        }
+    }
+
     /// Why a consenter without a ledger may not simply join.
     pub(super) fn wait_to_rejoin(
         &mut self,
@@ -188,7 +205,9 @@ impl<'a> Planner<'a> {
     ) -> Option<Wait> {
         if let Some(node) = node {
             // With a system channel, an orderer gets the blocks only as a consenter.
-            let ledger = self.synced(node, view).filter(|it| it.is_passive);
+            let goal = view.record.goals.get(&node.key.name);
+            let ledger = self.observed.ledger(node, view.name());
+            let ledger = ledger.filter(|it| goal.is_some_and(|goal| it.height >= *goal));
             if !self.is_ready(node) || ledger.is_none() && !self.has_system_channel() {
                 let reason = format!("{}: is fetching the blocks of `{}`", node.key, view.name());
                 return Some(Wait::Network(reason));

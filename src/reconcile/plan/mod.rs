@@ -12,6 +12,7 @@ mod guards;
 mod joins;
 mod migration;
 mod objects;
+mod packages;
 mod restarts;
 #[cfg(test)]
 mod tests;

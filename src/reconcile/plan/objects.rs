@@ -51,7 +51,14 @@ impl<'a> Planner<'a> {
             Object::Deleting => Step::waiting(key, format!("Kubernetes is deleting this {kind}")),
             Object::Rejected(reason) => {
                 let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
-                let help = "correct the setting in values.yaml, or ask the cluster's administrator";
+                let help = match &**kind {
+                    "Namespace" => {
+                        "if the cluster's administrator creates it, write `namespaces: {create: false}` in values.yaml"
+                    }
+                    _ => {
+                        "correct the setting in values.yaml, or get the rights in `fabkube explain troubleshoot`"
+                    }
+                };
                 (self.plan.refusals).push(Problem::new(Code::FK0922, message).help(help));
                 return None;
             }

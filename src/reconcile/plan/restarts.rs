@@ -128,7 +128,7 @@ impl<'a> Planner<'a> {
         };
         let mut step = match channels.is_empty() {
             true => Step::new(action, Effect::Change, "restart", &node.key)
-                .because("it has old settings"),
+                .because("it has old settings or certificates"),
             false => Step::new(
                 action,
                 Effect::Remove,

@@ -149,8 +149,11 @@ impl World {
     }
 
     fn join(&mut self, node: &str, name: &str, from: &Source) {
-        let nodes = self.files.nodes();
-        if nodes.iter().all(|it| self.height(it, name).is_none()) {
+        if self
+            .workloads
+            .keys()
+            .all(|it| self.height(it, name).is_none())
+        {
             self.found(name);
         }
 
@@ -179,7 +182,7 @@ impl World {
             .insert(name.into(), height);
     }
 
-    /// Starts a channel that no node of the files has.
+    /// Starts a channel that no deployed node has.
     fn found(&mut self, name: &str) {
         for volume in self.volumes.values_mut() {
             volume.heights.remove(name);

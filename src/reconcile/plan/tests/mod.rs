@@ -352,3 +352,18 @@ fn peers_restart_before_an_orderer_is_removed() {
     done.dedup();
     assert_eq!(done, ["update", "restart", "remove", "delete"]);
 }
+
+#[test]
+fn a_follower_need_not_have_the_newest_block_of_a_busy_channel() {
+    let mut world = World::default();
+    world.converge();
+    world.files.orderers = 4;
+    for _ in 0..10 {
+        for step in world.plan().ready() {
+            world.execute(&step.action, Consent::Withheld);
+        }
+        world.tick(|| true);
+        world.add_block("one");
+    }
+    assert_eq!(world.channels["one"].config.consenters.len(), 4);
+}

@@ -1,0 +1,40 @@
+//! Installs chaincode packages on peers.
+
+use super::{Planner, earlier};
+use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::reconcile::desired::Node;
+
+impl Planner<'_> {
+    pub(super) fn packages(&mut self) {
+        for peer in self.managed_nodes().filter(|it| !it.packages.is_empty()) {
+            let found = self.observed.nodes.get(&peer.key);
+            let wait = match found.and_then(|it| it.packages.as_ref()) {
+                // A restart can bring the builder that the package needs.
+                Some(Ok(_)) => earlier([self.is_outdated(peer)]),
+                Some(Err(error)) if !self.is_outdated(peer) => {
+                    self.add_for(peer, Step::waiting(&peer.key, error.to_string()));
+                    continue;
+                }
+                None if self.is_new(peer) => Some(Wait::Earlier),
+                _ => continue,
+            };
+            for package in &peer.packages {
+                if self.has_package(peer, package) {
+                    continue;
+                }
+                let action = Action::Install {
+                    node: peer.key.clone(),
+                    package: package.clone(),
+                };
+                let label = package.split(':').next().unwrap_or_default();
+                let step = Step::new(action, Effect::Add, format!("install `{label}`"), &peer.key);
+                self.add_for(peer, step.after(wait.clone()));
+            }
+        }
+    }
+
+    pub(super) fn has_package(&self, peer: &Node, package: &str) -> bool {
+        let found = self.observed.nodes.get(&peer.key);
+        matches!(found.and_then(|it| it.packages.as_ref()), Some(Ok(all)) if all.contains_key(package))
+    }
+}
