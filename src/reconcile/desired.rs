@@ -165,7 +165,7 @@ pub struct Chaincode {
     pub lifecycle: Lifecycle,
     /// The MSP IDs of the orgs whose peers run it.
     pub orgs: Vec<String>,
-    pub servers: Vec<Key>,
+    pub servers: BTreeSet<Key>,
     /// The ID of each org's package, by MSP ID.
     pub packages: BTreeMap<String, String>,
     pub place: Place,

@@ -55,7 +55,7 @@ fn desired() -> Desired {
         definition: definition(),
         lifecycle: Lifecycle::Definition,
         orgs: PEERS.map(String::from).into(),
-        servers: vec![key("server")],
+        servers: [key("server")].into(),
         packages: Default::default(),
         place: Default::default(),
     };
