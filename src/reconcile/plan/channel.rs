@@ -137,6 +137,7 @@ impl<'a> Planner<'a> {
 
             let first = self.plan.steps.len();
             view.record = self.next_record(view);
+            self.check_genesis(view);
             let lost = self.lost_orderers(view);
             self.create(view, earlier([is_system_changing]));
             self.join_orderers(view, &lost);

@@ -1,7 +1,7 @@
 //! Which nodes join and leave channels, and with which block.
 
 use super::{Planner, Presence, View, earlier};
-use crate::channel::Comparison;
+use crate::channel::{Comparison, Part};
 use crate::diag::{Code, Problem};
 use crate::network::{Beginning, JoinBy, Role};
 use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
@@ -39,6 +39,41 @@ impl<'a> Planner<'a> {
         if !step.signers.is_empty() {
             let starting = view.orderers.iter().map(|it| !self.is_ready(it));
             self.add(step.after(wait).after(earlier(starting)));
+        }
+    }
+
+    /// A channel that starts again, for example after `destroy --delete-volumes`, has the consenters
+    /// of its genesis block.
+    pub(super) fn check_genesis(&mut self, view: &View<'a>) {
+        let genesis = view
+            .desired
+            .genesis
+            .as_ref()
+            .filter(|_| view.is_new && view.desired.others.is_empty());
+        let Some(comparison) = genesis.and_then(|it| it.comparison.as_ref()) else {
+            return;
+        };
+        let consenters = comparison
+            .running
+            .keys()
+            .filter(|it| matches!(it.part, Part::Consenter(_)));
+        let staying = consenters
+            .filter(|it| comparison.wanted.contains_key(it))
+            .count();
+        if comparison
+            .membership
+            .quorum()
+            .is_some_and(|needed| staying < needed)
+        {
+            let name = view.name();
+            let message = format!(
+                "`{name}` cannot start: your files no longer have the orderers in its genesis block"
+            );
+            let help = format!(
+                "to start it with a new ledger, run `fabkube channel genesis --replace --channel {name}`"
+            );
+            let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
+            self.plan.refusals.push(problem.help(help));
         }
     }
 

@@ -170,7 +170,7 @@ fn changes_are_described_in_words() {
             new: "7s".into(),
         },
     };
-    assert_eq!(update.changes[2], timeout);
+    assert_eq!(update.changes[1], timeout);
     let update = ConfigUpdate::decode(update.bytes.as_slice()).unwrap();
     assert_eq!(update.channel_id, "mychannel");
     let orderer = &update.write_set.unwrap().groups["Orderer"];

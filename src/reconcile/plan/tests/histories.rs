@@ -164,6 +164,10 @@ impl History {
         for problem in problems {
             let is_true = match problem.code {
                 Code::FK0926 => world.channels["one"].config.batch_size >= 100,
+                Code::FK0927 if problem.message.contains("genesis") => world
+                    .blocks
+                    .values()
+                    .any(|it| it.consenters.len() > world.files.orderers),
                 Code::FK0927 => has_lost_quorum,
                 _ => false,
             };

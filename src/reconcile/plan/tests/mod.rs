@@ -367,3 +367,11 @@ fn a_follower_need_not_have_the_newest_block_of_a_busy_channel() {
     }
     assert_eq!(world.channels["one"].config.consenters.len(), 4);
 }
+
+#[test]
+fn a_channel_cannot_start_without_the_orderers_of_its_genesis_block() {
+    let mut world = World::default();
+    world.plan();
+    world.files.orderers = 1;
+    assert_eq!(world.plan().refusals[0].code, Code::FK0927);
+}
