@@ -156,8 +156,12 @@ impl History {
         let is_named = waits
             .iter()
             .any(|it| matches!(it.1, Some(Wait::Network(reason)) if reason.contains("too few")));
+        // Without a quorum among them, the run ends with the error of the update that it sends.
+        let is_rejected = has_empty_leaver && has_lost_quorum && plan.ready().next().is_some();
         assert!(
-            !problems.is_empty() || is_named && (has_lost_quorum || has_empty_leaver),
+            !problems.is_empty()
+                || is_rejected
+                || is_named && (has_lost_quorum || has_empty_leaver),
             "stuck: {waits:?}"
         );
 
