@@ -65,8 +65,6 @@ pub enum Holder {
     /// A CA of an org of this kind.
     Authority(OrgKind),
     Node(Role),
-    /// Channels know it by its certificate.
-    ListedAdmin,
     User,
     FabricCa,
     Chaincode,
@@ -285,10 +283,8 @@ impl<'a> Renewal<'a> {
             Usage::Identity => admincerts(job.org, job.found, job.old),
             Usage::Tls => Vec::new(),
         };
-        let listed = layout::org_msp(job.org).join("admincerts");
         let holder = match job.member {
             Member::Node(node) => Holder::Node(node.role),
-            Member::User(_) if admincerts.contains(&listed) => Holder::ListedAdmin,
             Member::User(_) => Holder::User,
             Member::FabricCa(_) => Holder::FabricCa,
             Member::Chaincode(_) => Holder::Chaincode,

@@ -190,7 +190,7 @@ pub(super) fn define_by_node_ous(
         admincerts: 0,
         gained: Vec::new(),
         lost: Vec::new(),
-        holder: Holder::ListedAdmin,
+        holder: Holder::User,
     })
 }
 
