@@ -95,6 +95,11 @@ impl Org {
             .any(|known| known.eq_ignore_ascii_case(name))
     }
 
+    /// Whether `--org` selects this org: by a name of [`Self::is_called`], or by [`Self::name`], in any case.
+    pub fn is_selected_by(&self, name: &str) -> bool {
+        self.is_called(name) || self.name.eq_ignore_ascii_case(name)
+    }
+
     /// Its folder in cryptogen's tree: `peerOrganizations/<domain>`.
     pub fn dir(&self) -> PathBuf {
         self.kind.dir(&self.domain)

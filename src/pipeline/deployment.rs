@@ -162,14 +162,13 @@ fn only_org<'n>(
     problems: &mut Problems,
 ) -> Result<&'n Org, Stop> {
     let mut orgs = network.orgs.iter();
-    orgs.find(|it| it.is_called(name) || it.name.eq_ignore_ascii_case(name))
-        .ok_or_else(|| {
-            let known = Vec::from_iter(network.orgs.iter().map(|it| &*it.short_name));
-            let problem = Problem::new(Code::FK0601, format!("unknown organization `{name}`"));
-            let help = names_or("use `--org` with one of", &known, "remove `--org`");
-            problems.push(problem.at(&Place::option("--org")).help(help));
-            Stop::Reported
-        })
+    orgs.find(|it| it.is_selected_by(name)).ok_or_else(|| {
+        let known = Vec::from_iter(network.orgs.iter().map(|it| &*it.short_name));
+        let problem = Problem::new(Code::FK0601, format!("unknown organization `{name}`"));
+        let help = names_or("use `--org` with one of", &known, "remove `--org`");
+        problems.push(problem.at(&Place::option("--org")).help(help));
+        Stop::Reported
+    })
 }
 
 /// The configuration of each channel in the files.

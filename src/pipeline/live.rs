@@ -125,10 +125,7 @@ impl WantedCaller<'_> {
         let running = self.running(network, channel);
         members.sort_by_key(|org| (!running.contains(&org.id), org.kind != OrgKind::Peer));
 
-        let is_meant = |org: &&Org| {
-            self.org
-                .is_none_or(|name| org.is_called(name) || org.name.eq_ignore_ascii_case(name))
-        };
+        let is_meant = |org: &&Org| self.org.is_none_or(|name| org.is_selected_by(name));
         let meant = Vec::from_iter(members.iter().copied().filter(is_meant));
         if meant.is_empty() {
             let name = self
