@@ -63,7 +63,7 @@ pub enum Origin {
     Channel,
     /// Both have changed.
     Both,
-    /// There is no record of the value.
+    /// The record does not have this value.
     Unknown,
 }
 

@@ -74,7 +74,7 @@ impl<'a> Planner<'a> {
             match steps.last_mut() {
                 _ if hazards.is_empty() => {}
                 Some(last) => last.destructive = Some(hazards.join("; ")),
-                // Without a step, there is no consent that the record could note.
+                // No step asks for `--allow-destructive`, so the hazards are not confirmed.
                 None => is_unconfirmed = true,
             }
 
