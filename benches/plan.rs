@@ -55,10 +55,7 @@ fn desired(orgs: u32) -> Desired {
         org: None,
         progress: &Silent,
     };
-    pipeline::deployment(options, problems)
-        .unwrap()
-        .deployment
-        .desired
+    pipeline::deployment(options, problems).unwrap().desired
 }
 
 fn outdated(desired: &Desired) -> Observed {

@@ -9,6 +9,7 @@ use crate::diag::{Severity, Stop};
 use crate::live::{Caller, Failure, Live};
 use crate::network::Network;
 use crate::pipeline::{self, SelectedCaller, WantedCaller};
+use crate::reconcile::Desired;
 use crate::reconcile::status::Commands;
 use anyhow::anyhow;
 use fabric_client::Error;
@@ -108,7 +109,9 @@ impl CallerArgs {
         })?;
 
         self.cluster.run(project, async |cluster| {
-            let live = Live::new(network, wallets, cluster).into();
+            let desired = Desired::new(&network, &wallets);
+            let org = desired.orgs[org.index()].name.clone();
+            let live = Live::new(desired, wallets, cluster).into();
             command(Caller {
                 live,
                 org,

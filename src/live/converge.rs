@@ -128,7 +128,7 @@ impl Run<'_> {
             }
         }
 
-        let namespaces = self.deployment.desired.managed_namespaces();
+        let namespaces = self.live.desired.managed_namespaces();
         let work = async {
             let mut memory = Memory::default();
             let ending = timeout_at(until, self.rounds(&mut memory)).await;
@@ -152,7 +152,7 @@ impl Run<'_> {
                 observed => observed?,
             };
             seen = Instant::now();
-            let plan = plan(&self.deployment.desired, &observed);
+            let plan = plan(&self.live.desired, &observed);
             if plan.is_empty() && is_fresh {
                 return Ok(Ending::Done);
             }
@@ -226,7 +226,7 @@ impl Run<'_> {
 
     /// Reports pods that cannot run, and returns those for which waiting no longer helps.
     fn check_pods(&self, observed: &Observed, memory: &mut Memory) -> Vec<Finding> {
-        let desired = &self.deployment.desired;
+        let desired = &self.live.desired;
         memory.findings =
             Status::new(desired, observed, self.commands, OffsetDateTime::now_utc()).problems;
         let managed = desired

@@ -4,8 +4,9 @@ use super::Live;
 use super::observe::{self, inventory::namespaces};
 use crate::cluster::{Error, concurrently};
 use crate::diag::Problem;
+use crate::network::Namespace;
 use crate::reconcile::desired::ObjectKey;
-use crate::reconcile::{Desired, other_network};
+use crate::reconcile::other_network;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -27,16 +28,21 @@ pub struct Teardown {
 }
 
 impl Live {
-    /// Finds the objects of a network, or why the cluster has another one.
-    pub async fn teardown(&self, desired: &Desired) -> Result<Result<Teardown, Problem>, Error> {
-        let mut observed = observe::objects(self, desired).await?;
-        observed.inventory = self.inventory(desired).await?;
+    /// Finds the objects of a network, or why the cluster has another one. `rendered` also has the
+    /// namespaces without workloads.
+    pub async fn teardown(
+        &self,
+        rendered: &[Namespace],
+    ) -> Result<Result<Teardown, Problem>, Error> {
+        let desired = &self.desired;
+        let mut observed = observe::objects(self).await?;
+        observed.inventory = self.inventory().await?;
         if let Some(refusal) = other_network(desired, &observed) {
             return Ok(Err(refusal));
         }
 
         let mut all = namespaces(desired, &observed.inventory);
-        all.extend(self.network.namespaces.iter().map(|it| &*it.name));
+        all.extend(rendered.iter().map(|it| &*it.name));
         let objects = self.cluster.all_objects(&desired.name, &all).await?;
         let workloads = objects
             .iter()
@@ -81,7 +87,7 @@ impl Live {
         timeout: Duration,
         on_wait: impl Fn(&str),
     ) -> Result<(), Error> {
-        let (cluster, network) = (&self.cluster, &self.network.name);
+        let (cluster, network) = (&self.cluster, &self.desired.name);
         let namespaces = BTreeSet::from_iter(teardown.namespaces.iter().map(String::as_str));
         let delete = async |objects: &[ObjectKey]| {
             let deletions = objects.iter().map(|it| cluster.delete(it));

@@ -2,7 +2,8 @@
 
 use super::Live;
 use crate::crypto::Credentials;
-use crate::network::{Node, OrgId, Role};
+use crate::network::Role;
+use crate::reconcile::desired::Node;
 use fabric_client::proto::common::Block;
 use fabric_client::{Blocks, Error, Peer, Position};
 use futures_util::StreamExt;
@@ -31,7 +32,7 @@ pub struct Failure {
 /// Adds the node to its errors.
 pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
     |error| Failure {
-        node: node.name.clone(),
+        node: node.key.name.clone(),
         error,
     }
 }
@@ -39,7 +40,8 @@ pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
 /// A user in a channel.
 pub struct Caller {
     pub live: Rc<Live>,
-    pub org: OrgId,
+    /// See [`crate::reconcile::desired::Org::name`].
+    pub org: String,
     pub user: Arc<Credentials>,
     pub channel: String,
 }
@@ -56,7 +58,11 @@ pub(super) struct Source<'a> {
 impl Live {
     /// The genesis block of a channel, from the first orderer that has it.
     pub async fn genesis_block(&self, channel: &str) -> Option<Vec<u8>> {
-        let orderers = self.network.nodes().filter(|it| it.role == Role::Orderer);
+        let orderers = self
+            .desired
+            .nodes
+            .iter()
+            .filter(|it| it.role == Role::Orderer);
         for orderer in orderers.filter_map(|it| self.own_orderer(it).ok()) {
             if let Ok(block) = orderer.blocks(channel).get(Position::Number(0)).await {
                 return Some(block.to_bytes());
@@ -131,15 +137,13 @@ impl Caller {
     /// The org's node with the highest ledger, among those that answer promptly and have the
     /// `needed` block. A peer that has started from a snapshot lacks older blocks.
     pub(super) async fn source(&self, needed: Option<Position>) -> Result<Source<'_>, Failure> {
-        let org = self.live.network.org(self.org);
-        let answers = org
-            .nodes
-            .iter()
+        let answers = (self.live.desired.nodes.iter())
+            .filter(|node| node.org == self.org)
             .map(|node| async move { self.ask(node, needed).await.map_err(at(node)) });
         let mut answers = FuturesUnordered::from_iter(answers);
 
         let mut failure = Failure {
-            node: org.short_name.clone(),
+            node: self.org.clone(),
             error: Error::NotFound("it has no nodes".to_owned()),
         };
         let mut best = loop {

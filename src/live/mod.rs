@@ -14,12 +14,12 @@ pub use ledger::{Caller, Failure};
 pub use observe::observe;
 pub use transactions::Outcome;
 
-use crate::chaincode::Package;
 use crate::channel::Wanted;
 use crate::cluster::{Cluster, DEADLINE, Manifests};
 use crate::crypto::{Credentials, SigningIdentity, Wallet};
-use crate::network::{self, Listener, Network, Node, NodeId, OrgId};
+use crate::network::Listener;
 use crate::reconcile::Desired;
+use crate::reconcile::desired::{Key, Node, Org, Security};
 use fabric_client::{Endpoint, Error, Orderer, Peer, Result, Tls};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -28,11 +28,11 @@ use time::OffsetDateTime;
 
 /// A network, and all that is needed to reach its nodes.
 pub struct Live {
-    pub network: Network,
+    pub desired: Desired,
     /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
-    sessions: RefCell<BTreeMap<NodeId, Session>>,
+    sessions: RefCell<BTreeMap<Key, Session>>,
 }
 
 /// The connection to a node, and its answers that only change when it restarts.
@@ -48,9 +48,8 @@ struct Session {
     genesis: BTreeMap<String, Option<Vec<u8>>>,
 }
 
-/// What the files say, with everything that actions send to the cluster and to nodes.
+/// Everything that actions send to the cluster and to nodes.
 pub struct Deployment {
-    pub desired: Desired,
     pub manifests: Manifests,
     /// By channel.
     pub configs: BTreeMap<String, Wanted>,
@@ -59,14 +58,14 @@ pub struct Deployment {
     /// Those who sign updates of channels, with each certificate by which a channel may know them.
     pub administrators: Vec<SigningIdentity>,
     /// By ID.
-    pub packages: BTreeMap<String, Package>,
+    pub packages: BTreeMap<String, Vec<u8>>,
 }
 
 impl Live {
     /// Does not connect yet.
-    pub fn new(network: Network, wallets: Vec<Wallet>, cluster: Cluster) -> Self {
+    pub fn new(desired: Desired, wallets: Vec<Wallet>, cluster: Cluster) -> Self {
         Self {
-            network,
+            desired,
             wallets,
             cluster,
             sessions: RefCell::default(),
@@ -74,12 +73,17 @@ impl Live {
     }
 
     fn session<T>(&self, node: &Node, with: impl FnOnce(&mut Session) -> T) -> T {
-        with(self.sessions.borrow_mut().entry(node.id).or_default())
+        with(
+            self.sessions
+                .borrow_mut()
+                .entry(node.key.clone())
+                .or_default(),
+        )
     }
 
     /// A peer as its administrator, on one connection for all calls.
     fn own_peer(&self, node: &Node) -> Result<Peer> {
-        let admin = self.admin(node.id.org()).map_err(Error::Credentials)?;
+        let admin = self.admin(&node.org).map_err(Error::Credentials)?;
         self.session(node, |session| match &session.peer {
             Some(peer) => Ok(peer.clone()),
             None => Ok(session.peer.insert(self.peer(node, admin)?).clone()),
@@ -88,21 +92,24 @@ impl Live {
 
     /// The same for an orderer.
     fn own_orderer(&self, node: &Node) -> Result<Orderer> {
-        let admin = self.admin(node.id.org()).map_err(Error::Credentials)?;
+        let admin = self.admin(&node.org).map_err(Error::Credentials)?;
         self.session(node, |session| match &session.orderer {
             Some(orderer) => Ok(orderer.clone()),
             None => Ok(session.orderer.insert(self.orderer(node, admin)?).clone()),
         })
     }
 
+    fn org(&self, name: &str) -> std::result::Result<(&Org, &Wallet), String> {
+        let mut all = self.desired.orgs.iter().zip(&self.wallets);
+        all.find(|it| it.0.name == name)
+            .ok_or_else(|| format!("unknown organization `{name}`"))
+    }
+
     /// The administrator of an org, or why nodes would not accept one.
-    fn admin(&self, org: OrgId) -> std::result::Result<&Arc<Credentials>, String> {
-        let name = self
-            .network
-            .org(org)
-            .admin()
-            .map_or("", |it| &it.common_name);
-        match self.wallets[org.index()].users.get(name) {
+    fn admin(&self, org: &str) -> std::result::Result<&Arc<Credentials>, String> {
+        let (org, wallet) = self.org(org)?;
+        let name = &org.admin;
+        match wallet.users.get(name) {
             None => Err(format!("the private key of `{name}` was not found")),
             Some(admin) if admin.certificate.not_after < OffsetDateTime::now_utc() => {
                 Err(format!("the certificate of `{name}` has expired"))
@@ -132,33 +139,21 @@ impl Live {
         listener: Listener,
         user: Option<&Arc<Credentials>>,
     ) -> Result<Endpoint> {
-        let port = node.ports.iter().find(|port| port.name == listener);
+        let port = node.ports.iter().find(|port| port.listener == listener);
         let port = port
             .ok_or_else(|| Error::Unsupported(format!("it has no port `{}`", listener.as_str())))?;
-        let (has_tls, user) = match listener {
-            // With a separate CA for clients, the node refuses the certificates of its own org.
-            Listener::Operations => (
-                node.operations.tls.is_some(),
-                user.filter(|_| node.operations.client_secret().is_none()),
-            ),
-            // Orderers require a client certificate here, even in a network without TLS.
-            Listener::Admin => (true, user),
-            _ => (self.network.tls == network::Tls::On, user),
+        let roots = &self.org(&node.org).map_err(Error::Credentials)?.1.tls_roots;
+        let tls = match port.security {
+            Security::Plain => None,
+            Security::Tls => Some(Tls::new(roots, None)?),
+            Security::MutualTls => Some(Tls::new(roots, user.and_then(|it| it.tls()))?),
         };
-
-        let roots = &self.wallets[node.id.org().index()].tls_roots;
+        let Key { namespace, name } = node.pod();
         Ok(Endpoint {
-            dialer: self.cluster.forward(&node.namespace, pod(node), port.port),
+            dialer: self.cluster.forward(&namespace, name, port.of_pod),
             host: node.host.clone(),
-            tls: has_tls
-                .then(|| Tls::new(roots, user.and_then(|it| it.tls())))
-                .transpose()?,
+            tls,
             timeout: DEADLINE,
         })
     }
-}
-
-/// The only pod of a node's StatefulSet.
-fn pod(node: &Node) -> String {
-    format!("{}-0", node.name)
 }

@@ -1,8 +1,8 @@
 //! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
 
 use super::ledger::{Caller, Failure, PAUSE, Source, at};
-use crate::network::{Node, Role};
-use crate::reconcile::desired::joins;
+use crate::network::Role;
+use crate::reconcile::desired::Node;
 use fabric_client::{
     Commit, Endorsed, EndorserGroup, Error, Invocation, Peer, Proposal, Transaction,
 };
@@ -208,7 +208,7 @@ impl Caller {
         proposal: &Proposal,
     ) -> Result<Vec<Endorsed>, Failure> {
         let mut unused = self.nodes(Role::Peer);
-        unused.sort_by_key(|node| node.id != gateway.node.id);
+        unused.sort_by_key(|node| node.key != gateway.node.key);
         let mut answers = Vec::new();
         for group in layout.iter().flat_map(|it| (0..it.needed).map(move |_| it)) {
             let reason = "peers of other companies must endorse, and fabkube reaches them only through the gateway of Fabric 2.4 or later";
@@ -255,12 +255,8 @@ impl Caller {
 
     /// The project's nodes in the channel.
     fn nodes(&self, role: Role) -> Vec<&Node> {
-        let network = &self.live.network;
-        let channel = network.channel(&self.channel);
-        let is_member = |node: &Node| channel.is_none_or(|it| joins(network, node.id.org(), it));
-        network
-            .nodes()
-            .filter(|node| node.role == role && is_member(node))
+        (self.live.desired.nodes.iter())
+            .filter(|node| node.role == role && node.channels.contains(&self.channel))
             .collect()
     }
 }

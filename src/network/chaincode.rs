@@ -41,12 +41,6 @@ impl Chaincode {
                 .filter(is_its)
                 .any(Channel::takes_definitions)
     }
-
-    /// The arguments of its `Init`, as a call has them.
-    pub fn init_call(&self) -> Vec<Vec<u8>> {
-        let arguments = self.init_arguments.iter();
-        arguments.map(|it| it.clone().into_bytes()).collect()
-    }
 }
 
 /// How a chaincode gets into a channel.

@@ -1,7 +1,7 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
 use super::{Founding, Generated, RunOptions, generate, objects};
-use crate::chaincode::{self, Package};
+use crate::chaincode;
 use crate::channel::{self, Current, Encoding, Extent, Hosts, Signable, Wanted};
 use crate::cluster::Manifests;
 use crate::crypto::{self, Wallet};
@@ -62,6 +62,7 @@ pub struct Prepared {
     pub generated: Generated,
     /// The keys on disk, in the order of the network's orgs.
     pub wallets: Vec<Wallet>,
+    pub desired: Desired,
     pub deployment: Deployment,
 }
 
@@ -104,13 +105,14 @@ fn prepare(
         .transpose()?;
 
     let mut desired = Desired::new(network, &wallets);
-    desired.only_org = only.map(|it| it.name.clone());
+    desired.only_org = only.map(|it| desired.orgs[it.id.index()].name.clone());
     // A new org gets its keys before anything is signed.
     let signs = |(org, wallet): &(&Org, &Wallet)| {
         let has_admin = org
             .admin()
             .is_some_and(|it| wallet.users.contains_key(&it.common_name));
-        desired.manages(&org.name) && (has_admin || wallet.authorities.is_empty())
+        desired.manages(&desired.orgs[org.id.index()].name)
+            && (has_admin || wallet.authorities.is_empty())
     };
     let signers = network.orgs.iter().zip(&wallets).filter(signs);
     desired.signers = signers.map(|it| it.0.msp_id.clone()).collect();
@@ -145,13 +147,13 @@ fn prepare(
         beginnings: beginnings(&generated, &configs, &mut desired, problems)?,
         packages: packages(&generated, &mut desired, problems)?,
         administrators: crypto::administrators(network, &options.project.crypto_store(), problems)?,
-        desired,
         manifests,
         configs,
     };
     Ok(Prepared {
         generated,
         wallets,
+        desired,
         deployment,
     })
 }
@@ -234,7 +236,7 @@ fn packages(
     generated: &Generated,
     desired: &mut Desired,
     problems: &mut Problems,
-) -> Result<BTreeMap<String, Package>, Stop> {
+) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
     let network = &generated.network;
     let mut all = BTreeMap::new();
     for chaincode in network
@@ -248,7 +250,8 @@ fn packages(
                 continue;
             };
             let org = network.org(install.org);
-            for peer in desired.nodes.iter_mut().filter(|it| it.org == org.name) {
+            let name = &desired.orgs[org.id.index()].name;
+            for peer in desired.nodes.iter_mut().filter(|it| it.org == *name) {
                 peer.packages.push(package.id.clone());
             }
             for defined in desired
@@ -263,7 +266,7 @@ fn packages(
                         .insert(org.msp_id.clone(), package.id.clone());
                 }
             }
-            all.insert(package.id.clone(), package);
+            all.insert(package.id, package.bytes);
         }
     }
     problems.stop_on_errors()?;

@@ -3,8 +3,9 @@
 use super::deployment::spec;
 use crate::channel::config::policy::{application_policy, endorsement};
 use crate::channel::inspect::summary::digest;
-use crate::network::{Chaincode, ChaincodeChannel, Collection, Content, Endorsement, Language};
+use crate::network::{Chaincode, ChaincodeChannel, Collection, Endorsement, Language};
 use fabric_client::Instantiation;
+use fabric_client::proto::peer::{ApplicationPolicy, ChaincodeId};
 use fabric_client::proto::rpc::lifecycle::{
     CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
     StaticCollectionConfig,
@@ -47,20 +48,21 @@ pub fn definition_digest(definition: &Definition) -> String {
     digest(&content.encode_to_vec())
 }
 
-/// The call of Fabric 1.4 that starts a chaincode in a channel.
-pub fn instantiation(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Instantiation {
-    let definition = definition(chaincode, channel);
-    let language = chaincode.installs.iter().find_map(|it| match it.content {
-        Content::Source { language, .. } => Some(language),
-        Content::Service { .. } | Content::Job { .. } => None,
-    });
-    let mut spec = spec(
-        chaincode,
-        language.unwrap_or(Language::Golang),
-        String::new(),
-    );
-    spec.input.get_or_insert_default().args = chaincode.init_call();
-    let policy = application_policy(channel.endorsement.as_ref()).signature_policy;
+/// The call of Fabric 1.4 that starts a chaincode in a channel, with the `arguments` of `Init`.
+pub fn instantiation(
+    definition: Definition,
+    language: Option<Language>,
+    arguments: Vec<Vec<u8>>,
+) -> Instantiation {
+    let id = ChaincodeId {
+        path: String::new(),
+        name: definition.name,
+        version: definition.version,
+    };
+    let mut spec = spec(id, language.unwrap_or(Language::Golang));
+    spec.input.get_or_insert_default().args = arguments;
+    let policy = ApplicationPolicy::decode(&*definition.validation_parameter);
+    let policy = policy.unwrap_or_default().signature_policy;
     Instantiation {
         spec,
         policy: policy.unwrap_or_default(),

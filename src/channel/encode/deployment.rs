@@ -14,20 +14,20 @@ pub fn deployment(
     import_path: String,
     code: Vec<u8>,
 ) -> Vec<u8> {
+    let id = ChaincodeId {
+        path: import_path,
+        name: chaincode.name.clone(),
+        version: chaincode.version.clone(),
+    };
     ChaincodeDeploymentSpec {
-        chaincode_spec: Some(spec(chaincode, language, import_path)),
+        chaincode_spec: Some(spec(id, language)),
         code_package: code,
     }
     .encode_to_vec()
 }
 
 /// The description of a chaincode, without arguments.
-pub(super) fn spec(chaincode: &Chaincode, language: Language, path: String) -> ChaincodeSpec {
-    let id = ChaincodeId {
-        path,
-        name: chaincode.name.clone(),
-        version: chaincode.version.clone(),
-    };
+pub(super) fn spec(id: ChaincodeId, language: Language) -> ChaincodeSpec {
     ChaincodeSpec {
         r#type: number(language),
         chaincode_id: Some(id),

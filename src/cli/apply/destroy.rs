@@ -29,11 +29,11 @@ impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load(args)?;
         let desired = Desired::new(&network, &wallets);
-        let name = &desired.name;
+        let name = &network.name;
         self.cluster.run(args, async |cluster| {
             report::line(&text::heading(&desired, &cluster.context));
-            let live = Live::new(network, wallets, cluster);
-            let teardown = live.teardown(&desired).await?.map_err(|it| refuse(args, &[it]))?;
+            let live = Live::new(desired, wallets, cluster);
+            let teardown = live.teardown(&network.namespaces).await?.map_err(|it| refuse(args, &[it]))?;
             let objects = count(teardown.objects.len(), "object");
             let claims = count(teardown.claims.len(), "volume");
 

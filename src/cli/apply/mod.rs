@@ -15,6 +15,7 @@ use crate::cluster::Cluster;
 use crate::diag::{Code, Problem, Problems, Severity, Stop, count, first};
 use crate::live::{Consent, Deployment, Ending, Live, Run};
 use crate::lock::LockFile;
+use crate::network::Network;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Prepared};
 use crate::project::Project;
 use crate::reconcile::action::{Action, Wait};
@@ -63,6 +64,7 @@ pub struct Args {
 
 /// The files, and access to their network.
 struct Target {
+    network: Network,
     live: Rc<Live>,
     deployment: Deployment,
     /// Whether keys or blocks exist only in memory.
@@ -102,23 +104,25 @@ impl Target {
         let Prepared {
             generated,
             wallets,
+            desired,
             deployment,
         } = prepared;
         Self {
             is_rehearsed: !generated.material.made().is_empty()
                 || !generated.artifacts.made().is_empty(),
-            live: Rc::new(Live::new(generated.network, wallets, cluster)),
+            network: generated.network,
+            live: Rc::new(Live::new(desired, wallets, cluster)),
             deployment,
         }
     }
 
     async fn plan(&self) -> anyhow::Result<Plan> {
         let observed = self.live.survey(&self.deployment).await?;
-        Ok(reconcile::plan(&self.deployment.desired, &observed))
+        Ok(reconcile::plan(&self.live.desired, &observed))
     }
 
     fn heading(&self) -> String {
-        text::heading(&self.deployment.desired, &self.live.cluster.context)
+        text::heading(&self.live.desired, &self.live.cluster.context)
     }
 }
 
@@ -156,7 +160,7 @@ impl Args {
                 consent = self.confirm(&target, &plan, args)?;
             }
 
-            for channel in pipeline::unsaved_blocks(project, &target.live.network)? {
+            for channel in pipeline::unsaved_blocks(project, &target.network)? {
                 if let Some(block) = target.live.genesis_block(&channel).await {
                     pipeline::save_block(project, &channel, &block)?;
                 }
@@ -169,7 +173,7 @@ impl Args {
                 .unwrap_or_default();
             report::line(&format!(
                 "{part}the network `{}` equals your files",
-                target.live.network.name
+                target.network.name
             ));
             Ok(())
         })

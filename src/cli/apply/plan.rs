@@ -61,7 +61,7 @@ impl Args {
 }
 
 fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
-    let desired = &target.deployment.desired;
+    let desired = &target.live.desired;
     let problem =
         |it: &Problem| json!({"code": it.code.to_string(), "message": it.message, "help": it.help});
     json!({

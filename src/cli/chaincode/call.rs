@@ -138,7 +138,8 @@ impl Call {
 
     /// Runs only after a failed call, because a channel can have chaincodes that the files lack.
     fn check_name(&self, caller: &Caller, problems: &mut Problems) -> Result<(), Stop> {
-        let mut known = Vec::from_iter(caller.live.network.chaincodes.iter().map(|it| &*it.name));
+        let mut known = Vec::from_iter(caller.live.desired.chaincodes().map(|it| &*it.name));
+        known.sort();
         known.dedup();
         if !known.contains(&&*self.name) {
             let message = format!("unknown chaincode `{}` in `{}`", self.name, caller.channel);

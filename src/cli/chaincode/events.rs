@@ -26,9 +26,8 @@ impl Events {
             let first = self.from.unwrap_or(caller.height().await?);
             if !caller
                 .live
-                .network
-                .chaincodes
-                .iter()
+                .desired
+                .chaincodes()
                 .any(|it| it.name == self.name)
             {
                 report::line(&format!("note: `{}` is not in network.yaml", self.name));

@@ -46,7 +46,7 @@ impl Fetch {
                 return Ok(());
             }
 
-            let version = Some(caller.live.network.fabric_version);
+            let version = Some(caller.live.desired.version);
             let inspection = project.reported(|problems| {
                 Inspection::from_bytes(
                     &block.to_bytes(),

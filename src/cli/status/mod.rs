@@ -51,7 +51,6 @@ enum Format {
 /// Computes the status of one network, as often as needed.
 struct Monitor {
     live: Live,
-    desired: Desired,
     commands: Commands,
     format: Format,
 }
@@ -61,8 +60,7 @@ impl Args {
         let (network, wallets) = live_args::load(project)?;
         self.cluster.run(project, async |cluster| {
             let monitor = Monitor {
-                desired: Desired::new(&network, &wallets),
-                live: Live::new(network, wallets, cluster),
+                live: Live::new(Desired::new(&network, &wallets), wallets, cluster),
                 commands: self.cluster.commands(project),
                 format: self.output,
             };
@@ -91,9 +89,9 @@ impl Args {
 
 impl Monitor {
     async fn status(&self) -> Result<Status, cluster::Error> {
-        let observed = live::observe(&self.live, &self.desired).await?;
+        let observed = live::observe(&self.live).await?;
         Ok(Status::new(
-            &self.desired,
+            &self.live.desired,
             &observed,
             &self.commands,
             OffsetDateTime::now_utc(),

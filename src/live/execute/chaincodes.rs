@@ -5,8 +5,8 @@ use crate::channel;
 use crate::cluster::concurrently;
 use crate::live::Caller;
 use crate::live::ledger::{Failure, at};
-use crate::network::Node;
 use crate::reconcile::action::Call;
+use crate::reconcile::desired::Node;
 use fabric_client::proto::rpc::lifecycle::Definition;
 use fabric_client::{Commit, Invocation, Peer, ValidationCode};
 use std::time::Duration;
@@ -22,9 +22,9 @@ impl Executor<'_> {
         let package = self.deployment.packages.get(id);
         let package = package.ok_or_else(|| Error::Outdated(format!("unknown package `{id}`")))?;
         let peer = self.peer(node, BUILD)?;
-        match self.deployment.desired.version.features().lifecycle {
-            true => done(node, peer.install(package.bytes.clone()).await)?,
-            false => done(node, peer.install_legacy(&package.bytes).await)?,
+        match self.live.desired.version.features().lifecycle {
+            true => done(node, peer.install(package.clone()).await)?,
+            false => done(node, peer.install_legacy(package).await)?,
         }
         Ok(())
     }
@@ -36,34 +36,29 @@ impl Executor<'_> {
         definition: &Definition,
         endorsers: &[&Node],
     ) -> Result<(), Error> {
-        let mut all = self.live.network.chaincodes.iter();
-        let chaincode =
-            all.rfind(|it| it.name == definition.name && it.version == definition.version);
-        let of = chaincode.and_then(|it| it.channels.iter().find(|it| it.name == channel));
-        let (Some(chaincode), Some(of), Some(&first)) = (chaincode, of, endorsers.first()) else {
+        let channels = self.live.desired.channels.iter();
+        let mut all = (channels.filter(|it| it.name == channel)).flat_map(|it| &it.chaincodes);
+        let chaincode = all.find(|it| it.name == definition.name);
+        let (Some(chaincode), Some(&first)) = (chaincode, endorsers.first()) else {
             return Err(Error::Outdated(format!(
                 "no peer runs `{}`",
                 definition.name
             )));
         };
         let admin = self.admin(first)?;
+        let arguments = || Vec::from_iter(chaincode.init_arguments.iter().cloned().map(Vec::from));
+        let legacy = || channel::instantiation(definition.clone(), chaincode.language, arguments());
 
         let (invocation, timeout) = match call {
             Call::Approve => (Invocation::approve(channel, definition), CALL),
             Call::Commit | Call::CommitWithOthers => {
                 (Invocation::commit(channel, definition), CALL)
             }
-            Call::Instantiate => (
-                Invocation::instantiate(channel, &channel::instantiation(chaincode, of)),
-                BUILD,
-            ),
-            Call::Upgrade => (
-                Invocation::upgrade(channel, &channel::instantiation(chaincode, of)),
-                BUILD,
-            ),
+            Call::Instantiate => (Invocation::instantiate(channel, &legacy()), BUILD),
+            Call::Upgrade => (Invocation::upgrade(channel, &legacy()), BUILD),
             Call::Init => {
                 let init = Invocation {
-                    arguments: chaincode.init_call(),
+                    arguments: arguments(),
                     is_init: true,
                     ..Invocation::new(channel, &chaincode.name, &[])
                 };
@@ -73,7 +68,7 @@ impl Executor<'_> {
         if matches!(call, Call::Init | Call::CommitWithOthers) {
             let caller = Caller {
                 live: self.live.clone(),
-                org: first.id.org(),
+                org: first.org.clone(),
                 user: admin.clone(),
                 channel: channel.to_owned(),
             };

@@ -5,8 +5,9 @@ use crate::channel::{Current, Edit};
 use crate::cluster::DEADLINE;
 use crate::diag::Problems;
 use crate::live::ledger::{Failure, at};
-use crate::network::{Beginning, Listener, Node, Role};
+use crate::network::{Beginning, Listener, Role};
 use crate::reconcile::action::Source;
+use crate::reconcile::desired::Node;
 use fabric_client::proto::configtx::Config;
 use fabric_client::{Blocks, Participation, Position, Signer, Transaction};
 use std::time::{Duration, Instant};
@@ -55,7 +56,7 @@ impl Executor<'_> {
     }
 
     pub(super) async fn create(&self, channel: &str, signers: &[String]) -> Result<(), Error> {
-        let mut channels = self.deployment.desired.channels.iter();
+        let mut channels = self.live.desired.channels.iter();
         let system = channels.find(|it| it.beginning == Beginning::SystemBlock);
         let orderers = self.serving(Role::Orderer, system.map_or("", |it| &it.name));
         let signers = self.signers(signers);
@@ -116,7 +117,7 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
         let signers = self.signers(signers);
-        let all = Vec::from_iter(self.deployment.desired.signers.iter().cloned());
+        let all = Vec::from_iter(self.live.desired.signers.iter().cloned());
         let mut failure = Error::Outdated("no administrator can send the update".to_owned());
         for sender in signers.iter().copied().chain(self.signers(&all)) {
             let transaction = Transaction::config_update(channel, update, &signers, sender);
@@ -163,7 +164,7 @@ impl Executor<'_> {
         }
         Err(Error::Outdated(format!(
             "`{}` does not have the update yet",
-            node.name
+            node.key.name
         )))
     }
 

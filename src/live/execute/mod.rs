@@ -6,13 +6,13 @@ mod channels;
 mod snapshots;
 
 use super::ledger::{Failure, at};
-use super::{Deployment, Live, pod};
+use super::{Deployment, Live};
 use crate::cluster::{self, Mode, Script};
 use crate::crypto::Credentials;
-use crate::network::{Node, Role};
+use crate::network::{Paths, Role};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
-use crate::reconcile::desired::Key;
+use crate::reconcile::desired::{Key, Node};
 use fabric_client::Transaction;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -90,7 +90,7 @@ impl Executor<'_> {
                 self.call(channel, *call, definition, &endorsers?).await?;
             }
             Action::Record(record) => {
-                let desired = &self.deployment.desired;
+                let desired = &self.live.desired;
                 // The orderers come first, and their namespace is the least likely to be removed.
                 let home = desired.nodes.iter().find(|it| desired.manages(&it.org));
                 let namespace = home.map_or("", |it| &it.key.namespace);
@@ -104,23 +104,22 @@ impl Executor<'_> {
     }
 
     fn node(&self, key: &Key) -> Result<&Node, Error> {
-        let mut nodes = self.live.network.nodes();
-        let node = nodes.find(|it| it.name == key.name && it.namespace == key.namespace);
+        let node = self.live.desired.nodes.iter().find(|it| it.key == *key);
         node.ok_or_else(|| Error::Outdated(format!("unknown node `{key}`")))
     }
 
     fn admin(&self, node: &Node) -> Result<&Arc<Credentials>, Failure> {
-        let admin = self.live.admin(node.id.org());
+        let admin = self.live.admin(&node.org);
         admin
             .map_err(fabric_client::Error::Credentials)
             .map_err(at(node))
     }
 
     async fn restart(&self, node: &Node, uid: &str, unjoin: &[String]) -> Result<(), Error> {
-        let pod = &pod_key(node);
+        let pod = &node.pod();
         for channel in unjoin {
             let text = r#"mkdir -p "$1"; touch "$1/$2""#;
-            let arguments = &[node.paths.unjoin, channel];
+            let arguments = &[Paths::STANDARD.unjoin, channel];
             self.live
                 .cluster
                 .exec(Script {
@@ -135,13 +134,8 @@ impl Executor<'_> {
 
     /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.
     fn serving(&self, role: Role, channel: &str) -> Vec<&Node> {
-        let all = self
-            .live
-            .network
-            .nodes()
-            .zip(&self.deployment.desired.nodes);
-        let mut found = Vec::from_iter(all.filter_map(|(node, desired)| {
-            let ledger = self.observed.ledger(desired, channel)?;
+        let mut found = Vec::from_iter(self.live.desired.nodes.iter().filter_map(|node| {
+            let ledger = self.observed.ledger(node, channel)?;
             (node.role == role && !ledger.is_passive).then_some((
                 ledger.is_leader,
                 ledger.height,
@@ -186,13 +180,6 @@ impl Executor<'_> {
             }
         }
         Err(failure)
-    }
-}
-
-fn pod_key(node: &Node) -> Key {
-    Key {
-        namespace: node.namespace.clone(),
-        name: pod(node),
     }
 }
 

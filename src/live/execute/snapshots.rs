@@ -1,9 +1,10 @@
 //! Joins a peer to a channel with a snapshot of another peer.
 
-use super::{Error, Executor, done, pod_key};
+use super::{Error, Executor, done};
 use crate::cluster::Script;
 use crate::live::ledger::{PAUSE, at};
-use crate::network::Node;
+use crate::network::Paths;
+use crate::reconcile::desired::Node;
 
 impl Executor<'_> {
     pub(super) async fn join_by_snapshot(
@@ -23,14 +24,14 @@ impl Executor<'_> {
         };
 
         let (pod, copy) = (
-            &pod_key(node),
-            &*format!("{}/snapshots/import", node.paths.peer_data),
+            &node.pod(),
+            &*format!("{}/snapshots/import", Paths::STANDARD.peer_data),
         );
         // A killed run may have started it.
         if !wait_for_import().await? {
             let snapshot = self.snapshot(source, channel).await?;
             let from = Script {
-                pod: &pod_key(source),
+                pod: &source.pod(),
                 text: r#"tar -c -C "$1" ."#,
                 arguments: &[&snapshot],
             };
@@ -80,9 +81,12 @@ impl Executor<'_> {
             tokio::time::sleep(PAUSE).await;
         }
 
-        let folder = format!("{}/snapshots/completed/{channel}", source.paths.peer_data);
+        let folder = format!(
+            "{}/snapshots/completed/{channel}",
+            Paths::STANDARD.peer_data
+        );
         let list = Script {
-            pod: &pod_key(source),
+            pod: &source.pod(),
             text: r#"ls "$1""#,
             arguments: &[&folder],
         };

@@ -31,7 +31,7 @@ pub(super) async fn observe(
     let height_of = |probe: &Probe<'_>| Some(probe.ledgers().find(|it| it.0 == name)?.1.height);
     let mut members = Vec::from_iter(probes.iter().filter(|it| height_of(it).is_some()));
     // Peers are already connected.
-    members.sort_by_key(|it| Reverse((height_of(it), it.desired.role)));
+    members.sort_by_key(|it| Reverse((height_of(it), it.node.role)));
 
     let mut config = None;
     for probe in &members {
@@ -78,7 +78,7 @@ pub(super) async fn observe(
         for (probe, peer) in peers.filter(|it| height_of(it.0) >= Some(height)) {
             witnesses
                 .orgs
-                .entry(&probe.desired.msp_id)
+                .entry(&probe.node.msp_id)
                 .or_default()
                 .push(peer);
         }

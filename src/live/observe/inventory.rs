@@ -19,9 +19,9 @@ impl Live {
         deployment: &Deployment,
         objects: Option<BTreeMap<ObjectKey, Object>>,
     ) -> Result<Observed, cluster::Error> {
-        let desired = &deployment.desired;
+        let desired = &self.desired;
         let inventory = async {
-            let mut inventory = self.inventory(desired).await?;
+            let mut inventory = self.inventory().await?;
             inventory.objects = match objects {
                 Some(objects) => objects,
                 None if desired.objects.is_none() => BTreeMap::new(),
@@ -34,10 +34,8 @@ impl Live {
             };
             Ok(inventory)
         };
-        let (observed, inventory) = tokio::try_join!(
-            super::network(self, desired, &deployment.configs),
-            inventory
-        )?;
+        let (observed, inventory) =
+            tokio::try_join!(super::network(self, &deployment.configs), inventory)?;
 
         let managed = desired.managed_namespaces();
         if let Some((_, reason)) = observed.hidden.iter().find(|it| managed.contains(&**it.0)) {
@@ -50,10 +48,8 @@ impl Live {
     }
 
     /// Claims and records, without objects.
-    pub(in crate::live) async fn inventory(
-        &self,
-        desired: &Desired,
-    ) -> Result<Inventory, cluster::Error> {
+    pub(in crate::live) async fn inventory(&self) -> Result<Inventory, cluster::Error> {
+        let desired = &self.desired;
         let managed = &desired.managed_namespaces();
         let volumes = if desired.objects.is_some() {
             &desired.volumes[..]

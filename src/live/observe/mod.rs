@@ -8,7 +8,7 @@ use super::Live;
 use crate::channel::Wanted;
 use crate::cluster::{self, CONCURRENCY, concurrently};
 use crate::crypto::key_fingerprint;
-use crate::reconcile::{Desired, Observed};
+use crate::reconcile::Observed;
 use futures_util::{StreamExt, stream};
 use node::Probe;
 use std::collections::BTreeMap;
@@ -17,31 +17,27 @@ use std::time::{Duration, Instant};
 /// How long nodes get to reach the highest ledger. In a busy channel, heights always differ.
 const CATCH_UP: Duration = Duration::from_secs(3);
 
-/// Observes the network. `desired` must be that of `live`. Fails only if the cluster does not
+/// Observes the network. Fails only if the cluster does not
 /// answer; all other failures are part of the observation.
-pub async fn observe(live: &Live, desired: &Desired) -> Result<Observed, cluster::Error> {
-    network(live, desired, &BTreeMap::new()).await
+pub async fn observe(live: &Live) -> Result<Observed, cluster::Error> {
+    network(live, &BTreeMap::new()).await
 }
 
 /// The same. Channels with an entry in `configs` also get the facts that only a plan needs.
 async fn network(
     live: &Live,
-    desired: &Desired,
     configs: &BTreeMap<String, Wanted>,
 ) -> Result<Observed, cluster::Error> {
-    let mut observed = objects(live, desired).await?;
+    let desired = &live.desired;
+    let mut observed = objects(live).await?;
     if desired.orgs.iter().any(|org| observed.is_foreign(org)) {
         return Ok(observed);
     }
 
-    let running = live
-        .network
-        .nodes()
-        .zip(&desired.nodes)
-        .filter_map(|(node, wanted)| {
-            let pod = observed.workloads.get(&wanted.key)?.pods.first()?;
-            pod.is_running.then(|| Probe::new(live, node, wanted, pod))
-        });
+    let running = desired.nodes.iter().filter_map(|node| {
+        let pod = observed.workloads.get(&node.key)?.pods.first()?;
+        pod.is_running.then(|| Probe::new(live, node, pod))
+    });
     let mut probes = concurrently(running).await;
 
     let mut heights = BTreeMap::new();
@@ -52,8 +48,8 @@ async fn network(
     let (heights, until) = (&heights, Instant::now() + CATCH_UP);
     concurrently(probes.iter_mut().map(|probe| async move {
         probe.catch_up(heights, until).await;
-        probe.ask_genesis(desired).await;
-        probe.ask_chaincodes(desired).await;
+        probe.ask_genesis().await;
+        probe.ask_chaincodes().await;
     }))
     .await;
 
@@ -63,16 +59,15 @@ async fn network(
         Some(async { (wanted.name.clone(), found.await) })
     });
     observed.channels.extend(concurrently(channels).await);
-    observed.nodes.extend(
-        probes
-            .into_iter()
-            .map(|it| (it.desired.key.clone(), it.found)),
-    );
+    observed
+        .nodes
+        .extend(probes.into_iter().map(|it| (it.node.key.clone(), it.found)));
     Ok(observed)
 }
 
 /// What Kubernetes knows.
-pub(super) async fn objects(live: &Live, desired: &Desired) -> Result<Observed, cluster::Error> {
+pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
+    let desired = &live.desired;
     let mut observed = Observed::default();
     let namespaces = desired.namespaces();
     let lists = namespaces

@@ -1,8 +1,8 @@
 //! The questions to one node.
 
 use crate::cluster::concurrently;
-use crate::live::{Live, Session, pod};
-use crate::network::{self, FabricVersion, Listener, Role};
+use crate::live::{Live, Session};
+use crate::network::{FabricVersion, Listener, Role};
 use crate::reconcile::observed::{
     Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
 };
@@ -18,8 +18,7 @@ type Ledgers = BTreeMap<String, Fact<Ledger>>;
 /// A running node, with its open connections and its answers so far.
 pub(super) struct Probe<'a> {
     live: &'a Live,
-    node: &'a network::Node,
-    pub desired: &'a desired::Node,
+    pub node: &'a desired::Node,
     pub client: Fact<Client>,
     pub found: Node,
 }
@@ -34,12 +33,7 @@ pub(super) enum Client {
 
 impl<'a> Probe<'a> {
     /// Asks for the node's version, health and ledgers.
-    pub async fn new(
-        live: &'a Live,
-        node: &'a network::Node,
-        desired: &'a desired::Node,
-        pod: &Pod,
-    ) -> Self {
+    pub async fn new(live: &'a Live, node: &'a desired::Node, pod: &Pod) -> Self {
         let process = (pod.uid.clone(), pod.restarts);
         let mut version = live.session(node, |session| {
             if session.process != process {
@@ -50,7 +44,7 @@ impl<'a> Probe<'a> {
             }
             session.version.clone()
         });
-        let admin = live.admin(node.id.org());
+        let admin = live.admin(&node.org);
         let mut client = Client::new(live, node);
         let (mut metrics, mut details) = (None, Vec::new());
 
@@ -73,7 +67,7 @@ impl<'a> Probe<'a> {
             client
                 .as_mut()
                 .map_err(|it| it.clone())?
-                .ledgers(&desired.channels)
+                .ledgers(&node.channels)
                 .await
         };
         let (mut ledgers, _) = tokio::join!(ledgers, operations);
@@ -86,7 +80,7 @@ impl<'a> Probe<'a> {
             && running.is_some_and(|it| !it.features().channel_participation)
         {
             let mut old = Client::Orderer(orderer.clone(), None);
-            ledgers = old.ledgers(&desired.channels).await;
+            ledgers = old.ledgers(&node.channels).await;
             client = Ok(old);
         }
         if let (Ok(ledgers), Ok(client)) = (&mut ledgers, &client) {
@@ -96,7 +90,6 @@ impl<'a> Probe<'a> {
         Self {
             live,
             node,
-            desired,
             client,
             found: Node {
                 version,
@@ -117,18 +110,18 @@ impl<'a> Probe<'a> {
     /// Asks again until the node has reached these heights, or the time is up.
     pub async fn catch_up(&mut self, heights: &BTreeMap<String, u64>, until: Instant) {
         let lags = |(channel, ledger): (&String, &Ledger)| {
-            self.desired.channels.contains(channel)
+            self.node.channels.contains(channel)
                 && !ledger.is_passive
                 && ledger.height < heights[channel]
         };
         let mut is_last = false;
         while self.ledgers().any(lags) {
             if is_last {
-                let (node, pod) = (self.node, pod(self.node));
+                let (node, pod) = (self.node, self.node.pod());
                 let warning =
                     self.live
                         .cluster
-                        .last_warning(&node.namespace, &pod, node.role.as_str());
+                        .last_warning(&pod.namespace, &pod.name, node.role.as_str());
                 return self.found.details.extend(warning.await);
             }
             tokio::time::sleep(Duration::from_millis(200)).await;
@@ -136,7 +129,7 @@ impl<'a> Probe<'a> {
             let (Ok(client), Ok(ledgers)) = (&mut self.client, &mut self.found.ledgers) else {
                 return;
             };
-            let newer = match client.ledgers(&self.desired.channels).await {
+            let newer = match client.ledgers(&self.node.channels).await {
                 Ok(newer) => newer,
                 failed => return self.found.ledgers = failed,
             };
@@ -152,7 +145,8 @@ impl<'a> Probe<'a> {
     }
 
     /// Reads block 0 of the channels that have a genesis block in the project.
-    pub async fn ask_genesis(&mut self, desired: &Desired) {
+    pub async fn ask_genesis(&mut self) {
+        let desired = &self.live.desired;
         let Ok(ledgers) = &mut self.found.ledgers else {
             return;
         };
@@ -185,7 +179,8 @@ impl<'a> Probe<'a> {
     }
 
     /// Asks a peer for its packages, and whether it can serve the chaincodes of its org.
-    pub async fn ask_chaincodes(&mut self, desired: &Desired) {
+    pub async fn ask_chaincodes(&mut self) {
+        let desired = &self.live.desired;
         let (Ok(Client::Peer(peer)), Ok(ledgers)) = (&self.client, &mut self.found.ledgers) else {
             return;
         };
@@ -196,8 +191,7 @@ impl<'a> Probe<'a> {
             .filter(|it| matches!(ledgers.get(&it.name), Some(Ok(_))));
         let wanted =
             joined.flat_map(|channel| channel.chaincodes.iter().map(|it| (&channel.name, it)));
-        let wanted =
-            Vec::from_iter(wanted.filter(|(_, it)| it.orgs.contains(&self.desired.msp_id)));
+        let wanted = Vec::from_iter(wanted.filter(|(_, it)| it.orgs.contains(&self.node.msp_id)));
 
         let answers = concurrently(
             wanted
@@ -214,8 +208,8 @@ impl<'a> Probe<'a> {
 }
 
 impl Client {
-    fn new(live: &Live, node: &network::Node) -> Fact<Self> {
-        Ok(match (live.admin(node.id.org()), node.role) {
+    fn new(live: &Live, node: &desired::Node) -> Fact<Self> {
+        Ok(match (live.admin(&node.org), node.role) {
             (Ok(_), Role::Peer) => Self::Peer(live.own_peer(node)?),
             (Ok(admin), Role::Orderer) => {
                 let endpoint = live

@@ -48,12 +48,16 @@ fn desired() -> Desired {
         tls_key: Some(name.into()),
         channels: vec!["trade".into()],
         join_by: JoinBy::Genesis,
+        host: String::new(),
+        ports: Vec::new(),
         packages: Vec::new(),
     };
     let chaincode = desired::Chaincode {
         name: "assets".into(),
         definition: definition(),
         lifecycle: Lifecycle::Definition,
+        language: None,
+        init_arguments: Vec::new(),
         orgs: PEERS.map(String::from).into(),
         servers: [key("server")].into(),
         packages: Default::default(),
@@ -71,6 +75,7 @@ fn desired() -> Desired {
         orgs: vec![desired::Org {
             secret: key("msp"),
             authorities: ["ours".into()].into(),
+            ..Default::default()
         }],
         workloads: nodes().chain(["server"]).map(workload).collect(),
         nodes: nodes().map(node).collect(),

@@ -155,12 +155,16 @@ impl Files {
             tls_key: Some(name.clone()),
             channels: self.channels.iter().map(ToString::to_string).collect(),
             join_by: JoinBy::Genesis,
+            host: String::new(),
+            ports: Vec::new(),
             packages: Vec::from_iter((org(name) != "o").then(|| self.server(org(name)))),
         };
         let chaincode = desired::Chaincode {
             name: "cc".into(),
             definition: self.definition(),
             lifecycle: Lifecycle::Definition,
+            language: None,
+            init_arguments: Vec::new(),
             orgs: self.config().members.into_iter().collect(),
             servers: self.peers.keys().map(|it| key(&self.server(it))).collect(),
             packages: self
@@ -195,6 +199,7 @@ impl Files {
             orgs: vec![desired::Org {
                 secret: key("msp"),
                 authorities: ["ca".into()].into(),
+                ..Default::default()
             }],
             workloads: self.workloads().iter().map(workload).collect(),
             volumes: Vec::new(),

@@ -1,0 +1,206 @@
+//! Takes from the model what a running network must have.
+
+use super::{
+    Certificate, Chaincode, Channel, Desired, Key, Node, Org, Port, Security, Volume, Workload,
+};
+use crate::crypto::{Usage, Wallet};
+use crate::network::flow::chaincodes::{Defined, defined};
+use crate::network::{
+    self, Beginning, Content, Lifecycle, Listener, Network, OrgId, ServicePort, Storage, Tls,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+impl Desired {
+    /// `wallets` are in the order of the network's orgs.
+    pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
+        let names = Vec::from_iter(network.orgs.iter().map(|it| unique_name(network, it)));
+        let orgs = network.orgs.iter().zip(wallets).map(|(org, wallet)| Org {
+            name: names[org.id.index()].clone(),
+            msp_id: org.msp_id.clone(),
+            admin: org
+                .admin()
+                .map(|it| it.common_name.clone())
+                .unwrap_or_default(),
+            secret: Key {
+                namespace: org.namespace.clone(),
+                name: org.secrets.msp.clone(),
+            },
+            authorities: wallet.authorities.clone(),
+        });
+
+        let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
+        let stopped = servers.filter(|server| server.replicas == 0);
+        let stopped = BTreeSet::from_iter(stopped.map(|server| Key::from(&server.workload)));
+        let of_orgs = (network.orgs.iter().zip(&names))
+            .flat_map(|(org, name)| org.workloads().map(move |it| (it, &**name)));
+        let kafka = network.kafka.iter();
+        let of_kafka = kafka.flat_map(|it| [&it.pods.workload, &it.zookeeper.pods.workload]);
+        let workloads = of_orgs
+            .chain(of_kafka.map(|it| (it, "")))
+            .map(|(it, org)| Workload {
+                key: it.into(),
+                image: it.image.reference.clone(),
+                settings: BTreeSet::new(),
+                org: org.to_owned(),
+            })
+            .filter(|it| !stopped.contains(&it.key));
+
+        let installed = Vec::from_iter(
+            network
+                .chaincodes
+                .iter()
+                .filter(|it| it.is_installed(&network.channels)),
+        );
+        let channels = network.channels.iter().map(|channel| Channel {
+            name: channel.name.clone(),
+            consenters: (channel.config.consenters().iter())
+                .filter_map(|it| Some(Key::from(&network.node(it.node()?).workload)))
+                .collect(),
+            chaincodes: (defined(&installed, Some(&channel.name)).into_iter())
+                .filter(|it| {
+                    it.chaincode.lifecycle == Lifecycle::Instantiation
+                        || channel.takes_definitions()
+                })
+                .map(|it| chaincode(network, it))
+                .collect(),
+            beginning: channel.begins_with,
+            genesis: None,
+            others: (channel.config.orgs())
+                .filter(|(_, org)| org.org().is_none())
+                .map(|(_, org)| org.msp_id.clone())
+                .collect(),
+            without_anchors: (channel.config.application_orgs().iter())
+                .filter(|org| org.anchor_peers.is_empty())
+                .map(|org| org.name.clone())
+                .collect(),
+            place: channel.place.clone(),
+        });
+
+        let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
+        let certificates = entries.filter_map(|entry| {
+            Some(Certificate {
+                holder: entry.name.clone(),
+                role: entry.role,
+                expires: entry.certificate.as_ref()?.not_after,
+            })
+        });
+
+        Self {
+            name: network.name.clone(),
+            version: network.fabric_version,
+            volumes: volumes(network),
+            orgs: orgs.collect(),
+            workloads: workloads.collect(),
+            nodes: network
+                .nodes()
+                .map(|it| {
+                    let org = it.id.org().index();
+                    node(network, it, &names[org], &wallets[org])
+                })
+                .collect(),
+            channels: channels.collect(),
+            certificates: certificates.collect(),
+            objects: None,
+            former_system_channel: None,
+            signers: BTreeSet::new(),
+            only_org: None,
+        }
+    }
+}
+
+/// Whether the nodes of an org have a channel's ledger.
+pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool {
+    let orders = |channel: &network::Channel| channel.config.is_ordered_by(org);
+    let mut system = network
+        .channels
+        .iter()
+        .filter(|it| it.begins_with == Beginning::SystemBlock);
+    let inherits_orderers = channel.config.orderer_orgs().is_empty();
+    channel.members.contains(&org) || orders(channel) || inherits_orderers && system.any(orders)
+}
+
+fn volumes(network: &Network) -> Vec<Volume> {
+    let volume = |workload: &network::Workload, name, storage: &Storage| Volume {
+        workload: workload.into(),
+        name,
+        storage: storage.clone(),
+    };
+    let of_nodes = network.nodes().flat_map(|node| {
+        let claims = node.claims.iter();
+        claims.map(|it| volume(&node.workload, it.name, &it.storage))
+    });
+    let authorities = network.orgs.iter().flat_map(|org| &org.fabric_ca);
+    of_nodes
+        .chain(authorities.map(|ca| volume(&ca.workload, "data", &ca.storage)))
+        .collect()
+}
+
+fn unique_name(network: &Network, org: &network::Org) -> String {
+    match (network.orgs.iter()).any(|it| it.name == org.name && it.id != org.id) {
+        true => format!("{}.{}", org.name, org.namespace),
+        false => org.name.clone(),
+    }
+}
+
+fn ports(network: &Network, node: &network::Node) -> Vec<Port> {
+    let port = |port: &network::Port| {
+        let security = match port.name {
+            Listener::Operations if node.operations.tls.is_none() => Security::Plain,
+            Listener::Operations if node.operations.client_secret().is_some() => Security::Tls,
+            Listener::Grpc if network.tls == Tls::Off => Security::Plain,
+            // The admin port requires a client certificate, even in a network without TLS.
+            Listener::Operations | Listener::Grpc | Listener::Admin => Security::MutualTls,
+            Listener::Chaincode | Listener::Cluster | Listener::Https => return None,
+        };
+        Some(Port {
+            listener: port.name,
+            of_pod: port.port,
+            of_service: ServicePort::to(port.name, &node.service_ports).unwrap_or(port.port),
+            security,
+        })
+    };
+    node.ports.iter().filter_map(port).collect()
+}
+
+fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> Node {
+    let channels = network
+        .channels
+        .iter()
+        .filter(|it| joins(network, node.id.org(), it));
+    let mut entries = wallet.certificates.iter();
+    let tls = entries.find(|it| it.usage == Usage::Tls && it.name == node.common_name);
+    Node {
+        key: Key::from(&node.workload),
+        role: node.role,
+        org: org.to_owned(),
+        msp_id: node.msp_id.clone(),
+        common_name: node.common_name.clone(),
+        tls_key: tls.and_then(|it| Some(it.certificate.as_ref()?.key_fingerprint.clone())),
+        channels: channels.map(|it| it.name.clone()).collect(),
+        join_by: node.join_by,
+        packages: Vec::new(),
+        host: node.host.clone(),
+        ports: ports(network, node),
+    }
+}
+
+fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chaincode {
+    let orgs = || of.orgs.iter().map(|org| network.org(*org));
+    let servers = orgs()
+        .flat_map(|org| &org.chaincodes)
+        .filter(|it| it.chaincode == chaincode.name && it.version == chaincode.version);
+    Chaincode {
+        name: chaincode.name.clone(),
+        definition: crate::channel::definition(chaincode, of),
+        lifecycle: chaincode.lifecycle,
+        language: chaincode.installs.iter().find_map(|it| match it.content {
+            Content::Source { language, .. } => Some(language),
+            Content::Service { .. } | Content::Job { .. } => None,
+        }),
+        init_arguments: chaincode.init_arguments.clone(),
+        orgs: orgs().map(|org| org.msp_id.clone()).collect(),
+        servers: servers.map(|it| Key::from(&it.workload)).collect(),
+        packages: BTreeMap::new(),
+        place: chaincode.place.clone(),
+    }
+}
