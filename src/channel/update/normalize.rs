@@ -146,19 +146,18 @@ fn keep(known: &[impl AsRef<[u8]>], certificate: &mut Vec<u8>) {
     }
 }
 
-/// Remaining consenters keep their certificates and their order; new ones come last. The state stays, because the files do not
-/// contain it.
+/// Remaining consenters keep their certificates and their order; new ones come last. A change to BFT requires this too. The state
+/// stays, because the files do not contain it.
 fn consensus(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     let (Some(known), Some(consensus)) = (of_channel(current), of_channel(fresh)) else {
         return;
     };
-    let is_migrated = known.r#type != consensus.r#type;
     if let Some(orderer) = fresh.groups.get_mut("Orderer") {
         let state = known.state;
         orderer.replace_value("ConsensusType", &ConsensusType { state, ..consensus });
     }
     let (known, mut list) = (consenters(current), consenters(fresh));
-    if is_migrated || list.is_empty() {
+    if list.is_empty() {
         return;
     }
     let place = |consenter: &Consenter| {
