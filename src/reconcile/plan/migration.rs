@@ -119,19 +119,21 @@ impl<'a> Planner<'a> {
         if types(comparison).is_some() {
             return;
         }
-        let Some(end) = self.change_state(view, ConsensusState::Normal) else {
-            view.record.migration = None;
-            return;
-        };
-        view.is_changing = true;
-
         let orderers = view
             .orderers
             .iter()
             .filter(|it| self.desired.manages(&it.org));
         let orderers = Vec::from_iter(orderers.copied());
+        let are_synced = orderers.iter().all(|it| self.synced(it, view).is_some());
+        let Some(end) = self.change_state(view, ConsensusState::Normal) else {
+            // Peers get no blocks in maintenance mode, so only orderers know that it has ended.
+            view.record.migration.take_if(|_| are_synced);
+            return;
+        };
+        view.is_changing = true;
+
         let Migration::Restarting(old) = migration else {
-            if wait.is_none() && orderers.iter().all(|it| self.synced(it, view).is_some()) {
+            if wait.is_none() && are_synced {
                 let pods = orderers.iter().filter_map(|it| self.pod(it));
                 let pods = BTreeSet::from_iter(pods.map(|it| it.uid.clone()));
                 view.record.migration = Some(Migration::Restarting(pods));
