@@ -43,10 +43,10 @@ networkPolicies:
   # Who can connect to peers, gateways, orderers and Fabric CAs, besides the network's own pods. Empty list: everyone, also from outside
   # the cluster. If you set it and expose nodes, also list where these connections come from (`fabkube explain security`).
   clients: []
-  # Who can connect to the operations ports (metrics and log levels). Empty list: only the kubelet.
+  # Who can connect to the operations ports (metrics and log levels), besides the kubelet, Jobs and operators.
   monitoring:
   - {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}
-  # Who can connect to the orderers' admin port, besides the network's CLI pods.
+  # Who can connect to the orderers' admin port, besides the network's CLI pods, Jobs and operators.
   admins: []
   # Who can connect to the peers' chaincode port, besides the chaincodes that peers start.
   chaincodes: []
@@ -106,8 +106,8 @@ defaults:
 
 # All peers.
 peer:
-  # How changed nodes restart. `ordered`: one by one, by `fabkube apply` or the Job of `fabkube render --populate`. `rolling`: all at
-  # once, by Kubernetes, which interrupts the network.
+  # How changed nodes restart. `ordered`: one by one, by `fabkube apply` or the operator. `rolling`: all at once, by Kubernetes,
+  # which interrupts the network.
   rollout: ordered
   # The container image.
   image:
@@ -407,8 +407,8 @@ operations:
     # do not.
     enabled: false
     # The name of your Secret with Prometheus's client certificate (`tls.crt`, `tls.key`) and its CA (`ca.crt`), in each org's namespace.
-    # Nodes then accept only client certificates from this CA. Empty: they accept those from their org's TLS CA, and Prometheus and
-    # `fabkube flow roll` use the certificate of the org's administrator.
+    # Nodes then accept only client certificates from this CA. Empty: they accept those from their org's TLS CA, and Prometheus
+    # uses the certificate of the org's administrator.
     clientSecret: ""
 
 # Objects for the Prometheus operator and Grafana (`fabkube explain monitoring`).
@@ -492,44 +492,71 @@ connectionProfile:
   # Whether to create them. They contain root certificates but no private keys.
   enabled: false
 
-# The pods of `fabkube flow`, which operate a running network as Jobs or Argo Workflows.
+# The keys of the orgs' administrators. They are rendered as Secrets only where a pod needs them.
+administrators:
+  # Whether to always render them, for your own pods: `<org>-admin-msp` and `<org>-admin-tls`.
+  secrets: false
+
+# fabkube itself in the cluster, for the operator, `fabkube flow` and scheduled backups.
+fabkube:
+  # Build the image with fabkube's Dockerfile, and set its name here (`fabkube explain operator`).
+  image:
+    # The registry of this image. Empty: `image.registry`.
+    registry: ""
+    # The image name without registry and tag, such as `fabkube`.
+    repository: ""
+    # The image tag. The image must have the same version as the fabkube that renders the manifests.
+    tag: ""
+    # Pin the image to this digest (`sha256:…`); the tag is then ignored.
+    digest: ""
+
+# A pod in each namespace that keeps the network equal to the rendered files (`fabkube explain operator`).
+operator:
+  # Whether to deploy it. It needs `fabkube.image`, and has the keys of the administrators in its namespace.
+  enabled: false
+  # The destructive changes that it may make, as its log names them: ["takes `assets` back from version 1.1 to 1.0"].
+  allow: []
+  resources:
+    requests: {cpu: 20m, memory: 64Mi}
+  nodeSelector: {}
+  # tolerations: []
+  serviceAccount: {annotations: {}}
+
+# Where `fabkube backup` keeps backups. Set at most one of `folder`, `claim`, `s3` and `azure` (`fabkube explain backup`).
+backup:
+  # A folder on your machine, relative to the project. Empty: `backups`.
+  folder: ""
+  # The name of a PersistentVolumeClaim in the network's first namespace.
+  claim: ""
+  # S3-compatible storage.
+  s3:
+    # The URL of the bucket, with an optional folder: `https://s3.eu-central-1.amazonaws.com/backups`.
+    url: ""
+    # The region. Empty: `us-east-1`, which most self-hosted S3 servers accept.
+    region: ""
+    # The name of a Secret with the keys `accessKeyId` and `secretAccessKey`, in the network's first namespace. `AWS_ACCESS_KEY_ID` and
+    # `AWS_SECRET_ACCESS_KEY` override it. Empty: these variables, or the cloud identity of the pod or machine.
+    secret: ""
+  # Azure Blob Storage.
+  azure:
+    # The URL of the container, with an optional folder: `https://account.blob.core.windows.net/backups`.
+    url: ""
+    # The name of a Secret with the key `sas`, in the network's first namespace: a shared access signature that can read, write, list and
+    # delete. `AZURE_STORAGE_SAS_KEY` overrides it. Empty: this variable, or the cloud identity of the pod or machine.
+    secret: ""
+  # When a CronJob makes backups, in cron format: `0 3 * * *`. It needs `fabkube.image`, and a store other than `folder`.
+  schedule: ""
+  # How many scheduled backups to keep. Older ones are deleted.
+  keep: 7
+
+# The pods of `render --populate`, `fabkube flow` and scheduled backups.
 flow:
-  # An image with a shell, kubectl, curl and awk. It runs as a non-root user.
+  # The image with a shell and curl, in which `render --populate` joins orderers to channels.
   image:
     registry: ""
-    repository: alpine/k8s
-    # The image tag, which is a Kubernetes version. Any version works.
-    tag: 1.34.1
-  # Where `flow backup` saves the volumes of nodes. Set one of `claim`, `s3` and `azure` (`fabkube explain backup`).
-  backup:
-    # The name of a PersistentVolumeClaim. It must exist in each namespace with nodes.
-    claim: ""
-    # S3-compatible storage.
-    s3:
-      # The URL of the bucket, with an optional folder: `https://s3.eu-central-1.amazonaws.com/backups`.
-      url: ""
-      # The region. Empty: `us-east-1`, which most self-hosted S3 servers accept.
-      region: ""
-      # The name of a Secret with the keys `accessKeyId` and `secretAccessKey`, in each namespace with nodes.
-      secret: ""
-    # Azure Blob Storage.
-    azure:
-      # The URL of the container: `https://account.blob.core.windows.net/backups`.
-      url: ""
-      # The name of a Secret with the key `sas`, in each namespace with nodes: a shared access signature that can read, write and create.
-      secret: ""
-  # fabkube's own image, which `flow update` runs in the cluster.
-  fabkube:
-    # Build the image with the project's Dockerfile, push it, and set its name here (`fabkube explain populate`).
-    image:
-      # The registry of this image. Empty: `image.registry`.
-      registry: ""
-      # The image name without registry and tag, such as `fabkube`. Empty: `flow update` is not available.
-      repository: ""
-      # The image tag. Empty: the version of the fabkube that prints the flow.
-      tag: ""
-      # Pin the image to this digest (`sha256:…`); the tag is then ignored.
-      digest: ""
+    repository: curlimages/curl
+    # The image tag. Any version works.
+    tag: 8.16.0
   resources:
     requests: {cpu: 50m, memory: 64Mi}
   nodeSelector: {}

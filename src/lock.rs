@@ -37,6 +37,10 @@ pub struct Lock {
     /// Chaincode servers, by namespace and name: `fabric/org1-cc-basic-1-0`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub chaincodes: BTreeMap<String, ServerLock>,
+    /// Digests of what kubectl cannot change, by namespace and subject: `fabric/node org1-peer0`,
+    /// `fabric/channel trade`, `fabric/chaincode basic in trade`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub revisions: BTreeMap<String, String>,
     /// `domain` if nodes are dialled by the host names in the user's files; empty if by their Services.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub addressing: String,

@@ -3,7 +3,7 @@
 use super::formats::{self, Format};
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{deploy, print, removed};
+use super::{deploy, pending, print};
 use crate::diag::{Problems, Stop};
 use crate::pipeline::{self, Checked};
 use crate::project::Project;
@@ -34,7 +34,7 @@ impl Args {
                 ))?;
             }
             print(&of_nodes(&checked, &project.repeated()))?;
-            removed::say(&checked.network, &checked.node_changes.removed);
+            pending::say(&checked.pending, &project.repeated());
         }
         // The program ends here, and freeing a large network takes time.
         std::mem::forget(checked);

@@ -14,7 +14,7 @@ use crate::reconcile::status::Commands;
 use anyhow::anyhow;
 use fabric_client::Error;
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub struct ClusterArgs {
     /// The context in your kubeconfig (default: the current one)
     #[arg(long, value_name = "NAME")]
@@ -45,6 +45,20 @@ pub fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
     })
 }
 
+/// Ends at Ctrl-C or SIGTERM. From its first poll on, these no longer end the program.
+pub async fn interrupted() {
+    #[cfg(unix)]
+    if let Ok(mut term) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())
+    {
+        tokio::select! {
+            _ = term.recv() => {}
+            _ = tokio::signal::ctrl_c() => {}
+        }
+        return;
+    }
+    let _ = tokio::signal::ctrl_c().await;
+}
+
 impl ClusterArgs {
     /// Runs a command with access to the cluster, and adds remedies to its errors.
     pub fn run(
@@ -52,11 +66,20 @@ impl ClusterArgs {
         project: &ProjectArgs,
         command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
+        self.run_optional(project, async |cluster| command(cluster?).await)
+    }
+
+    /// The same for a command that may not need a cluster.
+    pub fn run_optional(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
         let result =
-            runtime.block_on(async { command(Cluster::new(self.context.as_deref()).await?).await });
+            runtime.block_on(async { command(Cluster::new(self.context.as_deref()).await).await });
         // A DNS lookup that hangs must not delay the exit.
         runtime.shutdown_background();
 

@@ -1,6 +1,8 @@
 //! The command line. Each command with arguments has a file; `pipeline` does the work.
 
+mod agent;
 mod apply;
+mod backup;
 mod chaincode;
 mod channel;
 mod check;
@@ -22,10 +24,10 @@ mod live_args;
 mod man;
 mod message_args;
 mod output;
+mod pending;
 mod profile;
 mod progress;
 mod project_args;
-mod removed;
 mod render;
 mod report;
 mod show;
@@ -146,14 +148,23 @@ enum Command {
         after_help = "Examples:\n  fabkube cluster kind > kind.yaml && kind create cluster --config kind.yaml"
     )]
     Cluster(cluster::Command),
-    /// Operate a running network with in-cluster Jobs or Workflows
+    /// Save and restore the ledgers of the running network
+    #[command(
+        subcommand,
+        after_help = "Examples:\n  fabkube backup create friday\n  fabkube backup restore friday"
+    )]
+    Backup(backup::Command),
+    /// Print Jobs or Argo Workflows that apply your files from within the cluster
     ///
-    /// Each command prints Jobs, or an Argo Workflow, for `kubectl apply -f -`. Their logs show the result.
+    /// They run `fabkube apply --skip-manifests`, and need an image of fabkube. Their logs show the result.
     #[command(
         subcommand,
         after_help = "Examples:\n  fabkube flow channels | kubectl apply -f -\n  fabkube flow chaincodes | kubectl apply -f -"
     )]
     Flow(flow::Command),
+    /// The command of the operator, of flows and of scheduled backups
+    #[command(hide = true)]
+    Agent(agent::Args),
     /// List or copy the templates of the manifests
     #[command(
         subcommand,
@@ -204,6 +215,8 @@ pub fn main() -> ExitCode {
         Command::Import(args) => args.run(&project),
         Command::Profile(args) => args.run(&project),
         Command::Cluster(args) => args.run(&project),
+        Command::Backup(args) => args.run(&project),
+        Command::Agent(args) => args.run(&project),
         Command::Flow(args) => args.run(&project),
         Command::Templates(args) => args.run(),
         Command::Values => print(DEFAULTS),
@@ -267,7 +280,7 @@ pub fn reference() -> String {
         ));
         let below: Vec<_> = command
             .get_subcommands()
-            .filter(|sub| sub.get_name() != "help")
+            .filter(|sub| sub.get_name() != "help" && !sub.is_hide_set())
             .map(|sub| {
                 (
                     format!("{name} {}", sub.get_name()),

@@ -3,7 +3,6 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use crate::network::flow::is_chosen;
 use crate::network::{Network, Org, OrgKind};
 use crate::pipeline::{self, KeyedNetwork, RunOptions};
 use crate::profile::Profile;
@@ -57,7 +56,7 @@ impl Args {
             .iter()
             .filter(|org| org.kind == OrgKind::Peer)
             .collect();
-        let is_wanted = |org: &&&Org| is_chosen(org, self.org.as_deref());
+        let is_wanted = |org: &&&Org| self.org.as_ref().is_none_or(|it| org.is_selected_by(it));
         let found: Vec<&Org> = of_peers.iter().filter(is_wanted).copied().collect();
         if let [org] = found.as_slice() {
             return Ok(org);

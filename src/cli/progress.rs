@@ -1,8 +1,10 @@
-//! The progress bar on stderr. Only this module uses indicatif.
+//! Progress bars on stderr.
 
 use super::report;
+use super::table::printable;
 use crate::diag::Progress;
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use crate::live::backup;
+use indicatif::{HumanBytes, ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 /// A bar on stderr. Nothing is drawn if stderr is not a terminal.
 pub struct Bar {
@@ -39,5 +41,42 @@ impl Progress for Bar {
 
     fn note(&self, text: &str) {
         report::line(text);
+    }
+}
+
+/// A bar for copies. It also prints a line for each, which is all that a log gets.
+pub struct Bytes(Bar);
+
+impl Bytes {
+    pub fn new() -> Self {
+        let Bar { bar } = Bar::new();
+        if let Ok(style) =
+            ProgressStyle::with_template("[{bar:30}] {bytes}/{total_bytes}, {bytes_per_sec}")
+        {
+            bar.set_style(style);
+        }
+        Self(Bar { bar })
+    }
+}
+
+impl backup::Progress for Bytes {
+    fn begin(&self, what: &str, bytes: u64) {
+        self.note(&format!("{what} ({})", HumanBytes(bytes)));
+        self.0.bar.reset();
+        self.0.bar.set_length(bytes);
+    }
+
+    fn advance(&self, bytes: u64) {
+        self.0.bar.inc(bytes);
+    }
+
+    fn note(&self, text: &str) {
+        self.0.bar.suspend(|| report::line(&printable(text)));
+    }
+}
+
+impl Drop for Bytes {
+    fn drop(&mut self) {
+        self.0.end();
     }
 }

@@ -3,11 +3,11 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{deploy, print, removed, report};
+use super::{pending, print, report};
 use crate::crypto::Names;
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::lock::{LockFile, LockPolicy};
-use crate::network::{Beginning, Purpose};
+use crate::network::{AdminSecrets, Beginning, Purpose};
 use crate::output;
 use crate::pipeline::{self, Founding, RunOptions};
 use crate::project::Project;
@@ -39,7 +39,7 @@ pub struct Args {
     /// Start a new network with a new fabkube.lock, and generate missing keys and blocks
     #[arg(long, conflicts_with = "frozen")]
     new_network: bool,
-    /// Add Jobs that join channels, install chaincodes and restart changed nodes
+    /// Add Jobs that set up new channels and chaincodes; the operator needs none
     #[arg(long, conflicts_with = "show_only")]
     populate: bool,
     #[command(flatten)]
@@ -207,20 +207,36 @@ impl Args {
             founding: Founding::Own,
             progress: &Bar::new(),
         };
-        let generated = pipeline::generate(options, problems)?;
+        let mut generated = pipeline::generate(options, problems)?;
         report::made(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
         report::made(Path::new(""), &generated.ports);
-        // Print it before anything else can fail: the lock file no longer lists these objects.
-        removed::say(&generated.network, &generated.node_changes.removed);
+        let populates = self.populate && generated.network.agents.operator.is_none();
+        let mut next = Vec::new();
+        if populates {
+            let mut orgs = generated.network.orgs.iter();
+            if matches!(secrets, Secrets::Omit | Secrets::External)
+                && orgs.any(|it| it.admin_secrets != AdminSecrets::All)
+            {
+                next.push("the Jobs need the administrators' keys, so also use `--populate` when you render the Secrets".to_owned());
+            }
+            generated.network.render_admin_secrets();
+        }
         let mut objects = pipeline::objects(&generated, &templates, secrets, problems)?;
-        if self.populate && secrets != Secrets::Only {
-            let mut flows = pipeline::flows::populate(&generated, &objects, &templates, problems)?;
+        if secrets != Secrets::Only {
+            pending::say(&pipeline::pending(&generated, &objects), again);
+            let is_complete = self.show_only.is_empty() && self.secrets != SecretsArg::Redact;
+            if options.policy.generate.writes() && is_complete {
+                pipeline::remember_revisions(project, &generated, &objects)?;
+            }
+        }
+        if populates && secrets != Secrets::Only {
+            let mut jobs = pipeline::populate(&generated, &templates, problems)?;
             if self.output_dir.is_some() {
                 // Argo CD and Flux create deleted objects again, and delete those that are no longer in the folder.
-                flows.iter_mut().for_each(Object::keep);
+                jobs.iter_mut().for_each(Object::keep);
             }
-            objects.extend(flows);
+            objects.extend(jobs);
         }
         self.choose(&mut objects, problems)?;
         if let Some(dir) = &self.output_dir
@@ -229,7 +245,6 @@ impl Args {
         {
             warn_of_git(&objects, dir, problems)?;
         }
-        let mut next = Vec::new();
         if generated.lock == LockFile::Renewed {
             next.push(format!(
                 "commit `{}` to git, but never the private keys",
@@ -243,16 +258,22 @@ impl Args {
             .iter()
             .any(|channel| channel.begins_with == Beginning::Transaction);
         let grows = generated.node_changes.kept > 0 && !generated.node_changes.new.is_empty();
-        if !self.populate && (is_created || grows || !generated.artifacts.made().is_empty()) {
+        if let [first, others @ ..] = &generated.network.operators()[..] {
+            let (namespace, name) = (&first.workload.namespace, &first.workload.name);
+            let others = if others.is_empty() {
+                ""
+            } else {
+                ", also in the other namespaces"
+            };
+            next.push(format!(
+                "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout status deployment/{name}`{others}"
+            ));
+        } else if !self.populate && (is_created || grows || !generated.artifacts.made().is_empty())
+        {
             next.push(format!(
                 "join the channels: `fabkube render --populate{again} | kubectl apply -f -` (`fabkube explain populate`)"
             ));
         }
-        next.extend(deploy::channel_update(
-            &generated.network,
-            &generated.node_changes,
-            again,
-        ));
         let of_store = |secret| render::entry(secret, &generated.network.external_secrets);
         let entries = match self.secrets {
             SecretsArg::Store => objects.iter().map(of_store).collect(),

@@ -2,6 +2,7 @@
 
 use super::manifests::collection;
 use super::{Cluster, Error};
+use crate::network::names::LEASE as NAME;
 use kube::api::{DeleteParams, GetParams, PostParams, Preconditions};
 use kube::core::Request;
 use rand_core::{OsRng, RngCore};
@@ -12,8 +13,6 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use time::OffsetDateTime;
 use tokio::time::{sleep, timeout};
-
-const NAME: &str = "fabkube";
 
 /// Others take a Lease that has not changed for this long. Like client-go, they measure this
 /// themselves, because the clocks of laptops differ.
@@ -26,8 +25,19 @@ const PERIOD: Duration = Duration::from_secs(2);
 
 struct Leases<'a> {
     cluster: &'a Cluster,
-    holder: String,
     held: RefCell<Vec<&'a str>>,
+}
+
+/// A name for this process: that of its user or its pod, and a random part.
+pub(super) fn holder() -> String {
+    let name = ["USER", "HOSTNAME"]
+        .into_iter()
+        .find_map(|it| std::env::var(it).ok());
+    format!(
+        "{}-{:08x}",
+        name.as_deref().unwrap_or("fabkube"),
+        OsRng.next_u32()
+    )
 }
 
 impl Cluster {
@@ -40,10 +50,8 @@ impl Cluster {
         on_wait: impl Fn(&str),
         work: impl Future<Output = T>,
     ) -> Result<T, Error> {
-        let user = std::env::var("USER").unwrap_or_else(|_| "fabkube".to_owned());
         let leases = Leases {
             cluster: self,
-            holder: format!("{user}-{:08x}", OsRng.next_u32()),
             held: RefCell::default(),
         };
         let all = async {
@@ -65,11 +73,20 @@ impl Cluster {
             lost = leases.renew() => Err(lost),
         };
 
-        for namespace in leases.held.take() {
-            // Otherwise, it expires.
+        self.release(&leases.held.take().into_iter().collect())
+            .await;
+        result
+    }
+
+    /// Gives up those Leases of these namespaces that this process holds. After a failure, they expire.
+    pub async fn release(&self, namespaces: &BTreeSet<&str>) {
+        let leases = Leases {
+            cluster: self,
+            held: RefCell::default(),
+        };
+        for namespace in namespaces {
             let _ = leases.release(namespace).await;
         }
-        result
     }
 }
 
@@ -83,7 +100,7 @@ impl<'a> Leases<'a> {
             let is_expired = seen
                 .as_ref()
                 .is_some_and(|it| it.0 == *version && it.1.elapsed() > DURATION);
-            if holder.is_empty() || is_expired {
+            if holder.is_empty() || holder == self.cluster.holder || is_expired {
                 match self.write(namespace, version).await {
                     Err(Error::Conflict(_)) => continue,
                     written => return written.map(|()| self.held.borrow_mut().push(namespace)),
@@ -136,7 +153,7 @@ impl<'a> Leases<'a> {
 
     async fn own_version(&self, namespace: &str) -> Result<Value, Error> {
         let found = self.get(namespace).await?;
-        match found["spec"]["holderIdentity"] == *self.holder {
+        match found["spec"]["holderIdentity"] == *self.cluster.holder {
             true => Ok(found["metadata"]["resourceVersion"].clone()),
             false => Err(Error::Lease(format!(
                 "another run of fabkube has taken over `{namespace}`"
@@ -165,7 +182,7 @@ impl<'a> Leases<'a> {
             "kind": "Lease",
             "metadata": {"name": NAME, "resourceVersion": version},
             "spec": {
-                "holderIdentity": self.holder,
+                "holderIdentity": self.cluster.holder,
                 "leaseDurationSeconds": DURATION.as_secs(),
                 "renewTime": format!("{date}T{hour:02}:{minute:02}:{second:02}.{:06}Z", now.microsecond()),
             },

@@ -1,5 +1,6 @@
 //! The rendered objects as Kubernetes' API takes them, and the paths of their kinds.
 
+use crate::network::names;
 use crate::reconcile::desired::{Key, ObjectKey};
 use crate::render::Object;
 use kube::core::{ApiResource, GroupVersionKind, Request};
@@ -16,8 +17,9 @@ const LARGEST_COPY: usize = 200 * 1024;
 
 /// The kinds that are deleted when the files no longer have them, with their API versions. Never
 /// namespaces or volume claims.
-pub(super) const PRUNED: [(&str, &str); 16] = [
+pub(super) const PRUNED: [(&str, &str); 17] = [
     ("ConfigMap", "v1"),
+    ("CronJob", "batch/v1"),
     ("Deployment", "apps/v1"),
     ("EndpointSlice", "discovery.k8s.io/v1"),
     ("Ingress", "networking.k8s.io/v1"),
@@ -54,6 +56,16 @@ impl Manifests {
                 .then_some((ObjectKey { kind, key }, manifest))
         });
         Self(all.collect())
+    }
+
+    /// The checksum of the agents' bundle among some objects; empty if there is none.
+    pub fn bundle_checksum(objects: &[Object]) -> String {
+        let mut parts = objects
+            .iter()
+            .filter(|it| it.template.starts_with("agent/") && it.kind == "ConfigMap");
+        let part = parts.next().map(Object::value).unwrap_or_default();
+        let checksum = part["metadata"]["annotations"][names::BUNDLE_CHECKSUM].as_str();
+        checksum.unwrap_or_default().to_owned()
     }
 
     /// Sorted by kind, namespace and name.

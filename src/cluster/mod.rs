@@ -1,5 +1,6 @@
 //! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline.
 
+mod agents;
 mod diff;
 mod exec;
 mod forward;
@@ -9,11 +10,14 @@ mod logs;
 mod manifests;
 mod objects;
 mod records;
+mod volumes;
 mod workloads;
 mod write;
 
-pub use exec::Script;
+pub use agents::EventKind;
+pub use exec::{Script, Stream};
 pub use manifests::Manifests;
+pub use volumes::{HELPER, Restore, StatefulSet};
 pub use write::Mode;
 
 use crate::reconcile::desired::Key;
@@ -60,6 +64,8 @@ pub enum Error {
     Rejected(String),
     #[error("{0}")]
     Lease(String),
+    #[error("the restore of `{0}` is unfinished, so nodes may have incomplete data")]
+    Restoring(String),
     #[error("unexpected answer from the cluster: {0}")]
     Unexpected(String),
 }
@@ -81,6 +87,9 @@ impl Error {
             Self::Conflict(_) | Self::Lease(_) => {
                 "run the command again; it continues where it stopped"
             }
+            Self::Restoring(_) => {
+                "finish it with `fabkube backup restore NAME`, or restore another backup of the same nodes"
+            }
             Self::Unreachable { .. }
             | Self::NotFound(_)
             | Self::Rejected(_)
@@ -98,6 +107,8 @@ pub struct Cluster {
     pub context: String,
     server: String,
     client: Client,
+    /// The name of this process in Leases.
+    holder: String,
 }
 
 impl Cluster {
@@ -124,22 +135,22 @@ impl Cluster {
         };
         Ok(Self {
             context,
+            holder: lease::holder(),
             // Without a password that the URL may contain.
             server: without_user(&config.cluster_url),
             client: log_in(config).await?,
         })
     }
 
-    /// The values in a Secret.
-    pub async fn secret(&self, key: &Key) -> Result<Vec<Vec<u8>>, Error> {
+    /// The values in a Secret, by key.
+    pub async fn secret(&self, key: &Key) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let request = Request::new(format!("/api/v1/namespaces/{}/secrets", key.namespace));
         let secret: objects::Data = self
             .send(request.get(&key.name, &GetParams::default()))
             .await?;
-        Ok(secret
-            .data
-            .values()
-            .flat_map(|it| STANDARD.decode(it))
+        let values = secret.data.into_iter();
+        Ok(values
+            .filter_map(|(key, it)| Some((key, STANDARD.decode(it).ok()?)))
             .collect())
     }
 

@@ -1,7 +1,7 @@
 //! The fields of Kubernetes objects that fabkube reads. The complete types of k8s-openapi would
 //! compile a deserializer for every field of a pod.
 
-use crate::network::Labels;
+use crate::network::{Labels, names};
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,10 +56,12 @@ impl Workload {
         let tag = main
             .and_then(|it| it.image.rsplit_once(':'))
             .map(|it| ("", it.1));
+        let whole = self.metadata.annotations.get(names::MANIFEST_CHECKSUM);
         let digest = |(name, value)| hex::encode(&Sha256::digest([name, "=", value].concat())[..8]);
         variables
             .chain(annotations)
             .chain(tag)
+            .chain(whole.map(|it| (names::MANIFEST_CHECKSUM, &**it)))
             .map(digest)
             .collect()
     }

@@ -1,44 +1,51 @@
-//! Keeps the record of each channel in a ConfigMap.
+//! Keeps the record of each channel in a ConfigMap, and the signatures of agents in another.
 
 use super::inventory::NETWORK;
 use super::manifests::collection;
 use super::write::MANAGER;
 use super::{Cluster, Error, objects, unexpected};
 use crate::network::names;
-use crate::reconcile::record::Record;
+use crate::reconcile::desired::Key;
+use crate::reconcile::record::{Record, Signature};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
-use serde::de::IgnoredAny;
+use serde::Serialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::json;
-use sha2::{Digest, Sha256};
 
 /// The label `app.kubernetes.io/component` of records. They are never rendered or pruned.
 pub(super) const COMPONENT: &str = "record";
 
-const KEY: &str = "record.json";
+const RECORD: &str = "record.json";
+const SIGNATURES: &str = "signatures.json";
 
-/// The name of a channel can be as long as that of an object.
-fn name(network: &str, channel: &str) -> String {
-    format!(
-        "{network}-record-{}",
-        hex::encode(&Sha256::digest(channel)[..5])
-    )
+/// What fabkube has noted in one namespace, each with the name of its network.
+#[derive(Default)]
+pub struct Notes {
+    pub records: Vec<(String, Record)>,
+    pub signatures: Vec<(String, Vec<Signature>)>,
+}
+
+/// What cannot be read counts as missing.
+fn read<T: DeserializeOwned>(all: &[objects::Data], file: &str) -> Vec<(String, T)> {
+    let read = |found: &objects::Data| {
+        let content = serde_json::from_str(found.data.get(file)?).ok()?;
+        Some((found.metadata.labels.get(NETWORK)?.clone(), content))
+    };
+    all.iter().filter_map(read).collect()
 }
 
 impl Cluster {
-    /// The records in a namespace, each with the name of its network. One that cannot be read
-    /// counts as missing.
-    pub async fn records(&self, namespace: &str) -> Result<Vec<(String, Record)>, Error> {
+    /// The records and signatures in a namespace.
+    pub async fn notes(&self, namespace: &str) -> Result<Notes, Error> {
         let selector =
             format!("app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component={COMPONENT}");
         let path = collection("v1", "ConfigMap", namespace).url_path;
-        let all: Vec<objects::Data> = self
-            .list(path, &ListParams::default().labels(&selector))
-            .await?;
-        let read = |mut found: objects::Data| {
-            let record = serde_json::from_str(found.data.get(KEY)?).ok()?;
-            Some((found.metadata.labels.remove(NETWORK)?, record))
-        };
-        Ok(all.into_iter().filter_map(read).collect())
+        let selection = ListParams::default().labels(&selector);
+        let all = self.list(path, &selection).await?;
+        Ok(Notes {
+            records: read(&all, RECORD),
+            signatures: read(&all, SIGNATURES),
+        })
     }
 
     /// Creates or replaces a record.
@@ -48,23 +55,43 @@ impl Cluster {
         namespace: &str,
         record: &Record,
     ) -> Result<(), Error> {
-        let name = name(network, &record.channel);
+        let key = Key::new(namespace, &names::record(network, &record.channel));
+        self.write_note(network, &key, RECORD, record).await
+    }
+
+    /// Replaces the signatures that the agent of a namespace has for a channel.
+    pub async fn write_signatures(
+        &self,
+        network: &str,
+        namespace: &str,
+        channel: &str,
+        signatures: &[Signature],
+    ) -> Result<(), Error> {
+        let key = Key::new(namespace, &names::signatures(network, channel));
+        self.write_note(network, &key, SIGNATURES, &signatures)
+            .await
+    }
+
+    pub(super) async fn write_note(
+        &self,
+        network: &str,
+        key: &Key,
+        file: &str,
+        content: &impl Serialize,
+    ) -> Result<(), Error> {
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
-            "metadata": {"name": name, "labels": names::labels(network, "fabkube", COMPONENT, None)},
-            "data": {KEY: serde_json::to_string(record).map_err(unexpected)?},
+            "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", COMPONENT, None)},
+            "data": {file: serde_json::to_string(content).map_err(unexpected)?},
         });
         let options = PatchParams::apply(MANAGER).force();
-        let request = collection("v1", "ConfigMap", namespace).patch(
-            &name,
-            &options,
-            &Patch::Apply(manifest),
-        );
+        let maps = collection("v1", "ConfigMap", &key.namespace);
+        let request = maps.patch(&key.name, &options, &Patch::Apply(manifest));
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
-    /// Deletes the record of a channel, if a namespace has it.
+    /// Deletes the record and the signatures of a channel, if a namespace has them.
     pub async fn delete_record(
         &self,
         network: &str,
@@ -72,7 +99,12 @@ impl Cluster {
         channel: &str,
     ) -> Result<(), Error> {
         let maps = collection("v1", "ConfigMap", namespace);
-        self.remove(&maps, &name(network, channel), DeleteParams::default())
-            .await
+        for name in [
+            names::record(network, channel),
+            names::signatures(network, channel),
+        ] {
+            self.remove(&maps, &name, DeleteParams::default()).await?;
+        }
+        Ok(())
     }
 }

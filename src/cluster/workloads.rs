@@ -151,7 +151,12 @@ impl Cluster {
     }
 
     /// `filter` continues the field selector.
-    async fn last_event(&self, namespace: &str, name: &str, filter: &str) -> Option<Event> {
+    pub(super) async fn last_event(
+        &self,
+        namespace: &str,
+        name: &str,
+        filter: &str,
+    ) -> Option<Event> {
         let selection =
             ListParams::default().fields(&format!("involvedObject.name={name}{filter}"));
         let events = self

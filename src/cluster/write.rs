@@ -141,7 +141,7 @@ impl Cluster {
         Ok(own.map(|it| it.0).collect())
     }
 
-    /// Deletes the Jobs of a network's flows, which can hold its volumes.
+    /// Deletes a network's Jobs and Workflows.
     pub async fn delete_jobs(
         &self,
         network: &str,
@@ -150,6 +150,11 @@ impl Cluster {
         let deletions = namespaces
             .iter()
             .map(|it| self.remove_all(collection("batch/v1", "Job", it), selector(network)));
+        for namespace in namespaces {
+            // Most clusters do not have this kind.
+            let workflows = collection("argoproj.io/v1alpha1", "Workflow", namespace);
+            let _ = self.remove_all(workflows, selector(network)).await;
+        }
         concurrently(deletions).await.into_iter().collect()
     }
 

@@ -17,7 +17,7 @@ use std::sync::Arc;
 pub struct SigningIdentity {
     msp_id: String,
     certificate: Certificate,
-    signer: Arc<MessageSigner>,
+    pub(super) signer: Arc<MessageSigner>,
 }
 
 impl fmt::Debug for SigningIdentity {

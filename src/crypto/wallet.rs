@@ -1,21 +1,25 @@
 //! The keys and certificates for calls to a running network. They are read as they are, without
 //! checks: a network with an expired certificate must still be visible.
 
-use super::Certificate;
 use super::found::{self, FoundMember};
 use super::inventory::{self, Entry};
+use super::key::PrivateKey;
 use super::plan::{Member, Usage};
 use super::signer::MessageSigner;
+use super::{Certificate, OrgPublic, SigningIdentity};
 use crate::diag::{Problems, Stop};
+use crate::fs;
 use crate::network::Network;
 use crate::store::Store;
 use fabric_client::proto::msp::SerializedIdentity;
 use fabric_client::{Error, Signer, TlsIdentity};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// What the project has of one org.
+#[derive(Default)]
 pub struct Wallet {
     /// Fingerprints of the keys of its CAs and TLS CAs.
     pub authorities: BTreeSet<String>,
@@ -30,7 +34,7 @@ pub struct Wallet {
 pub struct Credentials {
     pub certificate: Certificate,
     msp_id: String,
-    signer: MessageSigner,
+    signer: Arc<MessageSigner>,
     tls: Option<(Certificate, Zeroizing<String>)>,
 }
 
@@ -68,13 +72,41 @@ pub fn wallets(
     Ok(wallets.collect())
 }
 
+impl Wallet {
+    /// The wallet of someone who has no private keys.
+    pub fn public(org: &OrgPublic) -> Self {
+        let authorities = org.authorities.iter().flatten();
+        Self {
+            authorities: authorities.map(|it| it.key_fingerprint.clone()).collect(),
+            tls_roots: org.authorities[1]
+                .iter()
+                .flat_map(|it| it.block().into_bytes())
+                .collect(),
+            ..Self::default()
+        }
+    }
+}
+
 impl Credentials {
+    /// An identity with the `tls.crt` and `tls.key` in a folder, where a pod mounts its Secret.
+    pub fn mounted(identity: &SigningIdentity, tls: &Path) -> Result<Self, Stop> {
+        let certificate = Certificate::parse(&fs::read(&tls.join("tls.crt"))?).ok();
+        let key = fs::read_secret_if_there(&tls.join("tls.key"))?;
+        let key = key.and_then(|it| PrivateKey::parse(it.expose()));
+        Ok(Self {
+            certificate: identity.certificate().clone(),
+            msp_id: identity.msp_id().to_owned(),
+            signer: identity.signer.clone(),
+            tls: certificate.zip(key.map(PrivateKey::into_pem)),
+        })
+    }
+
     fn new(msp_id: &str, found: &FoundMember) -> Option<Self> {
         let tls_key = found.tls.key().map(|key| key.pem().to_owned().into());
         Some(Self {
             certificate: found.identity.certificate()?.clone(),
             msp_id: msp_id.to_owned(),
-            signer: MessageSigner::open(found.identity.key()?)?,
+            signer: MessageSigner::open(found.identity.key()?)?.into(),
             tls: found.tls.certificate().cloned().zip(tls_key),
         })
     }

@@ -235,6 +235,18 @@ pub fn make_dir(dir: &Path) -> Result<()> {
         .map_err(|e| dangling(dir).unwrap_or_else(|| failed("create the folder", dir)(e)))
 }
 
+/// Creates a folder that other users cannot read and git ignores, unless it exists.
+pub fn make_private_dir(dir: &Path) -> Result<()> {
+    if exists(dir)? {
+        return Ok(());
+    }
+    write_new(&dir.join(".gitignore"), b"*\n", Mode::Public)?;
+    #[cfg(unix)]
+    fs::set_permissions(dir, std::os::unix::fs::PermissionsExt::from_mode(0o700))
+        .map_err(failed("protect the folder", dir))?;
+    Ok(())
+}
+
 fn written_in(
     dir: &Path,
     path: &Path,

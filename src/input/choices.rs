@@ -2,7 +2,7 @@
 //! the schema lists its names, and `network` reports unknown names.
 
 use crate::yaml::Variants;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Defines enums with the name of each variant in files and templates.
 macro_rules! choices {
@@ -10,7 +10,7 @@ macro_rules! choices {
         $($(#[$variant_doc:meta])* $variant:ident = $text:literal,)+
     })*) => {$(
         $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
         pub enum $name {
             $($(#[$variant_doc])* #[serde(rename = $text)] $variant,)+
         }

@@ -6,7 +6,8 @@ use crate::yaml::{Content, Node, Step};
 
 const OF_FLOWS: &str = "remove it: it configures PIVT's Argo flows";
 
-const OF_BACKUPS: &str = "remove it: run `fabkube flow backup` or `fabkube flow restore` instead";
+const OF_BACKUPS: &str =
+    "remove it: run `fabkube backup create` or `fabkube backup restore` instead";
 
 const OF_PASSWORDS: &str = "remove it: fabkube generates the password";
 
@@ -27,7 +28,12 @@ const KEYS: &[(&str, &str)] = &[
         "persistence",
         "remove it: every node has a volume; to choose the storage class, use `peer.storage.className` and `orderer.storage.className` in values.yaml",
     ),
-    ("backup", OF_BACKUPS),
+    ("backup.enabled", OF_BACKUPS),
+    ("backup.key", OF_BACKUPS),
+    (
+        "backup.target",
+        "use `backup.s3` or `backup.azure` (`fabkube explain backup`)",
+    ),
     ("restore", OF_BACKUPS),
     (
         "ingress",
@@ -44,7 +50,7 @@ const KEYS: &[(&str, &str)] = &[
     ),
     (
         "chaincode.include",
-        "remove it: `fabkube flow chaincodes` installs all chaincodes in network.yaml, or one with `--chaincode NAME`",
+        "remove it: `fabkube flow chaincodes` installs all chaincodes in network.yaml, or some with `--chaincode NAME`",
     ),
     (
         "chaincode.version",
@@ -60,7 +66,7 @@ const KEYS: &[(&str, &str)] = &[
     ),
     (
         "externalOrderer",
-        "remove it: `fabkube flow channels` uses all orderers in configtx.yaml, including external ones",
+        "remove it: fabkube uses all orderers in configtx.yaml, including external ones",
     ),
     ("peer.logLevel", "use `peer.logSpec`"),
     ("peer.launchPods", "remove it: nodes always start"),
@@ -151,7 +157,10 @@ const KEYS: &[(&str, &str)] = &[
     ("flow.channel", OF_FLOWS),
     ("flow.join", OF_FLOWS),
     ("flow.update", OF_FLOWS),
-    ("flow.chaincode", OF_FLOWS),
+    (
+        "flow.chaincode",
+        "remove it: `fabkube flow chaincodes --chaincode NAME` selects chaincodes",
+    ),
     ("flow.install", OF_FLOWS),
     ("flow.instantiate", OF_FLOWS),
     ("flow.invoke", OF_FLOWS),

@@ -95,8 +95,8 @@ pub struct Run<'a> {
 
 /// What a run remembers. It only decides when to give up: progress is in the network.
 #[derive(Default)]
-struct Memory {
-    plan: Plan,
+pub(super) struct Memory {
+    pub plan: Plan,
     findings: Vec<Finding>,
     /// By workload and cause.
     faults: BTreeMap<(String, Cause), Fault>,
@@ -130,6 +130,9 @@ impl Run<'_> {
 
         let namespaces = self.live.desired.managed_namespaces();
         let work = async {
+            cluster
+                .check_no_restore(&self.live.desired.name, &namespaces)
+                .await?;
             let mut memory = Memory::default();
             let ending = timeout_at(until, self.rounds(&mut memory)).await;
             ending.unwrap_or(Ok(Ending::TimedOut(memory.plan, memory.findings)))
@@ -165,9 +168,8 @@ impl Run<'_> {
 
             memory.plan = plan.clone();
             let broken = self.check_pods(&observed, memory);
-            if let Some(step) = memory.ineffective() {
-                let reason = "it succeeds, but has no effect".to_owned();
-                return Ok(Ending::Failed { step, reason });
+            if let Some(ending) = memory.ineffective() {
+                return Ok(ending);
             } else if self.execute(&plan, &observed, memory).await {
                 progress = Instant::now();
             } else if let Some(ending) = memory.ending(broken, progress.elapsed()) {
@@ -193,7 +195,12 @@ impl Run<'_> {
     }
 
     /// Runs the steps that are ready, and returns whether one has made progress.
-    async fn execute(&self, plan: &Plan, observed: &Observed, memory: &mut Memory) -> bool {
+    pub(super) async fn execute(
+        &self,
+        plan: &Plan,
+        observed: &Observed,
+        memory: &mut Memory,
+    ) -> bool {
         let executor = &Executor {
             live: self.live,
             deployment: self.deployment,
@@ -225,7 +232,7 @@ impl Run<'_> {
     }
 
     /// Reports pods that cannot run, and returns those for which waiting no longer helps.
-    fn check_pods(&self, observed: &Observed, memory: &mut Memory) -> Vec<Finding> {
+    pub(super) fn check_pods(&self, observed: &Observed, memory: &mut Memory) -> Vec<Finding> {
         let desired = &self.live.desired;
         memory.findings =
             Status::new(desired, observed, self.commands, OffsetDateTime::now_utc()).problems;
@@ -279,22 +286,25 @@ impl Run<'_> {
 }
 
 impl Memory {
-    /// The label of a step that has succeeded again and again, and is still in the plan.
-    fn ineffective(&mut self) -> Option<String> {
-        // Records have the same label for different content.
+    /// Gives up if a step has succeeded again and again, and is still in the plan.
+    pub fn ineffective(&mut self) -> Option<Ending> {
+        // Records and signatures have the same label for different content.
         let steps = self
             .plan
             .steps
             .iter()
-            .filter(|it| !matches!(it.action, Action::Record(_)));
+            .filter(|it| !matches!(it.action, Action::Record(_)) && !it.only_signs());
         let labels = BTreeSet::from_iter(steps.map(Step::label));
         self.repeats.retain(|label, _| labels.contains(label));
         let (label, _) = self.repeats.iter().find(|it| *it.1 >= MOST_REPEATS)?;
-        Some(label.clone())
+        Some(Ending::Failed {
+            step: label.clone(),
+            reason: "it succeeds, but has no effect".to_owned(),
+        })
     }
 
     /// Whether to give up after a round without progress. `idle` is the time since the last one.
-    fn ending(&mut self, broken: Vec<Finding>, idle: Duration) -> Option<Ending> {
+    pub fn ending(&self, broken: Vec<Finding>, idle: Duration) -> Option<Ending> {
         if !broken.is_empty() {
             return Some(Ending::Broken(broken));
         }
@@ -314,16 +324,15 @@ impl Memory {
         let waits = || network_waits(plan).map(|it| it.0);
         let is_waiting = waits().next().is_some();
         if !plan.obstacles.is_empty() && (!is_waiting || idle > PATIENCE_WITH_OTHERS) {
-            return Some(Ending::Refused(std::mem::take(&mut self.plan)));
+            return Some(Ending::Refused(plan.clone()));
         }
         let depends = |it: &Step| !it.others.is_empty();
         let has_waited = !is_waiting || waits().all(depends) && idle > PATIENCE_WITH_OTHERS;
-        (has_waited && plan.steps.iter().any(depends))
-            .then(|| Ending::Others(std::mem::take(&mut self.plan)))
+        (has_waited && plan.steps.iter().any(depends)).then(|| Ending::Others(plan.clone()))
     }
 }
 
-fn network_waits(plan: &Plan) -> impl Iterator<Item = (&Step, &str)> {
+pub(super) fn network_waits(plan: &Plan) -> impl Iterator<Item = (&Step, &str)> {
     plan.steps.iter().filter_map(|step| match &step.wait {
         Some(Wait::Network(reason)) => Some((step, reason.as_str())),
         _ => None,

@@ -107,6 +107,7 @@ impl Live {
             }
             if volumes == Volumes::Delete {
                 delete(&teardown.claims).await?;
+                cluster.mark_restore(network, &namespaces, None).await?;
                 for (namespace, channel) in namespaces
                     .iter()
                     .flat_map(|it| teardown.records.iter().map(move |of| (it, of)))

@@ -63,7 +63,7 @@ impl Live {
             .nodes
             .iter()
             .filter(|it| it.role == Role::Orderer);
-        for orderer in orderers.filter_map(|it| self.own_orderer(it).ok()) {
+        for orderer in orderers.filter_map(|it| self.own_orderer(it, channel).ok()) {
             if let Ok(block) = orderer.blocks(channel).get(Position::Number(0)).await {
                 return Some(block.to_bytes());
             }

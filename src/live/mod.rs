@@ -1,28 +1,32 @@
 //! Talks to a running network: observes it, makes it equal to the files, reads its ledgers, and
 //! calls its chaincodes.
 
+mod agent;
+pub mod backup;
 mod converge;
 mod destroy;
 mod execute;
 mod ledger;
+mod metrics;
 mod observe;
 mod transactions;
 
+pub use agent::{Agent, Entry, Loaded, Log, load};
 pub use converge::{Consent, Ending, Event, Run};
 pub use destroy::{Teardown, Volumes};
 pub use ledger::{Caller, Failure};
 pub use observe::observe;
 pub use transactions::Outcome;
 
-use crate::channel::Wanted;
-use crate::cluster::{Cluster, DEADLINE, Manifests};
+use crate::cluster::{self, Cluster, DEADLINE, Manifests};
 use crate::crypto::{Credentials, SigningIdentity, Wallet};
-use crate::network::Listener;
-use crate::reconcile::Desired;
+use crate::network::{Listener, addresses};
 use crate::reconcile::desired::{Key, Node, Org, Security};
+use crate::reconcile::record::Record;
+use crate::reconcile::{Desired, Payload};
 use fabric_client::{Endpoint, Error, Orderer, Peer, Result, Tls};
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map};
 use std::sync::Arc;
 use time::OffsetDateTime;
 
@@ -32,7 +36,16 @@ pub struct Live {
     /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
+    route: Route,
     sessions: RefCell<BTreeMap<Key, Session>>,
+}
+
+/// How connections reach nodes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Route {
+    PortForwards,
+    /// From within the cluster.
+    Services,
 }
 
 /// The connection to a node, and its answers that only change when it restarts.
@@ -42,7 +55,8 @@ struct Session {
     process: (String, u32),
     /// As the administrator.
     peer: Option<Peer>,
-    orderer: Option<Orderer>,
+    /// By the org of the administrator.
+    orderers: BTreeMap<String, Orderer>,
     version: Option<String>,
     /// See [`crate::reconcile::observed::Ledger::genesis`].
     genesis: BTreeMap<String, Option<Vec<u8>>>,
@@ -51,14 +65,9 @@ struct Session {
 /// Everything that actions send to the cluster and to nodes.
 pub struct Deployment {
     pub manifests: Manifests,
-    /// By channel.
-    pub configs: BTreeMap<String, Wanted>,
-    /// By channel: its genesis block, or the `ConfigUpdate` that creates it.
-    pub beginnings: BTreeMap<String, Vec<u8>>,
+    pub payload: Payload,
     /// Those who sign updates of channels, with each certificate by which a channel may know them.
     pub administrators: Vec<SigningIdentity>,
-    /// By ID.
-    pub packages: BTreeMap<String, Vec<u8>>,
 }
 
 impl Live {
@@ -68,8 +77,22 @@ impl Live {
             desired,
             wallets,
             cluster,
+            route: Route::PortForwards,
             sessions: RefCell::default(),
         }
+    }
+
+    /// Each operator has its own record, and must know what this run has done.
+    async fn write_record(&self, record: &Record) -> std::result::Result<(), cluster::Error> {
+        let desired = &self.desired;
+        let mut namespaces = &desired.operated_namespaces() & &desired.managed_namespaces();
+        namespaces.insert(desired.home());
+        for namespace in namespaces {
+            self.cluster
+                .write_record(&desired.name, namespace, record)
+                .await?;
+        }
+        Ok(())
     }
 
     fn session<T>(&self, node: &Node, with: impl FnOnce(&mut Session) -> T) -> T {
@@ -90,12 +113,20 @@ impl Live {
         })
     }
 
-    /// The same for an orderer.
-    fn own_orderer(&self, node: &Node) -> Result<Orderer> {
-        let admin = self.admin(&node.org).map_err(Error::Credentials)?;
-        self.session(node, |session| match &session.orderer {
-            Some(orderer) => Ok(orderer.clone()),
-            None => Ok(session.orderer.insert(self.orderer(node, admin)?).clone()),
+    /// The same for an orderer. An agent calls those of its partners as a member of `channel`.
+    fn own_orderer(&self, node: &Node, channel: &str) -> Result<Orderer> {
+        let mut own = self
+            .desired
+            .nodes
+            .iter()
+            .filter(|it| self.desired.manages(&it.org));
+        let is_partner = self.desired.is_partner(&node.key.namespace);
+        let caller = own.find(|it| is_partner && it.channels.iter().any(|it| it == channel));
+        let org = &caller.unwrap_or(node).org;
+        let admin = self.admin(org).map_err(Error::Credentials)?;
+        self.session(node, |session| match session.orderers.entry(org.clone()) {
+            btree_map::Entry::Occupied(known) => Ok(known.get().clone()),
+            btree_map::Entry::Vacant(new) => Ok(new.insert(self.orderer(node, admin)?).clone()),
         })
     }
 
@@ -149,8 +180,16 @@ impl Live {
             Security::MutualTls => Some(Tls::new(roots, user.and_then(|it| it.tls()))?),
         };
         let Key { namespace, name } = node.pod();
+        let dialer = if self.route == Route::Services {
+            let host =
+                addresses::service_fqdn(&node.key.name, &namespace, &self.desired.cluster_domain);
+            // The dot at the end prevents DNS from searching other domains.
+            Arc::new(format!("{host}.:{}", port.of_service))
+        } else {
+            self.cluster.forward(&namespace, name, port.of_pod)
+        };
         Ok(Endpoint {
-            dialer: self.cluster.forward(&namespace, name, port.of_pod),
+            dialer,
             host: node.host.clone(),
             tls,
             timeout: DEADLINE,

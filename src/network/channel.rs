@@ -4,7 +4,7 @@ use super::{
     Consensus, Consenter, HostPort, Listener, Node, NodeId, OrgId, Policy, take_definitions,
 };
 use crate::diag::Place;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
 /// The file with the genesis block of a system channel, in the folder of artifacts.
@@ -54,7 +54,7 @@ impl Channel {
 }
 
 /// How a channel is created.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Beginning {
     /// By the genesis block of the system channel, with which orderers start (Fabric up to 2.5).

@@ -1,8 +1,10 @@
 //! The network model: every name, address, port, label, image and setting, decided once. It contains no secrets and is always
 //! valid; only [`resolve`] creates it. `crypto` generates its keys, `channel` its blocks, and `render` its manifests.
 
+pub mod agent;
 mod allotted_port;
 mod application;
+pub mod backup;
 mod chaincode;
 mod chaincode_runtime;
 mod channel;
@@ -14,7 +16,6 @@ mod external_node;
 mod external_secrets;
 mod fabric;
 mod fabric_ca;
-pub mod flow;
 mod host_port;
 mod kafka;
 mod kubernetes;
@@ -26,6 +27,7 @@ mod operations;
 mod org;
 mod overrides;
 pub mod pod;
+pub mod populate;
 mod resolve;
 mod roots;
 #[cfg(test)]
@@ -69,19 +71,20 @@ pub use node::{
     EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
     Role, ServicePort, Storage, Toleration, VolumeClaim,
 };
-pub use node_changes::{NodeChanges, Removed};
+pub use node_changes::NodeChanges;
 pub use operations::{Metrics, Operations, OperationsTls};
 pub use org::{
-    Budget, CertificateAuthority, KeyAlgorithm, Org, OrgId, OrgKind, OrgSecrets, Service,
-    SessionAffinity, Subject, User,
+    AdminSecrets, Budget, CertificateAuthority, KeyAlgorithm, Org, OrgId, OrgKind, OrgSecrets,
+    Service, SessionAffinity, Subject, User,
 };
 pub use overrides::Overrides;
 pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
 pub use resolve::{Purpose, cluster_domain, named_version, organization, resolve};
-pub use roots::{OrgRoot, RootsSecret};
+pub use roots::OrgRoot;
 pub use state_database::{CouchDb, ExternalCouchDb, StateDatabase};
 pub use workload::{PodTemplate, Workload};
 
+use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -109,8 +112,10 @@ pub struct Network {
     pub chaincodes: Vec<Chaincode>,
     /// Kafka, if channels use it and fabkube runs it.
     pub kafka: Option<Kafka>,
-    /// Settings for the pods of flows.
-    pub flow: flow::Flow,
+    /// Settings for the Jobs of `render --populate`, flows and backups. Its image has curl.
+    pub flow: PodTemplate,
+    #[serde(skip)]
+    pub agents: agent::Settings,
     /// How many brokers should store a channel's topic; `None` if no channel uses Kafka.
     pub topic_replicas: Option<usize>,
     pub monitoring: Monitoring,
@@ -129,6 +134,18 @@ impl Network {
 
     pub fn node(&self, id: NodeId) -> &Node {
         &self.org(id.org()).nodes[id.index()]
+    }
+
+    /// The org that `--org` selects.
+    pub fn select_org(&self, name: &str, problems: &mut Problems) -> Result<&Org, Stop> {
+        let mut orgs = self.orgs.iter();
+        orgs.find(|it| it.is_selected_by(name)).ok_or_else(|| {
+            let known = Vec::from_iter(self.orgs.iter().map(|it| &*it.short_name));
+            let problem = Problem::new(Code::FK0601, format!("unknown organization `{name}`"));
+            let help = names_or("use `--org` with one of", &known, "remove `--org`");
+            problems.push(problem.at(&Place::option("--org")).help(help));
+            Stop::Reported
+        })
     }
 
     /// The channel with a name.
@@ -220,6 +237,13 @@ impl Network {
         }
     }
 
+    /// Renders the Secrets of all administrators, for Jobs that mount them.
+    pub fn render_admin_secrets(&mut self) {
+        for org in &mut self.orgs {
+            org.admin_secrets = AdminSecrets::All;
+        }
+    }
+
     /// Removes the nodes and users whose certificates are in no block. An org without NodeOUs keeps its users, because blocks
     /// list the certificates of its administrators.
     pub fn leave_out_what_no_block_names(&mut self) {
@@ -262,8 +286,6 @@ pub struct Namespace {
     pub orderers_budget: Option<Budget>,
     /// The Secret with the system channel's genesis block, if orderers in this namespace start with it.
     pub genesis: Option<GenesisSecret>,
-    /// The Secret with the TLS root certificates of all ordering orgs, if flows connect to orderers over TLS.
-    pub flow_roots: Option<RootsSecret>,
     /// The labels of the ConfigMap with the hosts of nodes, if the cluster's DNS does not resolve them.
     pub hosts: Option<Labels>,
     /// Default resources for containers without their own, if there can be such.

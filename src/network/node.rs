@@ -7,7 +7,7 @@ use super::{
 use crate::diag::Place;
 use crate::input::choices::{JoinBy, PullPolicy, Rollout};
 use crate::yaml::{Mapping, Value};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// The ID of a node. Only the model creates it.
@@ -33,7 +33,7 @@ impl NodeId {
 }
 
 /// The role of a node. The word is also the OU of its certificate and its folder in cryptogen's tree (`peers`, `orderers`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     Orderer,
@@ -194,7 +194,7 @@ pub enum Probe {
 }
 
 /// A listener of a container; the word is the name of its port.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Listener {
     Grpc,

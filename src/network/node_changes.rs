@@ -1,12 +1,9 @@
 //! Compares the network with the lock file: new nodes, removed nodes, and changed volumes.
 
-use super::{
-    CertificateSource, ChaincodeServer, Channel, Consenter, Network, Node, Org, Storage, names,
-};
+use super::{ChaincodeServer, Network, Node, Org, Storage, names};
 use crate::diag::{Code, Problem, Problems};
 use crate::lock::{self, DeployedOrg, Lock};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 /// How the nodes differ from those that were rendered before.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,11 +11,9 @@ pub struct NodeChanges {
     /// How many were rendered before.
     pub kept: usize,
     pub new: Vec<String>,
-    pub removed: Removed,
+    /// The names of nodes and chaincode servers that are no longer rendered.
+    pub removed: BTreeSet<String>,
 }
-
-/// Objects that are no longer rendered: values of a label, by namespace and label.
-pub type Removed = BTreeMap<(String, &'static str), BTreeSet<String>>;
 
 /// The namespace and the name of a node, which identify its volumes.
 type NodePlace<'a> = (&'a str, &'a str);
@@ -40,17 +35,6 @@ struct PreviousNode<'l> {
 impl PreviousNode<'_> {
     fn place(&self) -> NodePlace<'_> {
         (self.namespace, &self.name)
-    }
-
-    fn is_named_by(&self, channel: &Channel) -> bool {
-        let is_its = |consenter: &&Consenter| match &consenter.server_tls_cert {
-            CertificateSource::File(file) => file
-                .iter()
-                .any(|part| part.to_str() == Some(self.common_name)),
-            CertificateSource::NodeTls(_) | CertificateSource::NodeSigning(_) => false,
-        };
-        channel.has_elsewhere(Path::new(&self.org.org))
-            || channel.config.consenters().iter().any(is_its)
     }
 }
 
@@ -101,30 +85,18 @@ impl Network {
         }
     }
 
-    fn removed(&self, lock: &Lock) -> Removed {
-        let mut removed = Removed::new();
-        let mut remove = |namespace: &str, label: &'static str, name: &str| {
-            let names = removed.entry((namespace.to_owned(), label)).or_default();
-            names.insert(name.to_owned());
-        };
-
+    fn removed(&self, lock: &Lock) -> BTreeSet<String> {
         let places: BTreeSet<_> = self.nodes().map(place_of).collect();
-        for node in self.previous_nodes(lock) {
-            let is_its =
-                |org: &Org| (&*org.namespace, &*org.name) == (node.namespace, node.org_name);
-            if !self.orgs.iter().any(is_its) {
-                remove(node.namespace, "org", node.org_name);
-            } else if !places.contains(&node.place()) {
-                remove(node.namespace, "app", &node.name);
-            }
-        }
+        let nodes = self.previous_nodes(lock).into_iter();
+        let nodes = nodes.filter(|it| !places.contains(&it.place()));
+        let mut removed = BTreeSet::from_iter(nodes.map(|it| it.name));
 
         let servers = || self.orgs.iter().flat_map(|org| &org.chaincodes);
         for (namespace, name) in lock.servers() {
             let is_it =
                 |server: &ChaincodeServer| (&*server.namespace, &*server.name) == (namespace, name);
             if self.is_in(namespace) && !servers().any(is_it) {
-                remove(namespace, "app", name);
+                removed.insert(name.to_owned());
             }
         }
         removed
@@ -194,32 +166,9 @@ impl Network {
         }
     }
 
-    /// Warns about nodes that are no longer rendered but still in a channel, and about nodes that would get other volumes.
-    pub fn check_removed(&self, lock: &Lock, problems: &mut Problems) {
+    /// Warns about nodes that would get other volumes.
+    pub fn check_renamed(&self, lock: &Lock, problems: &mut Problems) {
         let previous = self.previous_nodes(lock);
-        let places: BTreeSet<_> = self.nodes().map(place_of).collect();
-        for channel in &self.channels {
-            let removed: Vec<&str> = previous
-                .iter()
-                .filter(|node| !places.contains(&node.place()))
-                .filter(|node| node.is_named_by(channel))
-                .map(|node| node.name.as_str())
-                .collect();
-            if !removed.is_empty() {
-                let message = format!(
-                    "the channel `{}` still contains nodes that are no longer rendered: `{}`",
-                    channel.name,
-                    removed.join("`, `")
-                );
-                let help = "remove them from the channel before you delete them in the cluster (`fabkube explain growth`); if somebody else runs them now, ignore this warning";
-                problems.push(
-                    Problem::new(Code::FK0904, message)
-                        .at(&channel.place)
-                        .help(help),
-                );
-            }
-        }
-
         let by_place = previous.iter().map(|node| (node.place(), node)).collect();
         for org in &self.orgs {
             self.check_volumes_found(org, &by_place, problems);
@@ -313,23 +262,17 @@ impl Network {
             }
             for ((before, claims), names) in changed {
                 let message = format!(
-                    "Kubernetes cannot change the volumes of `{}` from `{before}` to `{claims}`",
+                    "kubectl cannot change the volumes of `{}` from `{before}` to `{claims}`",
                     names.join("`, `")
                 );
                 let had_couchdb = before.contains("couchdb ");
-                let database = match had_couchdb == claims.contains("couchdb ") {
-                    true => String::new(),
+                let help = match had_couchdb == claims.contains("couchdb ") {
+                    true => "to enlarge them, run `fabkube apply`; other changes need new volumes, and it shows how to get them".to_owned(),
                     false => format!(
-                        "a peer that has blocks must keep its state database: `peer: {{stateDatabase: {}}}`; if it has none yet, ",
+                        "a peer that has blocks must keep its state database: `peer: {{stateDatabase: {}}}`",
                         if had_couchdb { "couchdb" } else { "leveldb" }
                     ),
                 };
-                let help = format!(
-                    "{database}run `kubectl -n {} delete statefulset --cascade=orphan {}` before you apply: it keeps pods and volumes \
-                     (`fabkube explain settings`)",
-                    org.namespace,
-                    names.join(" ")
-                );
                 problems.push(
                     Problem::new(Code::FK0905, message)
                         .at(&org.place)

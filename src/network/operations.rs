@@ -11,6 +11,11 @@ pub struct Operations {
 }
 
 impl Operations {
+    /// Whether everybody who reaches the port can read the node's metrics.
+    pub fn is_public(&self) -> bool {
+        self.tls.is_none() && self.metrics == Metrics::Prometheus
+    }
+
     /// The Secret with the CA of clients, if that is not the node's own TLS CA.
     pub fn client_secret(&self) -> Option<&str> {
         self.tls.as_ref()?.client_secret.as_deref()

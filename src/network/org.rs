@@ -64,6 +64,7 @@ pub struct Org {
     pub(super) bootstrap: Option<NodeId>,
     pub namespace: String,
     pub secrets: OrgSecrets,
+    pub admin_secrets: AdminSecrets,
     pub labels: Labels,
     /// The Service for all nodes of the org: the gateway of its peers, or its orderers.
     pub service: Option<Service>,
@@ -98,6 +99,11 @@ impl Org {
     /// Whether `--org` selects this org: by a name of [`Self::is_called`], or by [`Self::name`], in any case.
     pub fn is_selected_by(&self, name: &str) -> bool {
         self.is_called(name) || self.name.eq_ignore_ascii_case(name)
+    }
+
+    /// Whether fabkube can see the heights of its nodes without a key.
+    pub fn has_public_metrics(&self) -> bool {
+        self.nodes.iter().all(|it| it.operations.is_public())
     }
 
     /// Its folder in cryptogen's tree: `peerOrganizations/<domain>`.
@@ -149,6 +155,16 @@ pub struct OrgSecrets {
     pub msp: String,
     pub admin_msp: String,
     pub admin_tls: String,
+}
+
+/// Which keys of an org's administrator are rendered: only those that something in the cluster needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AdminSecrets {
+    None,
+    /// For Prometheus.
+    Tls,
+    All,
 }
 
 /// The signing CA of an org; its TLS CA has the same subject and `tls` before the common name.

@@ -1,6 +1,6 @@
 //! TLS root certificates of orgs as files in a Secret, for pods that cannot mount the Secrets of orgs in other namespaces.
 
-use super::{Labels, Org, OrgId};
+use super::{Org, OrgId};
 use serde::Serialize;
 
 /// The file with the TLS root certificates of an org.
@@ -23,12 +23,4 @@ impl OrgRoot {
             file: format!("{name}.{namespace}.pem"),
         }
     }
-}
-
-/// A Secret with root certificates. They are public, but all files from `crypto` are mounted from Secrets.
-#[derive(Clone, Debug, Serialize)]
-pub struct RootsSecret {
-    pub name: String,
-    pub labels: Labels,
-    pub roots: Vec<OrgRoot>,
 }

@@ -20,6 +20,7 @@ pub(crate) const NO_LOCK: &Lock = &Lock {
     node_ports: BTreeMap::new(),
     chaincodes: BTreeMap::new(),
     external_nodes: BTreeMap::new(),
+    revisions: BTreeMap::new(),
     addressing: String::new(),
     system_channel: String::new(),
 };

@@ -6,7 +6,7 @@ use crate::channel::{self, FirstBlock};
 use crate::crypto::MspFolder;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::lock;
-use crate::network::flow::elsewhere;
+use crate::network::populate::elsewhere;
 use crate::network::{Network, OrgKind};
 use crate::store::{Generate, Store};
 use crate::yaml::Spanned;

@@ -14,7 +14,6 @@ pub use import::{Import, LocalState, PartyFile, read};
 use crate::channel::{self, ChannelBlock};
 use crate::crypto::{MspFolder, PublicMaterial};
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use crate::network::flow::{is_chosen, steps};
 use crate::network::{ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_inner};
 use crate::yaml::{self, Spanned};
 use base64::Engine as _;
@@ -89,7 +88,7 @@ pub fn export(
         channel,
         readers,
     } = asked;
-    steps::check(network, None, org, problems);
+    let only = org.and_then(|name| network.select_org(name, problems).ok());
     let is_asked = |block: &&ChannelBlock| channel.is_none_or(|name| block.channel == name);
     if let (Some(name), None) = (channel, blocks.iter().find(is_asked)) {
         let problem = Problem::new(
@@ -107,7 +106,10 @@ pub fn export(
                 )),
         );
     }
-    let orgs = network.orgs.iter().filter(|known| is_chosen(known, org));
+    let orgs = network
+        .orgs
+        .iter()
+        .filter(|known| org.is_none() || only.is_some_and(|it| it.id == known.id));
     let organizations: Vec<Organization> = orgs
         .map(|org| organization(network, public, org, readers, problems))
         .collect();

@@ -1,17 +1,21 @@
 //! Runs the stages in order: load, resolve, provision, encode, render, write.
 
+mod agents;
+mod bundle;
 mod certificates;
 mod channels;
 mod deployment;
 mod first_blocks;
-pub mod flows;
 mod live;
 mod lock_file;
 mod packages;
 mod parties;
+mod populate;
 mod rehearsal;
+mod revisions;
 mod transactions;
 
+pub use agents::flow;
 pub use certificates::{administrators, certificates, note_unnamed, renew, verify};
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization};
 pub use deployment::{
@@ -21,7 +25,9 @@ pub use first_blocks::{channel_keys, fresh_block, replace_block};
 pub use live::{SelectedCaller, WantedCaller, wallets};
 pub use packages::{OrgPackage, WantedPackages, packages};
 pub use parties::{Imported, export, import};
+pub use populate::populate;
 pub use rehearsal::{Checked, check, images, rehearse};
+pub use revisions::{Pending, pending, remember_revisions};
 pub use transactions::{
     anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };
@@ -111,6 +117,8 @@ pub struct Generated {
     /// Nodes that are new in a network that already runs.
     pub node_changes: NodeChanges,
     pub lock: LockFile,
+    /// The lock file before this run.
+    pub previous: Lock,
 }
 
 /// A network and its key material.
@@ -216,9 +224,10 @@ pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Gene
     let node_changes = network.node_changes(&lock);
     network.check_volumes(&lock, problems);
     if options.purpose == Purpose::Deployment {
-        network.check_removed(&lock, problems);
+        network.check_renamed(&lock, problems);
     }
-    let lock = remember(options, &lock, |lock| {
+    let previous = lock;
+    let lock = remember(options, &previous, |lock| {
         material.remember(&network, lock);
         remember_choices(&network, lock);
         artifacts.remember(lock);
@@ -236,6 +245,7 @@ pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Gene
         ports,
         node_changes,
         lock,
+        previous,
     })
 }
 
@@ -359,7 +369,11 @@ pub fn objects(
         templates,
         secrets,
     };
-    render::render(&request, problems)
+    let mut objects = render::render(&request, problems)?;
+    if secrets != Secrets::Only {
+        agents::add(generated, templates, &mut objects, problems)?;
+    }
+    Ok(objects)
 }
 
 /// The purpose of a command about channels.

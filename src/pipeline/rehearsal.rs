@@ -1,10 +1,9 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is written.
 
-use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
+use super::{Founding, Generated, Pending, RunOptions, generate, note_unnamed, objects, pending};
 use crate::chaincode;
-use crate::diag::{Problem, Problems, Severity, Stop};
+use crate::diag::{Problems, Stop};
 use crate::lock::LockPolicy;
-use crate::network::flow::updates;
 use crate::network::{Content, Network, NodeChanges};
 use crate::output;
 use crate::project::Project;
@@ -31,6 +30,7 @@ pub struct Checked {
     pub objects: usize,
     /// Nodes that would be new in a network that already runs.
     pub node_changes: NodeChanges,
+    pub pending: Pending,
     pub network: Network,
 }
 
@@ -46,6 +46,7 @@ pub fn check(
     note_unnamed(project, &generated.network, problems)?;
     Ok(Checked {
         objects: objects.len(),
+        pending: pending(&generated, &objects),
         node_changes: generated.node_changes,
         network: generated.network,
     })
@@ -70,7 +71,7 @@ fn generate_in_memory(
     generate(options, problems)
 }
 
-/// All images of a network and of its flows, sorted and without duplicates.
+/// All images of a network and of its Jobs, sorted and without duplicates.
 pub fn images(
     project: &Project,
     templates: &Templates,
@@ -90,13 +91,7 @@ pub fn images(
             images.insert(format!("{image}@{digest}"));
         }
     }
-    images.insert(network.flow.template.image.reference);
-    match network.flow.fabkube {
-        Some(image) => images.extend([image.reference]),
-        None => problems.push(Problem {
-            severity: Severity::Note,
-            ..updates::missing_image()
-        }),
-    }
+    images.insert(network.flow.image.reference);
+    images.extend(network.agents.image.map(|it| it.reference));
     Ok(images)
 }

@@ -45,6 +45,7 @@ pub enum Action {
         edit: Edit,
         /// The node with the newest configuration.
         source: Key,
+        delivery: Delivery,
     },
     Install {
         node: Key,
@@ -61,6 +62,15 @@ pub enum Action {
     Record(Record),
     /// Changes nothing: something is not as it should be yet, or cannot be seen.
     Wait,
+}
+
+/// What happens to a signed update.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Delivery {
+    /// Orderers get it, with the signatures that other agents have published.
+    Submit,
+    /// Only its signatures are published, for other agents.
+    Publish,
 }
 
 /// Where a node gets a channel from.
@@ -103,7 +113,7 @@ pub struct Step {
     pub reason: String,
     /// The values that change. They contain no secrets.
     pub details: Vec<String>,
-    /// Why it needs consent.
+    /// Why it needs consent: one or more hazards, separated by `; `.
     pub destructive: Option<String>,
     /// Whether calls of clients can fail or wait meanwhile.
     pub interrupts: bool,
@@ -193,6 +203,17 @@ impl Step {
             destructive: Some(reasons.join("; ")),
             ..self
         }
+    }
+
+    /// Whether it only adds a signature to an update.
+    pub fn only_signs(&self) -> bool {
+        matches!(
+            self.action,
+            Action::Update {
+                delivery: Delivery::Publish,
+                ..
+            }
+        )
     }
 
     /// Identifies it in the plans of one run.

@@ -2,12 +2,15 @@
 //! plain data, and nothing here does I/O.
 
 pub mod action;
+pub mod backup;
+mod bundle;
 pub mod desired;
 pub mod observed;
 pub mod plan;
 pub mod record;
 pub mod status;
 
+pub use bundle::{Bundle, Payload};
 pub use desired::Desired;
 pub use observed::Observed;
 pub use plan::{Plan, other_network, plan};

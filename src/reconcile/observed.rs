@@ -1,7 +1,7 @@
 //! What was seen in the cluster and at the nodes. A failed question never means "absent".
 
 use super::desired::{self, Key, ObjectKey};
-use super::record::Record;
+use super::record::{Record, Signature};
 use crate::channel::Comparison;
 use crate::diag::Problem;
 use fabric_client::Approvals;
@@ -24,6 +24,8 @@ pub struct Observed {
     pub nodes: BTreeMap<Key, Node>,
     /// The channels that at least one node has.
     pub channels: BTreeMap<String, Channel>,
+    /// The outdated nodes whose Secrets have other certificates than the files.
+    pub other_secrets: BTreeSet<Key>,
     /// Empty for the status.
     pub inventory: Inventory,
 }
@@ -39,6 +41,10 @@ pub struct Inventory {
     pub records: BTreeMap<String, Record>,
     /// Those of networks with other names in the same namespaces.
     pub other_records: Vec<Record>,
+    /// What agents have signed.
+    pub signatures: Vec<Signature>,
+    /// If others apply the manifests: the checksums of the operators' bundles, and of this run's.
+    pub bundles: BTreeMap<Key, String>,
 }
 
 /// An object, compared with its manifest.
@@ -88,6 +94,18 @@ impl Observed {
     pub fn ledger(&self, node: &desired::Node, channel: &str) -> Option<&Ledger> {
         let ledgers = self.nodes.get(&node.key)?.ledgers.as_ref().ok()?;
         ledgers.get(channel)?.as_ref().ok()
+    }
+
+    /// The names of the network's peers and orderers that the files lack.
+    pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &String> {
+        let known = BTreeSet::from_iter(desired.nodes.iter().map(|it| &it.key));
+        let nodes = self
+            .workloads
+            .iter()
+            .filter(|(_, it)| it.is_node && it.network == desired.name);
+        nodes
+            .filter(move |it| !known.contains(it.0))
+            .map(|it| &it.0.name)
     }
 
     /// Whether the cluster has this org with other CAs than the project.
@@ -268,6 +286,14 @@ pub struct Chaincode {
     pub approved: BTreeMap<String, Approved>,
     /// For a plan, if the committed definition requires a first call.
     pub is_initialized: Option<Fact<bool>>,
+}
+
+impl Chaincode {
+    /// Whether an org has approved the definition in the files as the next one.
+    pub fn is_approved_by(&self, msp_id: &str) -> bool {
+        let mut pending = self.pending.iter();
+        pending.any(|it| it.approvals.get(msp_id) == Some(&true))
+    }
 }
 
 /// The collections of a definition, by name.

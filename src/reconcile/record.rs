@@ -1,6 +1,7 @@
 //! What was last applied to a channel. With it, a plan tells changes of the files from changes that
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
+use crate::channel::Edit;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -54,6 +55,23 @@ pub enum Migration {
     Restarting(BTreeSet<String>),
 }
 
+/// An administrator's signature of an update that needs those of other namespaces too. It is also a
+/// request for them. Each agent computes the update itself.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Signature {
+    pub channel: String,
+    /// Of the configuration that the update changes.
+    pub sequence: u64,
+    /// See [`super::Desired::checksum`].
+    pub checksum: String,
+    pub edit: Edit,
+    pub msp_id: String,
+    /// The fields of a `ConfigSignature`, in hex.
+    pub header: String,
+    pub signature: String,
+}
+
 /// Why a value in a channel differs from the files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
@@ -68,6 +86,19 @@ pub enum Origin {
 }
 
 impl Record {
+    /// Adds what only another record knows. The orderers' operator cannot see chaincodes.
+    pub fn complete(&mut self, other: &Record) {
+        for (key, known) in &mut self.values {
+            if known.is_empty() {
+                known.extend(other.values.get(key).into_iter().flatten().cloned());
+            }
+        }
+        for (name, versions) in &other.versions {
+            let known = self.versions.entry(name.clone()).or_default();
+            known.extend(versions.iter().cloned());
+        }
+    }
+
     /// Compares the digests of a value, and updates its entry. Returns `None` if they are equal.
     /// `before` is the record in the cluster.
     pub fn compare(

@@ -10,7 +10,7 @@ mod overlay;
 mod scope;
 mod templates;
 
-pub use context::{Shown, View, backup_scope, roll_scope, steps_scope};
+pub use context::{Shown, View};
 pub use external_secrets::entry;
 pub use object::Object;
 pub use scope::{Scope, ScopeKind};
@@ -179,14 +179,18 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
     }
 }
 
-/// The objects of a flow, from its scope.
-pub fn flow(
-    scope: &Scope,
+/// The objects of scopes that [`render`] does not have: those of agents and Jobs.
+pub fn scopes(
+    scopes: impl IntoIterator<Item = Scope>,
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     let engine = Engine::new(templates)?;
-    let objects = engine.render(scope, problems);
+    let objects = Vec::from_iter(
+        scopes
+            .into_iter()
+            .flat_map(|it| engine.render(&it, problems)),
+    );
     check(&objects, problems)?;
     Ok(objects)
 }

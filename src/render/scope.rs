@@ -26,12 +26,10 @@ pub enum ScopeKind {
     Peer,
     ZooKeeper,
     Kafka,
-    /// For a run of `flow roll`.
-    Roll,
-    /// For a run of the flows that populate a network.
-    Steps,
-    /// For a run of `flow backup` or `flow restore`.
-    Backup,
+    /// For each pod that runs fabkube: the operator, a flow, or scheduled backups.
+    Agent,
+    /// For `render --populate`.
+    Populate,
 }
 
 impl ScopeKind {
@@ -48,9 +46,8 @@ impl ScopeKind {
         ScopeKind::Peer,
         ScopeKind::ZooKeeper,
         ScopeKind::Kafka,
-        ScopeKind::Roll,
-        ScopeKind::Steps,
-        ScopeKind::Backup,
+        ScopeKind::Agent,
+        ScopeKind::Populate,
     ];
 
     /// The folder of its templates. For parts of the network, also the name of the variable.
@@ -67,9 +64,8 @@ impl ScopeKind {
             ScopeKind::Peer => "peer",
             ScopeKind::ZooKeeper => "zookeeper",
             ScopeKind::Kafka => "kafka",
-            ScopeKind::Roll => "flow/roll",
-            ScopeKind::Steps => "flow/steps",
-            ScopeKind::Backup => "flow/backup",
+            ScopeKind::Agent => "agent",
+            ScopeKind::Populate => "populate",
         }
     }
 

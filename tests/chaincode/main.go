@@ -17,8 +17,9 @@ func (store) Init(shim.ChaincodeStubInterface) peer.Response {
 	return shim.Success(nil)
 }
 
-// Invoke takes `put KEY TEXT` and `get KEY`. `measure KEY` returns the length of transient data
-// and emits an event. `pid` has another result at each endorser.
+// Invoke takes `put KEY TEXT` and `get KEY`, and for private data `hide COLLECTION KEY TEXT` and
+// `reveal COLLECTION KEY`. `measure KEY` returns the length of transient data and emits an event.
+// `pid` has another result at each endorser.
 func (store) Invoke(stub shim.ChaincodeStubInterface) peer.Response {
 	function, arguments := stub.GetFunctionAndParameters()
 	switch {
@@ -29,6 +30,17 @@ func (store) Invoke(stub shim.ChaincodeStubInterface) peer.Response {
 		return shim.Success(nil)
 	case function == "get" && len(arguments) == 1:
 		text, err := stub.GetState(arguments[0])
+		if err != nil {
+			return shim.Error(err.Error())
+		}
+		return shim.Success(text)
+	case function == "hide" && len(arguments) == 3:
+		if err := stub.PutPrivateData(arguments[0], arguments[1], []byte(arguments[2])); err != nil {
+			return shim.Error(err.Error())
+		}
+		return shim.Success(nil)
+	case function == "reveal" && len(arguments) == 2:
+		text, err := stub.GetPrivateData(arguments[0], arguments[1])
 		if err != nil {
 			return shim.Error(err.Error())
 		}

@@ -79,10 +79,10 @@ fn a_version_that_is_no_longer_listed_is_told_once() {
     let (names, said) = render();
     assert_eq!(names, "org1-cc-basic-2-0 org2-cc-basic-2-0");
     assert!(
-        said.contains(",app in (org1-cc-basic-1-0,org2-cc-basic-1-0)'"),
+        said.contains("kubectl cannot remove org1-cc-basic-1-0, org2-cc-basic-1-0"),
         "{said}"
     );
-    assert!(!render().1.contains("no longer rendered"));
+    assert!(!render().1.contains("kubectl cannot"));
 }
 
 #[test]

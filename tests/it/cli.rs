@@ -349,13 +349,20 @@ fn a_lost_peer_pair_is_made_again_and_nothing_else() {
     let project = Project::sample_with_stores();
     project.write("crypto-config/.gitignore", "# The user's own rules.\n");
     let before = project.tree(".");
+    // The lock file has the revision of the peer's pod.
+    let lock = "fabkube.lock".to_owned();
     let tls = "crypto-config/peerOrganizations/org2.example.com/peers/peer1.org2.example.com/tls";
     project.remove(&format!("{tls}/server.crt"));
     project.remove(&format!("{tls}/server.key"));
     let ran = project.run(&["render"]).ok();
     assert_eq!(
         changed(&before, &project.tree(".")),
-        [format!("{tls}/server.crt"), format!("{tls}/server.key")].into()
+        [
+            format!("{tls}/server.crt"),
+            format!("{tls}/server.key"),
+            lock
+        ]
+        .into()
     );
     assert_eq!(
         ran.stderr

@@ -31,7 +31,7 @@ fn a_cli_pod_is_added_and_nothing_else_changes() {
     expect(
         &changes(&before, &after),
         "
-        ServiceAccount/org1-cli Secret/org1-cli-roots ConfigMap/org1-cli Deployment/org1-cli
+        ServiceAccount/org1-cli Secret/org1-admin-msp Secret/org1-admin-tls Secret/org1-cli-roots ConfigMap/org1-cli Deployment/org1-cli
         (new)
         ",
     );

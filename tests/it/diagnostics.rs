@@ -17,10 +17,10 @@ const ELSEWHERE: &[(Code, &str)] = &[
     ),
     (Code::FK0808, "it takes a link to a folder"),
     (Code::FK0915, "it takes two files of others"),
-    (Code::FK0904, "it comes with a lock that is written"),
     (Code::FK0604, "it takes a git repository"),
     (Code::FK0603, "it takes another run that lasts two minutes"),
     (Code::FK0708, "it takes another run at the same time"),
+    (Code::FK0764, "it takes a cluster"),
     (Code::FK0920, "it takes a running network"),
     (Code::FK0921, "it takes a running network"),
     (Code::FK0922, "it takes a cluster"),
@@ -30,6 +30,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0926, "it takes a running network"),
     (Code::FK0927, "it takes a running network"),
     (Code::FK0928, "it takes a cluster"),
+    (Code::FK0929, "it takes a cluster"),
 ];
 
 #[test]

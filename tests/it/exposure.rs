@@ -356,11 +356,14 @@ fn what_is_exposed_later_asks_for_new_certificates_and_an_update_of_channels() {
     let ran = project
         .run(&[&["render", "--frozen"][..], &own].concat())
         .ok();
-    assert!(
-        ran.stderr.contains("warning[FK0406]") && ran.stderr.contains("fabkube apply"),
-        "{}",
-        ran.stderr
-    );
+    let update = [
+        "channel",
+        "update",
+        "--from",
+        "channel-artifacts/mychannel.block",
+    ];
+    let said = project.run(&[&update[..], &own].concat()).ok();
+    assert!((said.stdout + &said.stderr).contains("org1-peer0.example.net"));
     assert!(ran.stdout.contains("value: org1-peer0.example.net:7051\n"));
 }
 

@@ -62,6 +62,7 @@ fn a_peer_that_is_listed_before_the_others_leaves_the_first_peer_the_first() {
 #[test]
 fn anchor_peers_stay_when_others_come() {
     let project = Project::sample_with_stores();
+    project.run(&["render"]).ok();
     project.replace(
         "configtx.yaml",
         "Host: peer0.org1.example.com",
@@ -74,7 +75,8 @@ fn anchor_peers_stay_when_others_come() {
     );
     let said = project.run(&["render"]).ok().stderr;
     assert!(
-        said.contains("`127.0.0.1:7051` as `peer0.org1.example.com`") && !said.contains("FK0406"),
+        said.contains("`127.0.0.1:7051` as `peer0.org1.example.com`")
+            && !said.contains("channel mychannel"),
         "{said}"
     );
 }
@@ -132,7 +134,7 @@ fn another_channel_and_another_chaincode_change_no_node() {
 }
 
 #[test]
-fn removed_nodes_are_told_once_with_the_commands_that_delete_them() {
+fn removed_nodes_are_reported_once() {
     let project = Project::sample();
     let rendered = || {
         let ran = project.run(&["render", "--secrets", "omit"]).ok();
@@ -154,9 +156,7 @@ fn removed_nodes_are_told_once_with_the_commands_that_delete_them() {
     let (after, said) = rendered();
     for said in [checked, said] {
         assert!(
-            said.contains("are no longer rendered")
-                && said.contains(",app in (org1-peer1)'")
-                && said.contains(",org in (org2)'"),
+            said.contains("kubectl cannot remove org1-peer1, org2-peer0, org2-peer1"),
             "{said}"
         );
     }
@@ -168,7 +168,7 @@ fn removed_nodes_are_told_once_with_the_commands_that_delete_them() {
         ",
     );
     let (again, said) = rendered();
-    assert!(!said.contains("no longer rendered"), "{said}");
+    assert!(!said.contains("kubectl cannot"), "{said}");
     assert_eq!((again, project.tree("crypto-config")), (after, keys));
 
     // Another node again is one that is new.
@@ -194,11 +194,11 @@ fn a_deployment_in_another_namespace_removes_nothing() {
     let said = project
         .run(&["check", "-n", "trial", "--set", "addressing=domain"])
         .stderr;
-    assert!(!said.contains("no longer rendered"), "{said}");
+    assert!(!said.contains("kubectl cannot"), "{said}");
 }
 
 #[test]
-fn removed_orderers_that_a_channel_names_are_warned_of() {
+fn removed_orderers_are_left_to_apply() {
     let project = Project::sample_with_stores();
     let (_, peers) = project
         .read("crypto-config.yaml")
@@ -208,8 +208,7 @@ fn removed_orderers_that_a_channel_names_are_warned_of() {
     project.write("crypto-config.yaml", &format!("PeerOrgs:{peers}"));
     let said = project.run(&["render", "--secrets", "omit"]).ok().stderr;
     assert!(
-        said.contains("warning[FK0904]: the channel `mychannel` still contains nodes")
-            && said.contains("`orderer-orderer0`, `orderer-orderer1`, `orderer-orderer2`"),
+        said.contains("kubectl cannot remove orderer-orderer0, orderer-orderer1, orderer-orderer2"),
         "{said}"
     );
 }
@@ -224,7 +223,7 @@ fn a_new_name_is_warned_of() {
     assert!(
         said.contains("warning[FK0903]")
             && said.contains("`orgs: {org2.example.com: {name: org2}}`")
-            && said.contains("org in (org2)'"),
+            && said.contains("kubectl cannot remove org2-peer0, org2-peer1"),
         "{said}"
     );
 }
@@ -251,9 +250,7 @@ fn other_volumes_of_nodes_that_run_are_told() {
             "{said}"
         );
         assert!(
-            said.contains(
-                "`kubectl -n fabric delete statefulset --cascade=orphan org1-peer0 org1-peer1`"
-            ),
+            said.contains("to enlarge them, run `fabkube apply`"),
             "{said}"
         );
     }

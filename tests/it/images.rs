@@ -15,7 +15,7 @@ fn each_image_is_there_once_and_sorted() {
     let own = "peer: {extraContainers: [{name: a, image: 'logger:1'}], extraInitContainers: [{name: b, image: 'busybox:1'}]}\n";
     let all = [
         "busybox:1",
-        "docker.io/alpine/k8s:1.34.1",
+        "docker.io/curlimages/curl:8.16.0",
         "docker.io/hyperledger/fabric-orderer:2.5.16",
         "docker.io/hyperledger/fabric-peer:2.5.16",
     ];
@@ -28,12 +28,12 @@ fn each_image_is_there_once_and_sorted() {
 
 #[test]
 fn what_only_some_networks_have_and_flows_are_among_them() {
-    let own = "ca: {enabled: true}\ncli: {enabled: true}\nflow: {image: {registry: tools.corp, repository: kubectl, tag: v1}}\n";
+    let own = "ca: {enabled: true}\ncli: {enabled: true}\nflow: {image: {registry: tools.corp, repository: curl, tag: v1}}\n";
     let listed = images(&Project::sample_with_stores(), own);
     for image in [
         "docker.io/hyperledger/fabric-ca:1.5.21",
         "docker.io/hyperledger/fabric-tools:2.5.16",
-        "tools.corp/kubectl:v1",
+        "tools.corp/curl:v1",
     ] {
         assert!(
             listed.iter().any(|known| known == image),
@@ -85,7 +85,7 @@ fn the_registry_applies_to_images_outside_the_manifests_and_to_extra_containers(
 image: {registry: mirror.corp}
 chaincode: {runtime: dind}
 orgs: {org2.example.com: {chaincode: {runtime: k8s}}}
-flow: {fabkube: {image: {repository: fabkube, tag: own}}}
+fabkube: {image: {repository: fabkube, tag: own}}
 peer:
   extraContainers: [{name: a, image: 'logger:1'}]
   config: {chaincode: {Node: {runtime: '$(DOCKER_NS)/fabric-nodeenv:2.4'}}}

@@ -166,13 +166,3 @@ fn summaries_are_as_their_goldens() {
         );
     }
 }
-
-/// The script of `flow update` signs as the organizations that a summary names.
-#[test]
-fn a_summary_names_organizations_as_the_update_script_looks_for_them() {
-    let script = read(&root().join("templates/flow/steps/_update-channels.sh.j2"));
-    let (_, rest) = script.split_once("grep -qxF \"").unwrap();
-    let line = rest.split('"').next().unwrap().replace("$id", "RedMSP");
-    let page = read(&root().join("tests/golden/inspect/trade.block.txt"));
-    assert!(page.lines().any(|known| known == line), "`{line}`");
-}

@@ -83,8 +83,10 @@ fn every_module_uses_only_those_before_it() {
 fn every_large_dependency_has_one_door() {
     let mut wrong = Vec::new();
     for line in lines() {
+        // A module of rustls, not the crate.
+        let text = line.text.replace("rustls::crypto::ring", "");
         for (dependency, doors) in DOORS {
-            if names(&line.text, dependency) && !doors.contains(&line.module.as_str()) {
+            if names(&text, dependency) && !doors.contains(&line.module.as_str()) {
                 wrong.push(format!(
                     "{}: `{dependency}` is used outside `{}`",
                     line.place(),

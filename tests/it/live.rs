@@ -11,10 +11,18 @@ fn server(status: u16, body: &'static str) -> String {
     let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
-            BufReader::new(&stream)
-                .lines()
-                .map_while(Result::ok)
-                .find(String::is_empty);
+            let mut lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let request = lines.next().unwrap_or_default();
+            lines.find(String::is_empty);
+            // No restore is unfinished.
+            let is_marker = status == 200 && request.contains("/configmaps/sample-restore");
+            let (status, body) = match is_marker {
+                true => (
+                    404,
+                    r#"{"kind": "Status", "reason": "NotFound", "code": 404}"#,
+                ),
+                false => (status, body),
+            };
             let _ = write!(stream, "HTTP/1.0 {status} X\r\n\r\n{body}");
         }
     });

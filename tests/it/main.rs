@@ -14,6 +14,7 @@
 
 mod support;
 
+mod agents;
 mod alarms;
 mod authorities;
 mod block;
@@ -30,7 +31,6 @@ mod cryptogen;
 mod diagnostics;
 mod docs;
 mod fabric_config;
-mod flows;
 mod fabric_ca;
 mod gateway;
 mod exposure;
@@ -46,7 +46,6 @@ mod keys;
 mod kind;
 mod reference;
 mod restarts;
-mod roll;
 mod runs;
 mod layers;
 mod namespaces;
@@ -63,12 +62,14 @@ mod operations;
 mod pages;
 mod parties;
 mod pods;
+mod populate;
 mod profile;
 mod properties;
 mod samples;
 mod schema;
 mod schemas;
 mod state_databases;
+mod text;
 mod updates;
 mod variants;
 mod versions;

@@ -206,17 +206,17 @@ fn a_network_that_moves_needs_names_in_certificates_and_its_block_stays_history(
     let ran = project
         .run(&["render", "--frozen", "--secrets", "omit"])
         .ok();
+    let update = [
+        "channel",
+        "update",
+        "--from",
+        "channel-artifacts/mychannel.block",
+    ];
+    let update = project.run(&update).ok();
+    let said = update.stdout + &update.stderr;
     assert!(
-        ran.stderr.contains(
-            "warning[FK0406]: your files differ from the genesis block of channel `mychannel` in"
-        ),
-        "{}",
-        ran.stderr
-    );
-    assert!(
-        ran.stderr.contains("/AnchorPeers") && ran.stderr.contains("/Endpoints"),
-        "{}",
-        ran.stderr
+        said.contains("AnchorPeers") && said.contains("Endpoints"),
+        "{said}"
     );
     assert!(!ran.stderr.contains("FK0313"), "{}", ran.stderr);
     assert!(project.tree("channel-artifacts") == block);

@@ -1,7 +1,7 @@
 //! Who may reach whom: rendered NetworkPolicies, judged as Kubernetes does, over all samples.
 
 use crate::cluster::selects;
-use crate::support::Project;
+use crate::support::{OWN_IMAGE, Project};
 use crate::variants::{expect, with_values};
 use rayon::prelude::*;
 use serde::Deserialize;
@@ -42,7 +42,8 @@ struct Rendered {
 }
 
 fn rendered(project: &Project, values: &str) -> Rendered {
-    let options = "ca: {enabled: true}\ncli: {enabled: true}\noperations: {tls: {enabled: true}}";
+    let options = "ca: {enabled: true}\ncli: {enabled: true}\noperations: {tls: {enabled: true}}
+operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
     let enabled = if values.contains("enabled:") {
         ""
     } else {
@@ -59,13 +60,13 @@ fn rendered(project: &Project, values: &str) -> Rendered {
     };
     let run = |command: &[&str]| {
         project
-            .run(&[command, files.as_slice(), &["-f", "own.yaml"]].concat())
+            .run(&[command, files.as_slice(), &["-f", "own.yaml"], OWN_IMAGE].concat())
             .ok()
             .stdout
     };
     let stream = [
         run(&["render", "--secrets", "omit"]),
-        run(&["flow", "roll"]),
+        run(&["flow", "channels"]),
     ]
     .join("---\n");
     let objects: Vec<Value> = serde_yaml::Deserializer::from_str(&stream)
@@ -82,11 +83,11 @@ fn rendered(project: &Project, values: &str) -> Rendered {
         labels["kubernetes.io/metadata.name"] = name.into();
         labels
     };
-    let pods = ["StatefulSet", "Deployment", "Job"]
+    let pods = ["StatefulSet", "Deployment", "Job", "CronJob"]
         .into_iter()
         .flat_map(of_kind)
         .map(|set| {
-            let template = &set["spec"]["template"];
+            let template = &set.pointer("/spec/jobTemplate").unwrap_or(set)["spec"]["template"];
             let containers = template["spec"]["containers"].as_array().unwrap().iter();
             let ports = containers
                 .flat_map(|container| container["ports"].as_array().into_iter().flatten());
@@ -247,6 +248,17 @@ const DIALLED: &[(&str, &str, &str)] = &[
     ("flow", "orderer", "grpc"),
     ("flow", "orderer", "admin"),
     ("flow", "orderer", "operations"),
+    ("flow", "peer", "operations"),
+    ("operator", "peer", "grpc"),
+    ("operator", "peer", "operations"),
+    ("operator", "orderer", "grpc"),
+    ("operator", "orderer", "admin"),
+    ("operator", "orderer", "operations"),
+    ("backup", "peer", "grpc"),
+    ("backup", "peer", "operations"),
+    ("backup", "orderer", "grpc"),
+    ("backup", "orderer", "admin"),
+    ("backup", "orderer", "operations"),
 ];
 
 /// What clients call: components and their ports.

@@ -50,7 +50,7 @@ fn each_command_says_what_comes_next() {
     assert_eq!(said, "nothing to renew\n");
     let said = project.run(&["render", "--frozen"]).ok().stderr;
     assert!(
-        said.contains("FK0406") && !said.contains("FK0317"),
+        said.contains("or update channel mychannel") && !said.contains("FK0317"),
         "{said}"
     );
     project.run(&["crypto", "verify"]).ok();

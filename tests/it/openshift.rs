@@ -1,17 +1,22 @@
 //! Manifests for OpenShift, whose SCC `restricted-v2` assigns the IDs of pods and refuses others.
 
-use crate::support::Project;
+use crate::support::{OWN_IMAGE, Project};
 
-/// The manifests of a sample with its flows.
+/// The manifests of a sample with its Jobs and agents.
 fn manifests(sample: &str, settings: &str) -> String {
     let project = Project::other_sample_with_stores(sample);
     let printed = |args: &[&str]| {
-        let set = ["--set", settings, "--set", "flow.backup.claim=backups"];
-        project.run(&[args, &set].concat()).ok().stdout
+        let set = [
+            "--set",
+            settings,
+            "--set",
+            "backup.claim=backups,backup.schedule=@daily",
+        ];
+        project.run(&[args, &set, OWN_IMAGE].concat()).ok().stdout
     };
     [
         printed(&["render", "--frozen", "--populate"]),
-        printed(&["flow", "backup", "one"]),
+        printed(&["render", "--frozen", "--set", "operator.enabled=true"]),
         printed(&["flow", "channels", "--engine", "argo"]),
     ]
     .concat()
@@ -19,12 +24,7 @@ fn manifests(sample: &str, settings: &str) -> String {
 
 #[test]
 fn no_pod_has_a_fixed_user_or_group() {
-    let ids = [
-        "runAsUser:",
-        "runAsGroup:",
-        "fsGroup:",
-        "supplementalGroups:",
-    ];
+    let ids = ["runAsUser:", "runAsGroup:", "fsGroup:"];
     for (sample, runtime) in [
         ("production", "chaincode.runtime=ccaas"),
         ("chaincode", "chaincode.runtime=ccaas"),

@@ -7,7 +7,7 @@
 //! Programs that fabkube does not bring along have stand-ins that do nothing. Where `KUBECONFIG` names a cluster, pages that begin with
 //! nothing use those on the PATH instead, one after another.
 
-use crate::support::{OWN_IMAGE, Project, copy_tree, read, root, write_program};
+use crate::support::{Project, copy_tree, read, root, write_program};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
@@ -41,6 +41,7 @@ pages! {
     keys "docs/keys.md"
     monitoring "docs/monitoring.md"
     namespaces "docs/namespaces.md"
+    operator "docs/operator.md"
     ordering "docs/ordering.md"
     parties "docs/parties.md"
     pivt "docs/pivt.md"
@@ -99,6 +100,8 @@ const LIVE: &[&str] = &[
     "fabkube plan",
     "fabkube apply",
     "fabkube destroy",
+    "fabkube backup create",
+    "fabkube backup restore",
     "fabkube status",
     "fabkube chaincode invoke",
     "fabkube chaincode query",
@@ -134,13 +137,6 @@ fn run_page(file: &str) {
     script += &format!(
         "offline() {{ said=$(KUBECONFIG=none KUBERNETES_SERVICE_PORT= \"$@\" 2>&1) || true; echo \"$said\"; [[ $said = *'{NO_CLUSTER}'* ]]; }}\n"
     );
-    // The reader has followed this link, and has set the image.
-    if page.contains("#build-the-image-for-flow-update") {
-        script += &format!(
-            "fabkube() {{ [ \"$1\" != flow ] || set -- \"$@\" {}; command fabkube \"$@\"; }}\n",
-            OWN_IMAGE.join(" ")
-        );
-    }
     for (i, step) in steps.iter().enumerate() {
         let out = outside.path().join(format!("{i}.out"));
         let is_refused = step.output.as_deref().is_some_and(shows_an_error);

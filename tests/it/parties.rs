@@ -542,15 +542,7 @@ fn a_transaction_is_endorsed_by_others_where_it_has_to_be() {
             "  chaincodes: [{{name: store, image: 'a/b:1', initRequired: true, channels: [{{name: trade{policy}}}]}}]\n"
         );
         harbor.write("network.yaml", &(network.clone() + &chaincode));
-        let job = harbor
-            .run(&["flow", "invoke", r#"{"Args":["put"]}"#])
-            .ok()
-            .stdout;
-        assert!(
-            job.contains(&format!("value: trade store {asked}\n")),
-            "{policy}: {job}"
-        );
-        let job = harbor.run(&["flow", "chaincodes"]).ok().stdout;
+        let job = harbor.run(&["render", "--populate"]).ok().stdout;
         assert!(job.contains(&format!("|{asked}|")), "{policy}: {job}");
     }
 }

@@ -199,17 +199,6 @@ pub fn write_program(path: &Path, script: &str) {
     std::fs::set_permissions(path, PermissionsExt::from_mode(0o755)).unwrap();
 }
 
-/// A clock for a script that waits for nobody but itself: only sleeping takes time, a second each, and ends at once. The script has
-/// to find the folder `state` as `STATE`.
-pub fn write_clock(bin: &Path, state: &Path) {
-    std::fs::create_dir_all(state).unwrap();
-    std::fs::write(state.join("clock"), "0\n").unwrap();
-    let sleep = "#!/bin/sh\nread -r now <\"$STATE/clock\"\necho $((now + 1)) >\"$STATE/clock\"\n";
-    let date = "#!/bin/sh\n[ \"$1\" = +%s ] || { echo 00:00:00; exit; }\nread -r now <\"$STATE/clock\"\necho \"$now\"\n";
-    write_program(&bin.join("sleep"), sleep);
-    write_program(&bin.join("date"), date);
-}
-
 /// Whether golden files are to be renewed rather than compared: `BLESS=1`, which is what `just bless` sets.
 pub fn blessing() -> bool {
     std::env::var_os("BLESS").is_some_and(|value| value == "1")
@@ -234,8 +223,11 @@ pub fn compare_with_file(path: &Path, actual: &str) {
     }
 }
 
-/// The arguments that give `flow update` an image of fabkube.
-pub const OWN_IMAGE: &[&str] = &["--set", "flow.fabkube.image.repository=fabkube"];
+/// The arguments that give flows and the operator an image of fabkube.
+pub const OWN_IMAGE: &[&str] = &[
+    "--set",
+    "fabkube.image.repository=fabkube,fabkube.image.tag=dev",
+];
 
 /// The path in an environment variable. Tests that call this have `#[ignore]`.
 pub fn path_from(variable: &str) -> PathBuf {

@@ -8,25 +8,29 @@ use crate::{Result, Signer, Transaction};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
+impl ConfigSignature {
+    /// Signs an encoded `ConfigUpdate`.
+    pub fn new(update: &[u8], signer: &dyn Signer) -> Result<Self> {
+        let signature_header = signature_header(signer).encode_to_vec();
+        Ok(Self {
+            signature: signer.sign(&[&signature_header, update].concat())?,
+            signature_header,
+        })
+    }
+}
+
 impl Transaction {
     /// Wraps an encoded `ConfigUpdate` with the signatures of administrators. `sender` must satisfy
     /// the channel's policy `Writers`. Blocks do not list its ID.
     pub fn config_update(
         channel: &str,
         update: &[u8],
-        signers: &[&dyn Signer],
+        signatures: Vec<ConfigSignature>,
         sender: &dyn Signer,
     ) -> Result<Self> {
-        let sign = |signer: &&dyn Signer| {
-            let signature_header = signature_header(*signer).encode_to_vec();
-            Ok(ConfigSignature {
-                signature: signer.sign(&[&signature_header, update].concat())?,
-                signature_header,
-            })
-        };
         let envelope = ConfigUpdateEnvelope {
             config_update: update.to_vec(),
-            signatures: signers.iter().map(sign).collect::<Result<_>>()?,
+            signatures,
         };
         let payload = Payload {
             header: Some(Header {

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -26,13 +26,22 @@ pub trait Dialer: Send + Sync {
 
 impl Dialer for SocketAddr {
     fn dial(&self) -> BoxFuture<'_, Result<Box<dyn Connection>>> {
-        Box::pin(async move {
-            let failed = |error| Error::from_transport(&error);
-            let stream = TcpStream::connect(self).await.map_err(failed)?;
-            stream.set_nodelay(true).map_err(failed)?;
-            Ok(Box::new(stream) as _)
-        })
+        Box::pin(tcp(self))
     }
+}
+
+/// `host:port`, which is resolved for each connection.
+impl Dialer for String {
+    fn dial(&self) -> BoxFuture<'_, Result<Box<dyn Connection>>> {
+        Box::pin(tcp(self))
+    }
+}
+
+async fn tcp(address: impl ToSocketAddrs) -> Result<Box<dyn Connection>> {
+    let failed = |error| Error::from_transport(&error);
+    let stream = TcpStream::connect(address).await.map_err(failed)?;
+    stream.set_nodelay(true).map_err(failed)?;
+    Ok(Box::new(stream))
 }
 
 /// A client certificate and its key, both as PEM.

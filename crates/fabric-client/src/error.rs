@@ -255,6 +255,23 @@ mod tests {
     }
 
     #[test]
+    fn statuses_say_whether_to_try_again() {
+        let of = Error::from_status;
+        assert!(matches!(
+            of(405, "cannot join: channel already exists"),
+            Error::AlreadyExists(_)
+        ));
+        assert!(matches!(of(400, "invalid join block"), Error::Refused(_)));
+        assert!(matches!(of(403, ""), Error::Denied(_)));
+        assert!(matches!(
+            of(400, "channel creation request not allowed"),
+            Error::NotFound(_)
+        ));
+        assert!(of(400, "configuration will result in quorum loss").is_transient());
+        assert!(of(503, "no Raft leader").is_transient());
+    }
+
+    #[test]
     fn the_refusal_of_one_orderer_proves_nothing() {
         let value = Some(gateway::ErrorDetail {
             address: "orderer0".into(),

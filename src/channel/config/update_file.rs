@@ -1,9 +1,8 @@
-//! Finds config updates in files and logs, with or without signatures and envelopes.
+//! Finds config updates in files, with or without signatures and envelopes.
 
 use fabric_client::proto::common::{ChannelHeader, Envelope, HEADER_TYPE_CONFIG_UPDATE, Payload};
 use fabric_client::proto::configtx::{ConfigUpdate, ConfigUpdateEnvelope};
 use prost::Message;
-use std::collections::BTreeMap;
 
 /// The format of a signed update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,21 +11,6 @@ pub enum Wrapping {
     Signatures,
     /// An `Envelope` around it, signed as a whole by the last signer. Orderers need this format.
     Envelope,
-}
-
-/// Marks an update within a text.
-const LABEL: &str = "CONFIG UPDATE";
-
-/// The updates in a text, by channel. The last one of each counts, because a step may have been repeated.
-pub fn logged(bytes: &[u8]) -> BTreeMap<String, Vec<u8>> {
-    let blocks = pem::parse_many(bytes).unwrap_or_default();
-    let updates = blocks
-        .into_iter()
-        .filter(|block| block.tag() == LABEL)
-        .map(pem::Pem::into_contents);
-    updates
-        .filter_map(|bytes| Some((read(&bytes)?.channel, bytes)))
-        .collect()
 }
 
 /// An update that was found in a file.

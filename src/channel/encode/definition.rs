@@ -97,3 +97,21 @@ fn collection(collection: &Collection) -> CollectionConfig {
         static_collection_config: Some(config),
     }
 }
+
+/// Lets serde write a definition as its protobuf message in base64: `#[serde(with = "…")]`.
+pub mod as_base64 {
+    use base64::prelude::{BASE64_STANDARD, Engine as _};
+    use fabric_client::proto::rpc::lifecycle::Definition;
+    use prost::Message;
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub fn serialize<S: Serializer>(definition: &Definition, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&BASE64_STANDARD.encode(definition.encode_to_vec()))
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Definition, D::Error> {
+        let bytes = BASE64_STANDARD.decode(String::deserialize(from)?);
+        Definition::decode(&*bytes.map_err(Error::custom)?).map_err(Error::custom)
+    }
+}

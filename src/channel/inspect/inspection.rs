@@ -2,7 +2,6 @@
 
 use super::json::{self, Decoded, Remark, RemarkKind};
 use super::summary;
-use crate::channel::config::update_file;
 use crate::channel::file::file_bytes;
 use crate::diag::{Code, Place, Problem, Problems, Stop, near};
 use crate::network::FabricVersion;
@@ -28,12 +27,6 @@ impl Inspection {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let bytes = file_bytes(file, problems)?;
-        // The log of a flow contains an update among other lines.
-        let mut logged = update_file::logged(&bytes);
-        let bytes = match logged.pop_first() {
-            Some((_, update)) if logged.is_empty() => update,
-            _ => bytes,
-        };
         Self::from_bytes(&bytes, Place::file(file), wanted, version, problems)
     }
 

@@ -77,7 +77,7 @@ pub fn encode(
     for (channel, stored) in network.channels_with_block().zip(&history.blocks) {
         let group = groups::new_channel_group(channel, encoding, problems)?;
         match stored {
-            Some(stored) => drift::check(stored, channel, &group, encoding, problems),
+            Some(stored) => drift::check(stored, channel, encoding, problems),
             None => missing.push((channel, group)),
         }
     }

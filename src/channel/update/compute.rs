@@ -3,7 +3,6 @@
 
 use super::changes::{self, Change};
 use super::current::{Current, Target};
-use super::wanted::Wanted;
 use super::{checks, normalize, steps};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
@@ -31,14 +30,10 @@ pub enum Form {
 }
 
 impl Current {
-    /// The configuration from another block, from a `Config` message, or from the output of [`Wanted::to_bytes`].
+    /// The configuration from another block, or from a `Config` message.
     pub fn target_of_file(&self, path: &Path, problems: &mut Problems) -> Result<Target, Stop> {
         let place = Place::file(path);
         let bytes = file_bytes(path, problems)?;
-        if let Some(wanted) = Wanted::read(&bytes, &place) {
-            self.check_same(wanted.channel(), &place, problems)?;
-            return wanted.target(self, problems);
-        }
         let config = || {
             Config::decode(bytes.as_slice())
                 .ok()?

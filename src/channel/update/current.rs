@@ -7,6 +7,7 @@ use crate::diag::{Code, Place, Problem, Problems, Stop};
 use fabric_client::proto::configtx::{Config, ConfigGroup};
 use fabric_client::proto::configuration::Capabilities;
 use fabric_client::proto::orderer::ConsensusType;
+use serde::{Deserialize, Serialize};
 use std::path::Path;
 
 /// The running configuration of a channel, read from a block.
@@ -27,7 +28,7 @@ pub struct Target {
 }
 
 /// `ConsensusType.State`, which configtx.yaml does not have.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration, Serialize, Deserialize)]
 #[repr(i32)]
 pub enum ConsensusState {
     Normal = 0,

@@ -16,11 +16,12 @@ use crate::network::Rule;
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::smartbft::Consenter;
 use prost::Message;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// Identifies a setting. It prints as `/Channel/Orderer BatchSize`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SettingKey {
     /// The path of its group below `/Channel`.
     pub group: Vec<String>,
@@ -28,7 +29,7 @@ pub struct SettingKey {
 }
 
 /// What a setting is within its group.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Part {
     /// The group itself. Adding or removing it includes its content.
     Group,
@@ -69,7 +70,7 @@ pub struct Comparison {
 }
 
 /// What one update changes.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Edit {
     /// These settings become as in the files.
     Settings(Vec<SettingKey>),

@@ -7,7 +7,6 @@ use crate::channel::config::update_file::{self, Wrapping};
 use crate::channel::file::file_bytes;
 use crate::crypto::{Certificate, SigningIdentity};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::network::Network;
 use fabric_client::proto::common::{Envelope, SignatureHeader};
 use fabric_client::proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
 use fabric_client::proto::msp::SerializedIdentity;
@@ -18,58 +17,20 @@ use std::path::Path;
 #[derive(Clone, Debug)]
 pub struct Signable {
     pub channel: String,
-    pub origin: Origin,
     place: Place,
     update: ConfigUpdateEnvelope,
     wrapping: Wrapping,
 }
 
-/// The kind of file that contained an update.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
-    /// The file contains only the update.
-    File,
-    /// The file is a text, such as a log.
-    Text,
-}
-
 impl Signable {
-    /// Reads an update with its signatures: a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an `Envelope`, as a file or within the
-    /// log of a flow. `wanted` selects a channel if the log contains several updates.
-    pub fn read(path: &Path, wanted: Option<&str>, problems: &mut Problems) -> Result<Self, Stop> {
-        let bytes = file_bytes(path, problems)?;
-        Self::from_bytes(&bytes, Place::file(path), wanted, problems)
+    /// Reads an update with its signatures: a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an `Envelope`.
+    pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+        Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
     }
 
     /// Like [`Signable::read`], without a file. `place` names the source in messages.
-    pub fn from_bytes(
-        bytes: &[u8],
-        place: Place,
-        wanted: Option<&str>,
-        problems: &mut Problems,
-    ) -> Result<Self, Stop> {
-        let mut logged = update_file::logged(bytes);
-        let channels: Vec<String> = logged.keys().cloned().collect();
-        if let Some(wanted) = wanted {
-            logged.retain(|channel, _| channel == wanted);
-        }
-        let (origin, bytes) = if channels.is_empty() {
-            (Origin::File, bytes.to_vec())
-        } else if let (1, Some((_, update))) = (logged.len(), logged.pop_first()) {
-            (Origin::Text, update)
-        } else {
-            let message = format!(
-                "the file contains updates of several channels: `{}`",
-                channels.join("`, `")
-            );
-            problems.push(
-                Problem::new(Code::FK0434, message)
-                    .at(&place)
-                    .help(format!("select one: `--channel {}`", channels[0])),
-            );
-            return Err(Stop::Reported);
-        };
-        let Some(found) = update_file::read(&bytes) else {
+    pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
+        let Some(found) = update_file::read(bytes) else {
             let problem = Problem::new(Code::FK0434, "this is not a config update").at(&place);
             problems.push(problem.help(
                 "create one with `fabkube channel update -o update.pb`, or use a binary file from configtxlator or `peer`",
@@ -78,28 +39,10 @@ impl Signable {
         };
         Ok(Self {
             channel: found.channel,
-            origin,
             place,
             update: found.update,
             wrapping: found.wrapping,
         })
-    }
-
-    /// Reports an update of a channel that the network does not have.
-    pub fn check_known(&self, network: &Network, problems: &mut Problems) -> Result<(), Stop> {
-        if network.channel(&self.channel).is_some() {
-            return Ok(());
-        }
-        let message = format!(
-            "this update is for channel `{}`, which your files do not define",
-            self.channel
-        );
-        problems.push(
-            Problem::new(Code::FK0405, message)
-                .at(&self.place)
-                .help("add the channel to network.yaml"),
-        );
-        Err(Stop::Reported)
     }
 
     /// The MSP IDs of the signers, in order.
@@ -179,13 +122,9 @@ impl Signable {
             ));
             return Err(Stop::Reported);
         }
-        let signature_header = signature_header(identity)?.encode_to_vec();
-        let signature =
-            identity.sign(&[signature_header.as_slice(), &self.update.config_update].concat())?;
-        self.update.signatures.push(ConfigSignature {
-            signature_header,
-            signature,
-        });
+        let signature = ConfigSignature::new(&self.update.config_update, identity);
+        let signature = signature.map_err(|it| Stop::Internal(it.to_string()))?;
+        self.update.signatures.push(signature);
         Ok(())
     }
 

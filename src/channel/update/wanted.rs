@@ -2,17 +2,15 @@
 //! running channel is available: on the machine with the files, or in a pod that only has this configuration as a file. It
 //! contains no secrets.
 
-use super::current::{ConsensusState, Current, Target};
+use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
 use super::normalize;
-use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{msp_id_of, sections};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::network::{self, Beginning, Channel, Consensus, Network, NodeId};
+use crate::network::{Beginning, Channel, Network};
 use fabric_client::proto::configtx::ConfigGroup;
-use fabric_client::proto::smartbft::Consenter;
 use prost::Message;
 
 /// The first field of the file. A change of the format needs a new number.
@@ -44,12 +42,6 @@ struct Content {
     /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates themselves.
     #[prost(string, repeated, tag = "7")]
     own: Vec<String>,
-    /// [`Extent::State`].
-    #[prost(enumeration = "ConsensusState", optional, tag = "8")]
-    state: Option<i32>,
-    /// [`Extent::Consenter`] or [`Extent::WithoutConsenter`]: its possible addresses in the channel.
-    #[prost(string, repeated, tag = "9")]
-    consenter: Vec<String>,
 }
 
 /// Which part of a channel to change.
@@ -59,12 +51,6 @@ pub enum Extent {
     Everything,
     /// Only which orgs are members. Orgs that stay do not change.
     Orgs,
-    /// Only the state of the consensus, which the files do not define.
-    State(ConsensusState),
-    /// Only the consenter that is this orderer.
-    Consenter(NodeId),
-    /// Removes this consenter from channels with Raft. BFT tolerates consenters that forgot what they agreed to.
-    WithoutConsenter(NodeId),
 }
 
 /// What [`without_foreign`] removed from each channel of a network, in their order.
@@ -113,16 +99,6 @@ impl Wanted {
         if keeps_root && channel.config.orderer_orgs().is_empty() {
             group.groups.remove("Orderer");
         }
-        let is_raft = matches!(channel.config.consensus(), Some(Consensus::Raft { .. }));
-        if is_raft && matches!(extent, Extent::WithoutConsenter(_)) {
-            replace_consenters(&mut group, Vec::new());
-        }
-        let is_meant = |consenter: &&network::Consenter| match extent {
-            Extent::Consenter(id) | Extent::WithoutConsenter(id) => consenter.node() == Some(id),
-            Extent::Everything | Extent::Orgs | Extent::State(_) => false,
-        };
-        let consenter = channel.config.consenters().into_iter().find(is_meant);
-        let addresses = consenter.map(|it| [it.address.deployed(), &it.address.written]);
         let content = Content {
             kind: KIND.to_owned(),
             channel: channel.name.clone(),
@@ -131,11 +107,6 @@ impl Wanted {
             keeps_root,
             is_only_orgs: extent == Extent::Orgs,
             own: Vec::from_iter(encoding.network.orgs.iter().map(|org| org.msp_id.clone())),
-            state: match extent {
-                Extent::State(state) => Some(state.into()),
-                _ => None,
-            },
-            consenter: Vec::from_iter(addresses.into_iter().flatten().map(ToString::to_string)),
         };
         Ok(Self {
             content,
@@ -144,7 +115,7 @@ impl Wanted {
     }
 
     /// Reads the output of [`Wanted::to_bytes`]. `None` for any other content.
-    pub(super) fn read(bytes: &[u8], place: &Place) -> Option<Self> {
+    pub fn read(bytes: &[u8], place: &Place) -> Option<Self> {
         let content = Content::decode(bytes)
             .ok()
             .filter(|content| content.kind == KIND)?;
@@ -154,7 +125,7 @@ impl Wanted {
         })
     }
 
-    /// A file for `channel update --to`.
+    /// For the bundle of agents.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.content.encode_to_vec()
     }
@@ -197,23 +168,7 @@ impl Wanted {
             keeps_root,
             is_only_orgs,
             own,
-            state,
-            consenter,
         } = content;
-        if let Some(state) = state.and_then(|state| state.try_into().ok()) {
-            return current.target_of_state(state, problems);
-        }
-        if !consenter.is_empty() {
-            let is_it =
-                |known: &Consenter| consenter.contains(&format!("{}:{}", known.host, known.port));
-            let mut all = consenters(&current.group);
-            all.retain(|known| !is_it(known));
-            all.extend(consenters(&group).into_iter().filter(is_it));
-            group = current.group.clone();
-            replace_consenters(&mut group, all);
-            normalize::normalize(&current.group, &mut group, &own);
-            return Ok(Target { group, place });
-        }
         use_names_of_channel(&current.group, &mut group);
         for unknown in elsewhere.put_back(&current.group, &mut group) {
             let message = format!(
@@ -332,10 +287,6 @@ mod tests {
         );
         let all = lines(raft_two_orgs(), Extent::Everything, &running(known.clone())).unwrap();
         assert_eq!(all.len(), orgs.len() + 1, "{all:?}");
-        let lost = raft_two_orgs().channels[0].config.consenters()[1].node();
-        let without = Extent::WithoutConsenter(lost.unwrap());
-        let lost = lines(raft_two_orgs(), without, &running(known.clone())).unwrap();
-        assert!(matches!(&lost[..], [line] if line.contains("ConsensusType consenter orderer1")));
         let applications = known.groups.get_mut("Application").unwrap();
         applications.groups.extend([
             ("Org2MSP".to_owned(), org2.clone()),

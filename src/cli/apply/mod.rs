@@ -3,7 +3,7 @@
 pub mod destroy;
 pub mod plan;
 mod progress;
-mod text;
+pub(super) mod text;
 
 use super::live_args::ClusterArgs;
 use super::progress::Bar;
@@ -19,6 +19,7 @@ use crate::network::Network;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Prepared};
 use crate::project::Project;
 use crate::reconcile::action::{Action, Wait};
+use crate::reconcile::status::Commands;
 use crate::reconcile::{self, Plan};
 use crate::store::Generate;
 use anyhow::anyhow;
@@ -117,6 +118,10 @@ impl Target {
     }
 
     async fn plan(&self) -> anyhow::Result<Plan> {
+        let desired = &self.live.desired;
+        (self.live.cluster)
+            .check_no_restore(&desired.name, &desired.managed_namespaces())
+            .await?;
         let observed = self.live.survey(&self.deployment).await?;
         Ok(reconcile::plan(&self.live.desired, &observed))
     }
@@ -140,6 +145,7 @@ impl Args {
                 target = Target::new(self.generate(project, args)?, cluster);
             }
 
+            let commands = &self.scope.cluster.commands(args);
             while !plan.is_empty() {
                 let printer = Printer::new();
                 let run = Run {
@@ -147,7 +153,7 @@ impl Args {
                     deployment: &target.deployment,
                     consent: &consent,
                     timeout: self.timeout,
-                    commands: &self.scope.cluster.commands(args),
+                    commands,
                     report: &|event| printer.show(event),
                 };
                 let ending = run.converge(&plan).await;
@@ -155,7 +161,7 @@ impl Args {
                 plan = match ending? {
                     Ending::Done => break,
                     Ending::Unconfirmed(plan) => plan,
-                    ending => return Err(self.explain(ending, args)),
+                    ending => return Err(explain(ending, args, commands, self.timeout)),
                 };
                 consent = self.confirm(&target, &plan, args)?;
             }
@@ -251,78 +257,82 @@ impl Args {
             (true, false) => Ok(Consent::Only(hazards)),
         }
     }
+}
 
-    /// Prints why the network does not equal the files, and returns the error for the exit code.
-    fn explain(&self, ending: Ending, args: &ProjectArgs) -> anyhow::Error {
-        match ending {
-            Ending::Done | Ending::Unconfirmed(_) => anyhow!("the run has not ended"),
-            Ending::Refused(plan) => refuse(args, &[plan.refusals, plan.obstacles].concat()),
-            Ending::Broken(findings) => {
-                for finding in &findings {
-                    // Otherwise, the progress has shown the details and the remedy.
-                    report::error(&match report::is_quiet() {
-                        true => status::problem(finding),
-                        false => format!("error: giving up: {}", status::headline(finding)),
-                    });
+/// Prints why the network does not equal the files, and returns the error for the exit code.
+pub(super) fn explain(
+    ending: Ending,
+    args: &ProjectArgs,
+    commands: &Commands,
+    timeout: Duration,
+) -> anyhow::Error {
+    match ending {
+        Ending::Done | Ending::Unconfirmed(_) => anyhow!("the run has not ended"),
+        Ending::Refused(plan) => refuse(args, &[plan.refusals, plan.obstacles].concat()),
+        Ending::Broken(findings) => {
+            for finding in &findings {
+                // Otherwise, the progress has shown the details and the remedy.
+                report::error(&match report::is_quiet() {
+                    true => status::problem(finding),
+                    false => format!("error: giving up: {}", status::headline(finding)),
+                });
+            }
+            Stop::Reported.into()
+        }
+        Ending::Failed { step, reason } => anyhow!(
+            "a step keeps failing: {step}: {}\n  help: {} shows what works; correct the cause, and apply again",
+            printable(&reason),
+            commands.status()
+        ),
+        Ending::Others(plan) => {
+            let steps = Vec::from_iter(plan.steps.iter().filter(|it| !it.others.is_empty()));
+            let others = BTreeSet::from_iter(steps.iter().flat_map(|it| &it.others));
+            let help = match steps
+                .iter()
+                .any(|it| matches!(it.action, Action::Update { .. }))
+            {
+                true => {
+                    "create the update with `fabkube channel update`, and pass it around for `fabkube channel sign` (`fabkube explain channels`); then apply again"
                 }
-                Stop::Reported.into()
-            }
-            Ending::Failed { step, reason } => anyhow!(
-                "a step keeps failing: {step}: {}\n  help: {} shows what works; correct the cause, and apply again",
-                printable(&reason),
-                self.scope.cluster.commands(args).status()
-            ),
-            Ending::Others(plan) => {
-                let steps = Vec::from_iter(plan.steps.iter().filter(|it| !it.others.is_empty()));
-                let others = BTreeSet::from_iter(steps.iter().flat_map(|it| &it.others));
-                let help = match steps
-                    .iter()
-                    .any(|it| matches!(it.action, Action::Update { .. }))
-                {
-                    true => {
-                        "create the update with `fabkube channel update`, and pass it around for `fabkube channel sign` (`fabkube explain channels`); then apply again"
-                    }
-                    false => "apply again when they have applied their files",
-                };
-                let (others, steps) = (printable(&first(10, others.iter())), text::steps(&steps));
-                report::error(&format!("waiting for {others}:\n{steps}  help: {help}"));
-                Exit(3).into()
-            }
-            Ending::TimedOut(plan, findings) => {
-                findings
-                    .iter()
-                    .for_each(|it| report::error(&status::problem(it)));
-                let waits =
-                    BTreeSet::from_iter(plan.steps.iter().filter_map(|it| match &it.wait {
-                        Some(Wait::Network(reason)) => Some(format!("\n  {}", printable(reason))),
-                        None => Some(format!("\n  {}", it.label())),
-                        Some(Wait::Earlier | Wait::Others) => None,
-                    }));
-                anyhow!(
-                    "the network does not equal your files after {:?}{}\n  help: apply again to continue, or raise `--timeout`",
-                    self.timeout,
-                    String::from_iter(waits.into_iter().take(10))
-                )
-            }
+                false => "apply again when they have applied their files",
+            };
+            let (others, steps) = (printable(&first(10, others.iter())), text::steps(&steps));
+            report::error(&format!("waiting for {others}:\n{steps}  help: {help}"));
+            Exit(3).into()
+        }
+        Ending::TimedOut(plan, findings) => {
+            findings
+                .iter()
+                .for_each(|it| report::error(&status::problem(it)));
+            let waits = BTreeSet::from_iter(plan.steps.iter().filter_map(|it| match &it.wait {
+                Some(Wait::Network(reason)) => Some(format!("\n  {}", printable(reason))),
+                None => Some(format!("\n  {}", it.label())),
+                Some(Wait::Earlier | Wait::Others) => None,
+            }));
+            anyhow!(
+                "the network does not equal your files after {:?}{}\n  help: apply again to continue, or raise `--timeout`",
+                timeout,
+                String::from_iter(waits.into_iter().take(10))
+            )
         }
     }
 }
 
 /// Prints problems, and returns the error for exit code 1.
-fn refuse(args: &ProjectArgs, refusals: &[Problem]) -> anyhow::Error {
+pub(super) fn refuse(args: &ProjectArgs, refusals: &[Problem]) -> anyhow::Error {
     let mut problems = args.problems();
     problems.extend(refusals.iter().map(text::sanitized));
     report::error(report::text(&problems).trim_end());
     Stop::Reported.into()
 }
 
-fn cancelled() -> anyhow::Error {
+pub(super) fn cancelled() -> anyhow::Error {
     report::error("cancelled");
     Stop::Reported.into()
 }
 
 /// Returns the next line of stdin, without the white space around it.
-fn ask(question: &str) -> io::Result<String> {
+pub(super) fn ask(question: &str) -> io::Result<String> {
     write!(io::stderr(), "{question}")?;
     let mut answer = String::new();
     io::stdin().read_line(&mut answer)?;

@@ -11,8 +11,6 @@ mod sign;
 mod tx;
 mod update;
 
-pub use update::State;
-
 use super::project_args::ProjectArgs;
 use crate::channel::Hosts;
 use crate::crypto::Names;
@@ -63,7 +61,7 @@ pub enum Command {
     ///
     /// Signs with the keys of all administrators in the project, or only with the identity in `--msp-dir`.
     #[command(
-        after_help = "Examples:\n  fabkube channel sign update.pb\n  fabkube channel sign update.txt -o update.pb\n  fabkube channel sign update.pb --msp-dir msp --msp-id Org1MSP"
+        after_help = "Examples:\n  fabkube channel sign update.pb\n  fabkube channel sign update.pb --msp-dir msp --msp-id Org1MSP"
     )]
     Sign(sign::Sign),
 }

@@ -1,6 +1,6 @@
 //! `fabkube channel sign`: signatures of administrators for a config update.
 
-use crate::channel::{Origin, Signable, Wrapping};
+use crate::channel::{Signable, Wrapping};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::crypto::SigningIdentity;
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub struct Sign {
-    /// The config update, or a log of `flow update` that contains it
+    /// The config update
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Sign with the identity in this MSP folder (`signcerts` and `keystore`)
@@ -20,13 +20,10 @@ pub struct Sign {
     /// The MSP ID for `--msp-dir`
     #[arg(long, value_name = "ID", requires = "msp_dir")]
     msp_id: Option<String>,
-    /// The channel whose update you sign, if the log has updates for several
-    #[arg(long, value_name = "CHANNEL")]
-    channel: Option<String>,
     /// Write a signed envelope, for `peer channel update`
     #[arg(long)]
     envelope: bool,
-    /// Write to this new file instead of changing the original; required for a log
+    /// Write to this new file instead of changing the original
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
@@ -54,15 +51,9 @@ impl Sign {
             return Err(Stop::Reported);
         }
         // Read both before stopping, to report all problems at once.
-        let update = Signable::read(&self.file, self.channel.as_deref(), problems);
+        let update = Signable::read(&self.file, problems);
         let identities = self.identities(project, problems);
         let (mut update, mut identities) = (update?, identities?);
-        if (update.origin, &self.output) == (Origin::Text, &None) {
-            let problem = Problem::new(Code::FK0602, "cannot add signatures to a log")
-                .at(&Place::file(&self.file));
-            problems.push(problem.help("write the signed update to a new file: `-o update.pb`"));
-            return Err(Stop::Reported);
-        }
         if self.envelope {
             update.check_roles(&identities, problems)?;
         }

@@ -52,7 +52,7 @@ enum Only {
 
 /// `ConsensusType.State`.
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum State {
+enum State {
     Normal,
     Maintenance,
 }

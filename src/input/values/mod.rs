@@ -1,10 +1,10 @@
 //! values.yaml: the settings of the deployment. The defaults are in the embedded file. `network` interprets them.
 
+mod agents;
 mod ca;
 mod chaincode;
 mod cli;
 mod exposure;
-mod flow;
 pub(super) mod forms;
 mod gateway;
 mod levels;
@@ -13,11 +13,13 @@ mod nulls;
 mod operations;
 mod placement;
 
+pub use agents::{
+    AdministratorSettings, BackupSettings, FabkubeSettings, FlowSettings, OperatorSettings,
+};
 pub use ca::CaSettings;
 pub use chaincode::{ChaincodeSettings, DindSettings, DockerSocketSettings};
 pub use cli::CliSettings;
 pub use exposure::{ExposureSettings, NodePortSettings, RouteParentSettings};
-pub use flow::{BackupSettings, FlowSettings};
 pub use gateway::GatewaySettings;
 pub use levels::{Values, check};
 pub use network_policies::NetworkPolicySettings;
@@ -93,6 +95,10 @@ pub struct Settings {
     pub ca: CaSettings,
     pub cli: CliSettings,
     pub connection_profile: ConnectionProfileSettings,
+    pub administrators: AdministratorSettings,
+    pub fabkube: FabkubeSettings,
+    pub operator: OperatorSettings,
+    pub backup: BackupSettings,
     pub flow: FlowSettings,
     pub orgs: Ordered<Spanned<OrgSettings>>,
 }

@@ -19,7 +19,7 @@ const CALL: Duration = Duration::from_secs(20);
 
 impl Executor<'_> {
     pub(super) async fn install(&self, node: &Node, id: &str) -> Result<(), Error> {
-        let package = self.deployment.packages.get(id);
+        let package = self.deployment.payload.packages.get(id);
         let package = package.ok_or_else(|| Error::Outdated(format!("unknown package `{id}`")))?;
         let peer = self.peer(node, BUILD)?;
         match self.live.desired.version.features().lifecycle {

@@ -4,6 +4,7 @@
 mod chaincodes;
 mod channels;
 mod snapshots;
+mod updates;
 
 use super::ledger::{Failure, at};
 use super::{Deployment, Live};
@@ -11,7 +12,7 @@ use crate::cluster::{self, Mode, Script};
 use crate::crypto::Credentials;
 use crate::network::{Paths, Role};
 use crate::reconcile::Observed;
-use crate::reconcile::action::{Action, Step};
+use crate::reconcile::action::{Action, Delivery, Step};
 use crate::reconcile::desired::{Key, Node};
 use fabric_client::Transaction;
 use std::rc::Rc;
@@ -71,12 +72,20 @@ impl Executor<'_> {
                 sequence,
                 edit,
                 source,
+                delivery,
             } => {
-                let update = self
-                    .compute_update(self.node(source)?, channel, *sequence, edit)
-                    .await?;
-                self.update(channel, *sequence, &update, &step.signers)
-                    .await?;
+                let bytes = self.compute_update(self.node(source)?, channel, *sequence, edit);
+                let update = &updates::Update {
+                    channel,
+                    sequence: *sequence,
+                    edit,
+                    bytes: bytes.await?,
+                    signers: &step.signers,
+                };
+                match delivery {
+                    Delivery::Submit => self.update(update).await?,
+                    Delivery::Publish => self.publish(update).await?,
+                }
             }
             Action::Install { node, package } => self.install(self.node(node)?, package).await?,
             Action::Chaincode {
@@ -89,15 +98,7 @@ impl Executor<'_> {
                     endorsers.iter().map(|it| self.node(it)).collect();
                 self.call(channel, *call, definition, &endorsers?).await?;
             }
-            Action::Record(record) => {
-                let desired = &self.live.desired;
-                // The orderers come first, and their namespace is the least likely to be removed.
-                let home = desired.nodes.iter().find(|it| desired.manages(&it.org));
-                let namespace = home.map_or("", |it| &it.key.namespace);
-                cluster
-                    .write_record(&desired.name, namespace, record)
-                    .await?;
-            }
+            Action::Record(record) => self.live.write_record(record).await?,
             Action::Wait => {}
         }
         Ok(())
@@ -124,6 +125,7 @@ impl Executor<'_> {
                 .cluster
                 .exec(Script {
                     pod,
+                    container: Role::Peer.as_str(),
                     text,
                     arguments,
                 })
@@ -161,7 +163,7 @@ impl Executor<'_> {
                 match node.role {
                     Role::Orderer => {
                         self.live
-                            .own_orderer(node)?
+                            .own_orderer(node, channel)?
                             .broadcast(&transaction.envelope)
                             .await
                     }

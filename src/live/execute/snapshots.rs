@@ -3,7 +3,7 @@
 use super::{Error, Executor, done};
 use crate::cluster::Script;
 use crate::live::ledger::{PAUSE, at};
-use crate::network::Paths;
+use crate::network::{Paths, Role};
 use crate::reconcile::desired::Node;
 
 impl Executor<'_> {
@@ -32,6 +32,7 @@ impl Executor<'_> {
             let snapshot = self.snapshot(source, channel).await?;
             let from = Script {
                 pod: &source.pod(),
+                container: Role::Peer.as_str(),
                 text: r#"tar -c -C "$1" ."#,
                 arguments: &[&snapshot],
             };
@@ -41,6 +42,7 @@ impl Executor<'_> {
                     from,
                     Script {
                         pod,
+                        container: Role::Peer.as_str(),
                         text,
                         arguments: &[copy],
                     },
@@ -57,6 +59,7 @@ impl Executor<'_> {
         Ok(cluster
             .exec(Script {
                 pod,
+                container: Role::Peer.as_str(),
                 text,
                 arguments: &[copy],
             })
@@ -87,6 +90,7 @@ impl Executor<'_> {
         );
         let list = Script {
             pod: &source.pod(),
+            container: Role::Peer.as_str(),
             text: r#"ls "$1""#,
             arguments: &[&folder],
         };

@@ -18,6 +18,8 @@ struct Witnesses<'a> {
     first: &'a Peer,
     /// Those with all blocks, by MSP ID. Only its own peers can read an org's approval.
     orgs: BTreeMap<&'a str, Vec<&'a Peer>>,
+    /// Whether agents of other namespaces approve too.
+    has_partners: bool,
 }
 
 /// Asks the nodes with the highest ledgers. With `wanted`, it also asks what only a plan needs.
@@ -37,11 +39,10 @@ pub(super) async fn observe(
     for probe in &members {
         let answer = match &probe.client {
             Ok(Client::Peer(peer)) => peer.config(name).await,
-            Ok(Client::Orderer(orderer, _)) => orderer
-                .blocks(name)
-                .get(Position::Config)
-                .await
-                .and_then(|it| it.config()),
+            Ok(Client::Orderer(..)) => {
+                let blocks = || Fact::Ok(probe.live.own_orderer(probe.node, name)?.blocks(name));
+                async { blocks()?.get(Position::Config).await?.config() }.await
+            }
             _ => continue,
         };
         // Followers deliver no blocks, and the peer of a new or a former member denies access.
@@ -69,11 +70,12 @@ pub(super) async fn observe(
         _ => None,
     });
     let mut chaincodes = BTreeMap::new();
-    if let Some((_, first)) = peers.clone().next() {
+    if let Some((probe, first)) = peers.clone().next() {
         let mut witnesses = Witnesses {
             channel: name,
             first,
             orgs: BTreeMap::new(),
+            has_partners: probe.live.desired.partners().next().is_some(),
         };
         for (probe, peer) in peers.filter(|it| height_of(it.0) >= Some(height)) {
             witnesses
@@ -155,7 +157,9 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         if let Some(peers) = running.filter(|_| desired.definition.init_required) {
             found.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
-        return Ok(found);
+        if !witnesses.has_partners {
+            return Ok(found);
+        }
     }
 
     let approvals = found.approved.iter_mut().map(|(org, found)| async move {

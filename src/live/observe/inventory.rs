@@ -2,9 +2,13 @@
 
 use crate::cluster::{self, concurrently};
 use crate::live::{Deployment, Live};
-use crate::reconcile::desired::ObjectKey;
+use crate::network::names;
+use crate::reconcile::desired::{Key, ObjectKey};
 use crate::reconcile::observed::{Inventory, Object};
+use crate::reconcile::record::Signature;
 use crate::reconcile::{Desired, Observed};
+use std::cmp::Reverse;
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Live {
@@ -22,6 +26,9 @@ impl Live {
         let desired = &self.desired;
         let inventory = async {
             let mut inventory = self.inventory().await?;
+            if desired.objects.is_none() {
+                inventory.bundles = self.bundles().await?;
+            }
             inventory.objects = match objects {
                 Some(objects) => objects,
                 None if desired.objects.is_none() => BTreeMap::new(),
@@ -35,7 +42,7 @@ impl Live {
             Ok(inventory)
         };
         let (observed, inventory) =
-            tokio::try_join!(super::network(self, &deployment.configs), inventory)?;
+            tokio::try_join!(super::network(self, &deployment.payload.configs), inventory)?;
 
         let managed = desired.managed_namespaces();
         if let Some((_, reason)) = observed.hidden.iter().find(|it| managed.contains(&**it.0)) {
@@ -56,34 +63,92 @@ impl Live {
         } else {
             &[]
         };
-        let answers = desired
-            .namespaces()
-            .into_iter()
-            .map(|namespace| async move {
-                let claims = self.cluster.claims(namespace, volumes);
-                match tokio::try_join!(claims, self.cluster.records(namespace)) {
-                    Err(cluster::Error::Forbidden(_)) if !managed.contains(namespace) => {
-                        Ok(Default::default())
-                    }
-                    answer => answer,
+        let answers = readable(desired).map(|namespace| async move {
+            let claims = async {
+                match desired.is_partner(namespace) {
+                    true => Ok(BTreeMap::new()),
+                    false => self.cluster.claims(namespace, volumes).await,
                 }
-            });
+            };
+            match tokio::try_join!(claims, self.cluster.notes(namespace)) {
+                // An agent must know what its partners have recorded.
+                Err(cluster::Error::Forbidden(_))
+                    if !managed.contains(namespace) && desired.scope.agent.is_none() =>
+                {
+                    Ok((namespace, Default::default()))
+                }
+                answer => answer.map(|it| (namespace, it)),
+            }
+        });
 
-        let mut inventory = Inventory::default();
+        let (mut inventory, mut records) = (Inventory::default(), Vec::new());
         for answer in concurrently(answers).await {
-            let (claims, records) = answer?;
+            let (namespace, (claims, notes)) = answer?;
             inventory.claims.extend(claims);
-            for (network, record) in records {
-                let known = inventory.records.get(&record.channel);
-                if network != desired.name {
-                    inventory.other_records.push(record);
-                } else if known.is_none_or(|it| it.revision < record.revision) {
-                    inventory.records.insert(record.channel.clone(), record);
+            for (network, record) in notes.records {
+                match network == desired.name {
+                    true => records.push((namespace, record)),
+                    false => inventory.other_records.push(record),
                 }
+            }
+            // An agent speaks only for the orgs of its namespace.
+            let is_its = |signature: &Signature| {
+                let mut orgs = desired.orgs.iter();
+                orgs.any(|it| it.msp_id == signature.msp_id && it.secret.namespace == namespace)
+            };
+            let own = notes
+                .signatures
+                .into_iter()
+                .filter(|it| it.0 == desired.name);
+            inventory
+                .signatures
+                .extend(own.flat_map(|it| it.1).filter(is_its));
+        }
+
+        // Each agent counts the revisions of its own record.
+        let is_agent = desired.scope.agent.is_some();
+        let prefers_home = is_agent || !desired.operated_namespaces().is_empty();
+        let home = desired.home();
+        records.sort_by_key(|(namespace, it)| {
+            Reverse((prefers_home && *namespace == home, it.revision))
+        });
+        for (_, record) in records {
+            match inventory.records.entry(record.channel.clone()) {
+                Entry::Vacant(first) => drop(first.insert(record)),
+                Entry::Occupied(_) if is_agent => {}
+                Entry::Occupied(mut first) => first.get_mut().complete(&record),
             }
         }
         Ok(inventory)
     }
+
+    /// See [`Inventory::bundles`].
+    async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
+        let (desired, name) = (&self.desired, names::operator(&self.desired.name));
+        let operators = readable(desired).map(|it| Key::new(it, &name));
+        let keys = BTreeSet::from_iter(operators.chain(desired.scope.agent.clone()));
+        let answers = keys.into_iter().map(|key| async move {
+            Ok(self
+                .cluster
+                .bundle_checksum(&key)
+                .await?
+                .map(|it| (key, it)))
+        });
+        let answers = concurrently(answers).await.into_iter();
+        answers.filter_map(Result::transpose).collect()
+    }
+}
+
+/// An agent has no rights in a namespace that has only Kafka.
+fn readable(desired: &Desired) -> impl Iterator<Item = &str> {
+    let has_org = |namespace: &str| {
+        desired
+            .orgs
+            .iter()
+            .any(|it| it.secret.namespace == namespace)
+    };
+    let all = desired.namespaces().into_iter();
+    all.filter(move |it| !desired.is_partner(it) || has_org(it))
 }
 
 /// The namespaces that may have objects of the network, including those of removed orgs.
@@ -92,7 +157,7 @@ pub(in crate::live) fn namespaces<'a>(
     inventory: &'a Inventory,
 ) -> BTreeSet<&'a str> {
     let mut namespaces = desired.managed_namespaces();
-    if desired.only_org.is_none() {
+    if desired.scope.orgs.is_none() {
         let records = inventory.records.values();
         namespaces.extend(records.flat_map(|it| &it.namespaces).map(String::as_str));
     }

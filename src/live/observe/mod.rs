@@ -8,10 +8,12 @@ use super::Live;
 use crate::channel::Wanted;
 use crate::cluster::{self, CONCURRENCY, concurrently};
 use crate::crypto::key_fingerprint;
+use crate::network::Role;
 use crate::reconcile::Observed;
+use crate::reconcile::desired::{Key, digest};
 use futures_util::{StreamExt, stream};
 use node::Probe;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 /// How long nodes get to reach the highest ledger. In a busy channel, heights always differ.
@@ -38,10 +40,15 @@ async fn network(
         let pod = observed.workloads.get(&node.key)?.pods.first()?;
         pod.is_running.then(|| Probe::new(live, node, pod))
     });
-    let mut probes = concurrently(running).await;
+    let managed = desired.nodes.iter().filter(|it| desired.manages(&it.org));
+    let channels = &BTreeSet::from_iter(managed.flat_map(|it| &it.channels));
+    let of_partners = (desired.nodes.iter())
+        .filter(|it| it.role == Role::Orderer && desired.is_partner(&it.key.namespace))
+        .map(|it| Probe::of_partner(live, it, channels));
+    let (mut probes, of_partners) = tokio::join!(concurrently(running), concurrently(of_partners));
 
     let mut heights = BTreeMap::new();
-    for (channel, ledger) in probes.iter().flat_map(Probe::ledgers) {
+    for (channel, ledger) in probes.iter().chain(&of_partners).flat_map(Probe::ledgers) {
         let highest = heights.entry(channel.clone()).or_default();
         *highest = ledger.height.max(*highest);
     }
@@ -52,6 +59,7 @@ async fn network(
         probe.ask_chaincodes().await;
     }))
     .await;
+    probes.extend(of_partners);
 
     let channels = desired.channels.iter().filter_map(|wanted| {
         let (height, config) = (*heights.get(&wanted.name)?, configs.get(&wanted.name));
@@ -69,7 +77,10 @@ async fn network(
 pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     let desired = &live.desired;
     let mut observed = Observed::default();
-    let namespaces = desired.namespaces();
+    let (of_partners, namespaces): (Vec<_>, Vec<_>) =
+        (desired.namespaces().into_iter()).partition(|it| desired.is_partner(it));
+    let hidden = |it: &str| (it.to_owned(), "it has its own agent".to_owned());
+    observed.hidden.extend(of_partners.into_iter().map(hidden));
     let lists = namespaces
         .into_iter()
         .map(|it| async move { (it, live.cluster.workloads(it).await) });
@@ -87,16 +98,41 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     let secrets = desired
         .orgs
         .iter()
+        .filter(|org| !desired.is_partner(&org.secret.namespace))
         .map(|org| async move { (org, live.cluster.secret(&org.secret).await) });
     for (org, files) in concurrently(secrets).await {
         let files = match files {
             Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
             files => files?,
         };
-        let keys = files.iter().filter_map(|it| key_fingerprint(it));
+        let keys = files.values().filter_map(|it| key_fingerprint(it));
         observed
             .authorities
             .insert(org.secret.clone(), keys.collect());
+    }
+
+    // A restart is the moment when a node reads its Secrets.
+    for node in desired.nodes.iter().filter(|it| desired.manages(&it.org)) {
+        let mut pods = observed
+            .workloads
+            .get(&node.key)
+            .into_iter()
+            .flat_map(|it| &it.pods);
+        let is_outdated = pods.any(|it| it.is_outdated);
+        for (name, wanted) in node.secrets.iter().filter(|_| is_outdated) {
+            let files = match live
+                .cluster
+                .secret(&Key::new(&node.key.namespace, name))
+                .await
+            {
+                Err(cluster::Error::Forbidden(_)) => continue,
+                Err(cluster::Error::NotFound(_)) => BTreeMap::new(),
+                files => files?,
+            };
+            if !files.values().any(|it| digest(it) == *wanted) {
+                observed.other_secrets.insert(node.key.clone());
+            }
+        }
     }
     Ok(observed)
 }

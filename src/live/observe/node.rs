@@ -10,14 +10,14 @@ use crate::reconcile::{Desired, desired};
 use fabric_client::{
     Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 type Ledgers = BTreeMap<String, Fact<Ledger>>;
 
 /// A running node, with its open connections and its answers so far.
 pub(super) struct Probe<'a> {
-    live: &'a Live,
+    pub live: &'a Live,
     pub node: &'a desired::Node,
     pub client: Fact<Client>,
     pub found: Node,
@@ -98,6 +98,41 @@ impl<'a> Probe<'a> {
                 anonymous,
                 details,
             },
+        }
+    }
+
+    /// Asks the orderer of a partner for the heights of these channels. An agent needs that to notice
+    /// when all its own peers lag.
+    pub async fn of_partner(
+        live: &'a Live,
+        node: &'a desired::Node,
+        channels: &BTreeSet<&String>,
+    ) -> Self {
+        let mut client = Err(Error::NotFound("it has none of these channels".to_owned()));
+        let mut ledgers = Ledgers::new();
+        for channel in node.channels.iter().filter(|it| channels.contains(it)) {
+            client = live
+                .own_orderer(node, channel)
+                .map(|it| Client::Orderer(it, None));
+            let Ok(client) = &mut client else { break };
+            match client.ledgers(std::slice::from_ref(channel)).await {
+                Ok(found) => ledgers.extend(found),
+                Err(error) if error.is_transient() => break,
+                Err(_) => {}
+            }
+        }
+        let found = Node {
+            version: None,
+            ledgers: Ok(ledgers),
+            packages: None,
+            anonymous: None,
+            details: Vec::new(),
+        };
+        Self {
+            live,
+            node,
+            client,
+            found,
         }
     }
 
@@ -217,7 +252,7 @@ impl Client {
                     .ok()
                     .filter(|_| admin.tls().is_some());
                 Self::Orderer(
-                    live.own_orderer(node)?,
+                    live.own_orderer(node, "")?,
                     endpoint.map(|it| Box::new(Participation::new(it))),
                 )
             }

@@ -47,7 +47,7 @@ use reach::exposure::Exposures;
 use reach::ordering::Ordering;
 use roster::Roster;
 pub use wanted::named_version;
-use workloads::{flow, monitoring, orgs};
+use workloads::{agents, monitoring, orgs};
 
 /// Resolves the inputs. `previous` is the lock file of the last run, which keeps node ports and bootstrap nodes stable.
 pub fn resolve(
@@ -76,7 +76,8 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: plan.roster.placement.common_namespace(),
         namespaces: namespaces::build(cx, &plan, &orgs),
-        flow: flow::flow(cx, &plan.external.hosts),
+        flow: agents::flow(cx, &plan.external.hosts),
+        agents: agents::settings(cx),
         topic_replicas: plan
             .ordering
             .by_kafka

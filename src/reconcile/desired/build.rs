@@ -1,12 +1,14 @@
 //! Takes from the model what a running network must have.
 
 use super::{
-    Certificate, Chaincode, Channel, Desired, Key, Node, Org, Port, Security, Volume, Workload,
+    Certificate, Chaincode, Channel, Desired, Key, Node, Org, Port, Scope, Security, Volume,
+    Workload,
 };
 use crate::crypto::{Usage, Wallet};
-use crate::network::flow::chaincodes::{Defined, defined};
+use crate::network::populate::chaincodes::{Defined, defined};
 use crate::network::{
-    self, Beginning, Content, Lifecycle, Listener, Network, OrgId, ServicePort, Storage, Tls,
+    self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort, Storage,
+    Tls, names,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +28,7 @@ impl Desired {
                 name: org.secrets.msp.clone(),
             },
             authorities: wallet.authorities.clone(),
+            ..Org::default()
         });
 
         let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
@@ -34,14 +37,26 @@ impl Desired {
         let of_orgs = (network.orgs.iter().zip(&names))
             .flat_map(|(org, name)| org.workloads().map(move |it| (it, &**name)));
         let kafka = network.kafka.iter();
-        let of_kafka = kafka.flat_map(|it| [&it.pods.workload, &it.zookeeper.pods.workload]);
+        let pod_sets = Vec::from_iter(kafka.flat_map(|it| [&it.pods, &it.zookeeper.pods]));
+        let of_kafka = pod_sets.iter().map(|it| &it.workload);
+        let volumes = volumes(network);
+        let mut stateful = BTreeMap::from_iter(volumes.iter().map(|it| (it.workload.clone(), 1)));
+        stateful.extend(
+            pod_sets
+                .iter()
+                .map(|it| (Key::from(&it.workload), it.replicas)),
+        );
+        let operators = network.operators();
+        let of_operators = operators.iter().map(|it| &it.workload);
         let workloads = of_orgs
-            .chain(of_kafka.map(|it| (it, "")))
+            .chain(of_kafka.chain(of_operators).map(|it| (it, "")))
             .map(|(it, org)| Workload {
                 key: it.into(),
                 image: it.image.reference.clone(),
                 settings: BTreeSet::new(),
                 org: org.to_owned(),
+                stateful_pods: stateful.get(&it.into()).copied().unwrap_or(0),
+                component: it.labels.get(names::COMPONENT).cloned().unwrap_or_default(),
             })
             .filter(|it| !stopped.contains(&it.key));
 
@@ -64,6 +79,12 @@ impl Desired {
                 .map(|it| chaincode(network, it))
                 .collect(),
             beginning: channel.begins_with,
+            is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
+            has_other_consenters: channel
+                .config
+                .consenters()
+                .iter()
+                .any(|it| it.node().is_none()),
             genesis: None,
             others: (channel.config.orgs())
                 .filter(|(_, org)| org.org().is_none())
@@ -88,7 +109,8 @@ impl Desired {
         Self {
             name: network.name.clone(),
             version: network.fabric_version,
-            volumes: volumes(network),
+            cluster_domain: network.cluster_domain.clone(),
+            volumes,
             orgs: orgs.collect(),
             workloads: workloads.collect(),
             nodes: network
@@ -103,7 +125,9 @@ impl Desired {
             objects: None,
             former_system_channel: None,
             signers: BTreeSet::new(),
-            only_org: None,
+            allowed: network.agents.allowed.clone(),
+            checksum: String::new(),
+            scope: Scope::default(),
         }
     }
 }
@@ -181,6 +205,7 @@ fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> 
         packages: Vec::new(),
         host: node.host.clone(),
         ports: ports(network, node),
+        secrets: BTreeMap::new(),
     }
 }
 

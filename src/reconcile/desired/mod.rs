@@ -8,34 +8,58 @@ use crate::channel::Comparison;
 use crate::crypto::EntryRole;
 use crate::diag::Place;
 use crate::network::{
-    self, Beginning, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage,
+    self, Beginning, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
 };
 use fabric_client::proto::rpc::lifecycle::Definition;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use time::OffsetDateTime;
 
 /// The network in the files. Lists are in the user's order. [`Desired::new`] is enough for the
 /// status; a plan also needs objects, signers, genesis blocks and packages.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Desired {
     pub name: String,
     pub version: FabricVersion,
+    pub cluster_domain: String,
     pub orgs: Vec<Org>,
     /// All StatefulSets and Deployments, including those of nodes.
     pub workloads: Vec<Workload>,
+    #[serde(skip)]
     pub volumes: Vec<Volume>,
     pub nodes: Vec<Node>,
     pub channels: Vec<Channel>,
+    #[serde(skip)]
     pub certificates: Vec<Certificate>,
     /// `None` if others apply the manifests.
+    #[serde(skip)]
     pub objects: Option<Vec<ObjectKey>>,
     /// The name of the system channel, if the files no longer have it.
     pub former_system_channel: Option<String>,
     /// The MSP IDs of the administrators who sign.
+    #[serde(skip)]
     pub signers: BTreeSet<String>,
-    /// The only org that may change, by its name in labels.
-    pub only_org: Option<String>,
+    /// The hazards that `operator.allow` accepts. See [`super::action::Step::destructive`].
+    pub allowed: BTreeSet<String>,
+    /// Of the [`super::Bundle`] of these files; empty if no pod runs fabkube.
+    #[serde(skip)]
+    pub checksum: String,
+    #[serde(skip)]
+    pub scope: Scope,
+}
+
+/// The part of the network that one run may change; by default, all of it.
+#[derive(Clone, Debug, Default)]
+pub struct Scope {
+    /// See [`Org::name`].
+    pub orgs: Option<BTreeSet<String>>,
+    /// By name.
+    pub chaincodes: Option<BTreeSet<String>>,
+    /// If it runs in the cluster, without a person: the name of its bundle, in its own namespace.
+    pub agent: Option<Key>,
 }
 
 /// Identifies an object of any kind.
@@ -54,7 +78,7 @@ impl ObjectKey {
 }
 
 /// Identifies an object of a known kind. It prints as its name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Key {
     pub namespace: String,
     pub name: String,
@@ -76,7 +100,8 @@ impl fmt::Display for Key {
 }
 
 /// An organization.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Org {
     /// Its name in labels; with its namespace, if another org has that name too.
     pub name: String,
@@ -87,18 +112,34 @@ pub struct Org {
     pub secret: Key,
     /// Fingerprints of the keys of its CAs; empty if the project has none yet.
     pub authorities: BTreeSet<String>,
+    /// In a bundle: the certificates of its TLS CAs, as PEM.
+    pub tls_roots: String,
+    /// In a bundle: the [`digest`] of its administrator's certificate.
+    pub admin_certificate: String,
 }
 
 /// A StatefulSet or a Deployment.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Workload {
     pub key: Key,
     /// Of its main container.
     pub image: String,
     /// If others apply the manifests: see [`super::observed::Workload::settings`].
     pub settings: BTreeSet<String>,
-    /// See [`Org::name`]; empty for Kafka.
+    /// See [`Org::name`]; empty for Kafka and for operators.
     pub org: String,
+    /// Its label `app.kubernetes.io/component`.
+    pub component: String,
+    /// The number of its pods, if it is a StatefulSet; otherwise 0.
+    pub stateful_pods: usize,
+}
+
+impl Workload {
+    /// Whether it is fabkube's operator.
+    pub fn is_operator(&self) -> bool {
+        self.component == names::OPERATOR
+    }
 }
 
 /// A volume that a StatefulSet claims.
@@ -111,6 +152,13 @@ pub struct Volume {
 }
 
 impl Key {
+    pub fn new(namespace: &str, name: &str) -> Self {
+        Self {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        }
+    }
+
     /// The claim of this StatefulSet's only pod for one of its templates.
     pub fn claim(&self, template: &str) -> Key {
         Key {
@@ -121,7 +169,8 @@ impl Key {
 }
 
 /// A peer or an orderer.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Node {
     pub key: Key,
     pub role: Role,
@@ -140,6 +189,9 @@ pub struct Node {
     pub host: String,
     /// Those that fabkube calls.
     pub ports: Vec<Port>,
+    /// If others apply the manifests: the [`digest`] of the certificate in each of its Secrets, by
+    /// the name of the Secret.
+    pub secrets: BTreeMap<String, String>,
 }
 
 impl Node {
@@ -153,7 +205,8 @@ impl Node {
 }
 
 /// A port of a node.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Port {
     pub listener: Listener,
     pub of_pod: u16,
@@ -162,7 +215,8 @@ pub struct Port {
 }
 
 /// How a client connects to a port.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Security {
     Plain,
     /// Without a client certificate: the node would refuse those of its own org.
@@ -172,19 +226,25 @@ pub enum Security {
 }
 
 /// A channel.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Channel {
     pub name: String,
     /// Those of this project.
     pub consenters: Vec<Key>,
     pub chaincodes: Vec<Chaincode>,
     pub beginning: Beginning,
+    pub is_bft: bool,
+    /// Whether it also has consenters that are not in [`Self::consenters`].
+    pub has_other_consenters: bool,
     /// `None` if a transaction creates the channel.
+    #[serde(skip)]
     pub genesis: Option<Genesis>,
     /// The MSP IDs of other companies in it.
     pub others: BTreeSet<String>,
     /// The names of the orgs that have no anchor peers in the files.
     pub without_anchors: Vec<String>,
+    #[serde(skip)]
     pub place: Place,
 }
 
@@ -198,10 +258,12 @@ pub struct Genesis {
 }
 
 /// A chaincode in one channel.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Chaincode {
     pub name: String,
     /// Its sequence is 0 if fabkube counts.
+    #[serde(with = "crate::channel::as_base64")]
     pub definition: Definition,
     pub lifecycle: Lifecycle,
     /// Of its sources, if peers build it.
@@ -213,6 +275,7 @@ pub struct Chaincode {
     pub servers: BTreeSet<Key>,
     /// The ID of each org's package, by MSP ID.
     pub packages: BTreeMap<String, String>,
+    #[serde(skip)]
     pub place: Place,
 }
 
@@ -228,13 +291,41 @@ pub struct Certificate {
 impl Desired {
     /// Whether the objects and nodes of an org may change.
     pub fn manages(&self, org: &str) -> bool {
-        self.only_org.as_ref().is_none_or(|only| only == org)
+        let orgs = self.scope.orgs.as_ref();
+        orgs.is_none_or(|it| it.contains(org))
+    }
+
+    /// Whether the agent of another namespace acts for the objects in this one. Agents see only
+    /// their own namespace, and each has only the keys of its own administrators.
+    pub fn is_partner(&self, namespace: &str) -> bool {
+        (self.scope.agent.as_ref()).is_some_and(|it| it.namespace != namespace)
+    }
+
+    /// The orgs in those namespaces.
+    pub fn partners(&self) -> impl Iterator<Item = &Org> {
+        let orgs = self.orgs.iter();
+        orgs.filter(|it| self.is_partner(&it.secret.namespace))
+    }
+
+    /// The namespaces that have an operator.
+    pub fn operated_namespaces(&self) -> BTreeSet<&str> {
+        let operators = self.workloads.iter().filter(|it| it.is_operator());
+        operators.map(|it| &*it.key.namespace).collect()
     }
 
     /// The namespaces in which objects and nodes may change.
     pub fn managed_namespaces(&self) -> BTreeSet<&str> {
         let managed = self.workloads.iter().filter(|it| self.manages(&it.org));
-        managed.map(|it| &*it.key.namespace).collect()
+        let keys = managed.map(|it| &it.key).chain(&self.scope.agent);
+        keys.map(|it| &*it.namespace).collect()
+    }
+
+    /// The namespace in which this run keeps its records. The orderers come first, and their
+    /// namespace is the least likely to be removed.
+    pub fn home(&self) -> &str {
+        let nodes = self.nodes.iter().filter(|it| self.manages(&it.org));
+        let mut keys = self.scope.agent.iter().chain(nodes.map(|it| &it.key));
+        keys.next().map_or("", |it| &it.namespace)
     }
 
     /// The namespaces of all workloads.
@@ -253,4 +344,9 @@ impl Desired {
             .iter()
             .filter(|node| node.channels.contains(&channel.name))
     }
+}
+
+/// Identifies the content of a file, without the white space around it.
+pub fn digest(bytes: &[u8]) -> String {
+    hex::encode(&Sha256::digest(bytes.trim_ascii())[..10])
 }

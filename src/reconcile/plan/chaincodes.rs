@@ -30,8 +30,16 @@ impl<'a> Planner<'a> {
         // Until the first peer has joined, a channel without transactions has no definitions.
         let is_unused = view.desired.others.is_empty() && (view.is_new || view.height == 1);
         let undefined = observed::Chaincode::default();
+        let has_peers = view.peers.iter().any(|it| self.desired.manages(&it.org));
 
         for chaincode in &view.desired.chaincodes {
+            if !self.is_selected(chaincode) || !has_peers {
+                // An agent's own record would become outdated.
+                let is_blind = !has_peers && self.desired.scope.agent.is_some();
+                let known = view.recorded.filter(|_| !is_blind);
+                view.record.keep(known, record_key(chaincode));
+                continue;
+            }
             let found = match view.found.and_then(|it| it.chaincodes.get(&chaincode.name)) {
                 Some(Ok(found)) if is_visible => found,
                 _ if is_unused => &undefined,
@@ -63,7 +71,10 @@ impl<'a> Planner<'a> {
             let is_lost = found
                 .approved
                 .iter()
-                .any(|(org, it)| it.is_lost && self.acts_for(&rollout, org));
+                .any(|(org, it)| it.is_lost && self.acts_for(&rollout, org))
+                // That is why a partner approves the committed definition again.
+                || view.desired.others.is_empty()
+                    && self.desired.partners().any(|it| found.is_approved_by(&it.msp_id));
             let mut is_unconfirmed = false;
             let mut steps = match chaincode.lifecycle {
                 Lifecycle::Instantiation if is_committed => Vec::new(),
@@ -89,6 +100,11 @@ impl<'a> Planner<'a> {
                 view.record.keep(view.recorded, record_key(chaincode));
             }
         }
+    }
+
+    pub(super) fn is_selected(&self, chaincode: &Chaincode) -> bool {
+        let selected = self.desired.scope.chaincodes.as_ref();
+        selected.is_none_or(|it| it.contains(&chaincode.name))
     }
 
     fn acts_for(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
@@ -132,10 +148,7 @@ impl<'a> Planner<'a> {
         for &org in orgs.keys().filter(|it| self.acts_for(rollout, it)) {
             let wanted = approval(chaincode, org, sequence);
             let approved = found.approved.get(org).and_then(|it| it.next.as_ref());
-            let is_counted = found
-                .pending
-                .iter()
-                .any(|it| it.approvals.get(org) == Some(&true));
+            let is_counted = found.is_approved_by(org);
             // If the org has lost this approval, its hash still counts, and it cannot approve again.
             if !is_counted || approved.is_some_and(|it| it.source != wanted.source) {
                 steps.push(self.approve(rollout, org, wanted).because(&reason));
@@ -229,13 +242,7 @@ impl<'a> Planner<'a> {
             found,
             orgs,
         } = *rollout;
-        let has_approved = |org: &str| {
-            self.acts_for(rollout, org)
-                || found
-                    .pending
-                    .iter()
-                    .any(|it| it.approvals.get(org) == Some(&true))
-        };
+        let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
         let own = Vec::from_iter(orgs.keys().filter(|it| has_approved(it)));
         let mut endorsers = Vec::from_iter(
             own.iter()
@@ -261,12 +268,15 @@ impl<'a> Planner<'a> {
         let mut step = self.call(rollout, call, definition, &endorsers);
         // Transactions that were endorsed with the old definition are invalid after the commit.
         step.interrupts = found.committed.is_some();
-        if !holds(&has_approved) && !view.is_changing {
-            let missing = policy
-                .into_iter()
-                .flat_map(Rule::msp_ids)
-                .filter(|it| !has_approved(it));
-            step.others = missing.map(str::to_owned).collect();
+        // A partner approves when its peers and its server are ready for the commit.
+        let partners = self.desired.partners().map(|it| &*it.msp_id);
+        let mut missing = BTreeSet::from_iter(partners.filter(|it| orgs.contains_key(it)));
+        if !holds(&has_approved) {
+            missing.extend(policy.into_iter().flat_map(Rule::msp_ids));
+        }
+        missing.retain(|it| !has_approved(it));
+        if (!missing.is_empty() || !holds(&has_approved)) && !view.is_changing {
+            step.others = missing.into_iter().map(str::to_owned).collect();
             return step.after(Some(Wait::Others));
         }
 

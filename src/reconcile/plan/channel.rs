@@ -52,6 +52,14 @@ impl<'a> View<'a> {
         &self.desired.name
     }
 
+    /// Of the running configuration.
+    pub fn sequence(&self) -> u64 {
+        let compared = self
+            .found
+            .and_then(|it| it.comparison.iter().flatten().next());
+        compared.map_or(0, |it| it.sequence)
+    }
+
     pub fn membership(&self) -> Option<&'a Membership> {
         self.comparison.map(|it| &it.membership)
     }
@@ -79,15 +87,19 @@ impl<'a> Planner<'a> {
         let members = self.desired.members(desired);
         let (orderers, peers): (Vec<_>, Vec<_>) = members.partition(|it| it.role == Role::Orderer);
         let all = || peers.iter().chain(&orderers).copied();
-        let is_empty =
-            |it: &Node| matches!(self.presence(it, name), Presence::Lacks | Presence::New);
-
         let found = self.observed.channels.get(name);
         let recorded = self.observed.inventory.records.get(name);
         // Peers join only after the record lists an orderer, so they need not answer before.
         let is_founding = desired.beginning == Beginning::Block
             && !orderers.is_empty()
             && recorded.is_some_and(|it| it.orderers.is_empty());
+        // If a partner's nodes have the channel, its record says so.
+        let is_unused = recorded.is_none_or(|it| it.orderers.is_empty());
+        let is_empty = |it: &Node| match self.presence(it, name) {
+            Presence::Lacks | Presence::New => true,
+            Presence::Unknown => is_unused && self.desired.is_partner(&it.key.namespace),
+            Presence::Has(_) => false,
+        };
         let is_new = found.is_none() && (is_founding || all().all(is_empty));
 
         let genesis = desired
@@ -225,7 +237,10 @@ impl<'a> Planner<'a> {
         let ledgers = Vec::from_iter(own.iter().filter_map(|it| self.ordering(it, view)));
 
         // Only the leader knows about the consenters of others.
-        let is_hidden = |it: &&&Node| self.observed.hidden.contains_key(&it.key.namespace);
+        let is_hidden = |it: &&&Node| match self.desired.is_partner(&it.key.namespace) {
+            true => self.observed.ledger(it, view.name()).is_some(),
+            false => self.observed.hidden.contains_key(&it.key.namespace),
+        };
         let unknown = size - own.len() + own.iter().filter(is_hidden).count();
         let active = ledgers.iter().filter_map(|it| it.active_consenters).max();
         let most = ledgers.len() + unknown;

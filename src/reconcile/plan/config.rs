@@ -1,10 +1,10 @@
 //! Compares a channel's configuration with the files, value by value, and plans its updates.
 
-use super::{Planner, View, earlier, joins, migration};
+use super::{Planner, View, earlier, migration};
 use crate::channel::{ConsensusState, Edit, Part, Setting, SettingKey};
 use crate::diag::{Code, Problem, first};
-use crate::network::{PrincipalRole, Rule};
-use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::network::Rule;
+use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::desired::Node;
 use crate::reconcile::record::Origin;
 use std::collections::BTreeSet;
@@ -14,9 +14,9 @@ pub(super) struct Difference<'a> {
     pub key: &'a SettingKey,
     pub running: Option<&'a Setting>,
     pub wanted: Option<&'a Setting>,
-    origin: Origin,
+    pub origin: Origin,
     /// Who must sign its change.
-    guard: &'a Rule,
+    pub guard: &'a Rule,
 }
 
 impl Difference<'_> {
@@ -179,6 +179,9 @@ impl<'a> Planner<'a> {
             is_taken |= step.wait.is_none();
             self.add(step);
         }
+        if !is_taken {
+            self.cosign(view, &all);
+        }
     }
 
     /// The settings that differ, without those inside a group that is added or removed.
@@ -198,7 +201,9 @@ impl<'a> Planner<'a> {
             let Some(origin) = view.record.compare(recorded, key.to_string(), old, new) else {
                 continue;
             };
-            let origin = if view.is_new || is_lost(key) {
+            // A partner removes its lost consenter, and adds it again.
+            let is_replaced = wanted.is_some() && self.partner_consenter(view, key).is_some();
+            let origin = if view.is_new || is_lost(key) || is_replaced && running.is_none() {
                 Origin::Files
             } else {
                 origin
@@ -252,19 +257,16 @@ impl<'a> Planner<'a> {
     }
 
     /// Nodes must have their new version and their new certificates before a channel requires them.
-    fn wait_for_restarts(&self, view: &View<'a>, differences: &[&Difference<'a>]) -> Option<Wait> {
+    pub(super) fn wait_for_restarts(
+        &self,
+        view: &View<'a>,
+        differences: &[&Difference<'a>],
+    ) -> Option<Wait> {
         let mut keys = differences.iter().map(|it| it.key);
         keys.find(|it| it.is_value("Capabilities") || it.is_value("MSP"))?;
         let nodes = view.orderers.iter().chain(&view.peers);
         let nodes = nodes.filter(|it| self.desired.manages(&it.org));
         earlier(nodes.map(|it| self.is_outdated(it)))
-    }
-
-    fn can_sign(&self, rule: &Rule) -> bool {
-        rule.holds(&|it| {
-            matches!(it.role, PrincipalRole::Admin | PrincipalRole::Member)
-                && self.desired.signers.contains(&it.msp_id)
-        })
     }
 
     /// One update with all these differences.
@@ -299,47 +301,6 @@ impl<'a> Planner<'a> {
                 first(5, orgs.iter())
             );
         }
-        step
-    }
-
-    /// An update with the signatures that its `guards` need.
-    pub(super) fn signed(
-        &self,
-        view: &View<'a>,
-        edit: Edit,
-        guards: impl Iterator<Item = &'a Rule>,
-    ) -> Step {
-        let compared = view
-            .found
-            .and_then(|it| it.comparison.iter().flatten().next());
-        let action = Action::Update {
-            channel: view.name().to_owned(),
-            sequence: compared.map_or(0, |it| it.sequence),
-            edit,
-            source: view.source.map(|it| it.key.clone()).unwrap_or_default(),
-        };
-        let mut step = Step::new(action, Effect::Change, "update channel", &view.name());
-
-        let (mut named, mut missing) = (BTreeSet::new(), BTreeSet::new());
-        for guard in guards {
-            named.extend(guard.msp_ids());
-            if !self.can_sign(guard) {
-                missing.extend(guard.msp_ids());
-                step.wait = Some(Wait::Others);
-            }
-        }
-        let members = view.comparison.map(joins::members).unwrap_or_default();
-        let is_own = |it: &&str| self.desired.signers.contains(*it);
-        let signers = named
-            .into_iter()
-            .filter(is_own)
-            .filter(|it| members.contains(it));
-        step.signers = signers.map(str::to_owned).collect();
-        step.others = missing
-            .into_iter()
-            .filter(|it| !is_own(it))
-            .map(str::to_owned)
-            .collect();
         step
     }
 }

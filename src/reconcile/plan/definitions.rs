@@ -95,7 +95,7 @@ impl<'a> Planner<'a> {
         let mut hazards = self.check_collections(chaincode, committed);
         if is_older {
             hazards.push(format!(
-                "goes back from version {} to {}",
+                "takes `{name}` back from version {} to {}",
                 committed.version, wanted.version
             ));
         }

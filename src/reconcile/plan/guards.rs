@@ -5,6 +5,7 @@ use crate::diag::{Code, Problem};
 use crate::network::{Beginning, FabricVersion, Role};
 use crate::reconcile::desired::Node;
 use crate::reconcile::observed::Object;
+use crate::reconcile::record::Record;
 use crate::reconcile::{Desired, Observed};
 use fabric_client::Error;
 use std::collections::BTreeSet;
@@ -14,9 +15,16 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
     let reason = other_keys(desired, observed)
         .or_else(|| other_objects(desired, observed))
         .or_else(|| other_channel(desired, observed))?;
-    Some(Problem::new(Code::FK0920, reason).help(
-        "select the right project with `-C`, namespace with `-n`, or cluster with `--context`; to replace that network and lose its data, delete its namespace",
-    ))
+    let remedy = match desired.scope.agent {
+        Some(_) => {
+            "restore its keys: in the right project, run `fabkube render | kubectl apply -f -`"
+        }
+        None => {
+            "select the right project with `-C`, namespace with `-n`, or cluster with `--context`"
+        }
+    };
+    let help = format!("{remedy}; to replace that network and lose its data, delete its namespace");
+    Some(Problem::new(Code::FK0920, reason).help(help))
 }
 
 fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
@@ -27,21 +35,20 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
         ));
     }
 
-    // Without the right to read Secrets.
-    let mut nodes = observed
-        .nodes
-        .iter()
-        .filter(|_| observed.authorities.is_empty());
+    // The Secrets prove nothing if they cannot be read, or if kubectl has just overwritten them.
+    let own = BTreeSet::from_iter(desired.orgs.iter().flat_map(|it| &it.authorities));
+    let is_own = |record: &Record| record.authorities.iter().any(|it| own.contains(it));
+    let inventory = &observed.inventory;
+    let is_proven = !observed.authorities.is_empty() && inventory.records.values().any(is_own);
+    let mut nodes = observed.nodes.iter().filter(|_| !is_proven);
     if let Some((key, _)) = nodes.find(|it| matches!(it.1.ledgers, Err(Error::UnknownAuthority))) {
         return Some(format!(
             "the TLS certificate of `{key}` is not from a CA in your `crypto-config`"
         ));
     }
 
-    let own = BTreeSet::from_iter(desired.orgs.iter().flat_map(|it| &it.authorities));
-    let inventory = &observed.inventory;
     let records = inventory.records.values().chain(&inventory.other_records);
-    let foreign = records.filter(|record| !record.authorities.iter().any(|it| own.contains(it)));
+    let foreign = records.filter(|it| !is_own(it));
     let names = BTreeSet::from_iter(foreign.flat_map(|it| &it.nodes));
     let nodes = desired
         .nodes

@@ -19,7 +19,7 @@ impl<'a> Planner<'a> {
         if view.orderers.is_empty() {
             let message = format!("fabkube cannot reach the orderers that create `{name}`");
             let help =
-                "let Jobs in the cluster do this: `fabkube flow channels | kubectl apply -f -`";
+                "let Jobs in the cluster do this: `fabkube render --populate | kubectl apply -f -`";
             let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
             return self.plan.obstacles.push(problem.help(help));
         }
@@ -37,7 +37,10 @@ impl<'a> Planner<'a> {
             )
         };
         if !step.signers.is_empty() {
-            let starting = view.orderers.iter().map(|it| !self.is_ready(it));
+            let starting = view
+                .orderers
+                .iter()
+                .map(|it| !self.is_ready(it) && !self.desired.is_partner(&it.key.namespace));
             self.add(step.after(wait).after(earlier(starting)));
         }
     }

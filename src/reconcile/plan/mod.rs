@@ -2,6 +2,7 @@
 //! consent. A plan lists all steps that can be foreseen. Those without a [`Wait`] can run at the
 //! same time; then the network is observed and planned again.
 
+mod agents;
 mod chaincodes;
 mod channel;
 mod config;
@@ -14,8 +15,9 @@ mod migration;
 mod objects;
 mod packages;
 mod restarts;
+mod signatures;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 
 pub use guards::other_network;
 
@@ -24,6 +26,7 @@ use super::desired::{Key, Node, Workload};
 use super::observed::{Ledger, Pod, PodState};
 use super::{Desired, Observed};
 use crate::diag::Problem;
+use crate::network::Role;
 use channel::View;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,7 +79,7 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
         stale_gateways: BTreeMap::new(),
         unjoins: BTreeMap::new(),
     };
-    if planner.is_own_network() {
+    if planner.is_own_network() && planner.agrees_with_agents() {
         planner.run();
     }
 
@@ -143,13 +146,18 @@ impl<'a> Planner<'a> {
         }
         self.packages();
 
-        let channels = self.desired.channels.iter();
+        // An agent cannot see the channels that only its partners have.
+        let desired = self.desired;
+        let channels = desired.channels.iter().filter(|it| {
+            desired.scope.agent.is_none() || desired.members(it).any(|it| desired.manages(&it.org))
+        });
         let mut views = Vec::from_iter(channels.map(|it| self.view(it)));
         self.channels(&mut views);
         self.departures(&views);
         self.restarts(&views);
         self.readiness();
         self.prune(&views);
+        self.leave_to_a_person();
     }
 
     fn add(&mut self, step: Step) {
@@ -197,6 +205,8 @@ impl<'a> Planner<'a> {
         let found = found.filter(|it| it.anonymous.is_none());
         match found.and_then(|it| Some(it.ledgers.as_ref().ok()?.get(channel))) {
             Some(Some(Ok(ledger))) => Presence::Has(ledger),
+            // Only its own agent can tell a follower from an empty orderer.
+            _ if self.desired.is_partner(&node.key.namespace) => Presence::Unknown,
             Some(None) => Presence::Lacks,
             None if self.is_new(node) => Presence::New,
             Some(Some(Err(_))) | None => Presence::Unknown,
@@ -214,7 +224,7 @@ impl<'a> Planner<'a> {
 
     /// Waits for each workload that does not work, unless a step already explains that.
     fn readiness(&mut self) {
-        let desired = self.desired;
+        let (desired, observed) = (self.desired, self.observed);
         for node in self.managed_nodes() {
             let found = self.observed.nodes.get(&node.key);
             if let Some(Err(error)) = found.map(|it| &it.ledgers)
@@ -224,11 +234,14 @@ impl<'a> Planner<'a> {
             }
         }
 
-        for workload in desired
-            .workloads
-            .iter()
-            .filter(|it| desired.manages(&it.org))
-        {
+        // Without all chaincodes, a peer or a server may never be ready.
+        let is_awaited = |it: &&Workload| {
+            let is_needed = desired.scope.chaincodes.is_none()
+                || it.component == Role::Orderer.as_str()
+                || it.component == Role::Peer.as_str() && !observed.nodes.contains_key(&it.key);
+            desired.manages(&it.org) && is_needed
+        };
+        for workload in desired.workloads.iter().filter(is_awaited) {
             if let Some(reason) = self
                 .fault(workload)
                 .filter(|_| !self.busy.contains(&workload.key))
@@ -244,6 +257,11 @@ impl<'a> Planner<'a> {
             None => Some("not deployed"),
             Some(found) if !workload.settings.is_subset(&found.settings) => {
                 Some("its manifest has not been applied yet")
+            }
+            // It becomes ready only after this run.
+            Some(found) if workload.is_operator() => {
+                let runs = found.pods.iter().any(|it| it.is_running) && !found.is_changing;
+                (!runs).then_some("the pod does not run")
             }
             Some(found) if !found.is_ready() || found.is_changing => Some("the pod is not ready"),
             Some(_) => None,

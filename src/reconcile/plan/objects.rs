@@ -200,7 +200,12 @@ impl<'a> Planner<'a> {
                     }
                 }
             }
-            steps.push(step.because("not in your files"));
+            let step = step.because("not in your files");
+            match &**component {
+                // It would undo the changes of this run.
+                names::OPERATOR => self.add(step),
+                _ => steps.push(step),
+            }
         }
         for step in steps {
             self.add(step.after(earlier([is_early])));

@@ -3,9 +3,13 @@
 use super::{Planner, earlier};
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::desired::Node;
+use std::collections::BTreeSet;
 
 impl Planner<'_> {
     pub(super) fn packages(&mut self) {
+        let selected = self.desired.chaincodes().filter(|it| self.is_selected(it));
+        let selected = BTreeSet::from_iter(selected.flat_map(|it| it.packages.values()));
+        let has_selection = self.desired.scope.chaincodes.is_some();
         for peer in self.managed_nodes().filter(|it| !it.packages.is_empty()) {
             let found = self.observed.nodes.get(&peer.key);
             let wait = match found.and_then(|it| it.packages.as_ref()) {
@@ -19,7 +23,7 @@ impl Planner<'_> {
                 _ => continue,
             };
             for package in &peer.packages {
-                if self.has_package(peer, package) {
+                if self.has_package(peer, package) || has_selection && !selected.contains(package) {
                     continue;
                 }
                 let action = Action::Install {

@@ -152,7 +152,13 @@ impl<'a> Planner<'a> {
             .is_some_and(|it| it.is_changing);
         let is_stopping = pod.is_none_or(|it| it.state == PodState::Stopping);
         let wait = Wait::Network(format!("{}: restarting", node.key));
+        let other_secrets = self.observed.other_secrets.get(&node.key).map(|it| {
+            Wait::Network(format!(
+                "{it}: its Secrets have other certificates than your files"
+            ))
+        });
         step.after(earlier([self.has_object_changes]))
+            .after(other_secrets)
             .after((is_changing || is_stopping).then_some(wait))
     }
 

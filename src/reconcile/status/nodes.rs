@@ -2,7 +2,7 @@
 
 use super::{Cause, Diagnosis, Finding};
 use crate::diag::first;
-use crate::network::Role;
+use crate::network::{Role, names};
 use crate::reconcile::desired::Node;
 use crate::reconcile::observed::Workload;
 use fabric_client::Error;
@@ -94,6 +94,14 @@ impl Diagnosis<'_> {
     /// The remedy for steps that the Jobs of `render --populate` also take.
     pub(super) fn run_apply(&self) -> String {
         let namespace = self.desired.nodes.last().map_or("", |it| &it.key.namespace);
+        if !self.desired.operated_namespaces().is_empty() {
+            let logs = format!("logs deployment/{}", names::operator(&self.desired.name));
+            let logs = self.commands.kubectl(namespace, &logs);
+            return format!(
+                "wait for the operator ({logs}), or run {}",
+                self.commands.deploy()
+            );
+        }
         let jobs = self.commands.kubectl(namespace, "get pods -l job-name");
         let deploy = self.commands.deploy();
         format!("run {deploy}; right after `render --populate`, Jobs do this: see {jobs}")

@@ -50,6 +50,7 @@ fn desired() -> Desired {
         join_by: JoinBy::Genesis,
         host: String::new(),
         ports: Vec::new(),
+        secrets: Default::default(),
         packages: Vec::new(),
     };
     let chaincode = desired::Chaincode {
@@ -66,9 +67,7 @@ fn desired() -> Desired {
     let nodes = || ORDERERS.into_iter().chain(PEERS);
     let workload = |name| desired::Workload {
         key: key(name),
-        image: String::new(),
-        org: String::new(),
-        settings: Default::default(),
+        ..Default::default()
     };
     Desired {
         name: "sample".into(),
@@ -84,6 +83,8 @@ fn desired() -> Desired {
             consenters: ORDERERS.map(key).into(),
             chaincodes: vec![chaincode],
             beginning: Beginning::Block,
+            is_bft: false,
+            has_other_consenters: false,
             genesis: None,
             others: Default::default(),
             without_anchors: Vec::new(),
@@ -95,7 +96,10 @@ fn desired() -> Desired {
         objects: None,
         former_system_channel: None,
         signers: Default::default(),
-        only_org: None,
+        cluster_domain: String::new(),
+        allowed: Default::default(),
+        checksum: String::new(),
+        scope: Default::default(),
     }
 }
 

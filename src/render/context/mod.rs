@@ -1,5 +1,6 @@
 //! The variables of templates: the model, and keys and certificates. `fabkube show` prints the same.
 
+mod jobs;
 mod orgs;
 mod secrets;
 
@@ -8,9 +9,6 @@ use super::{Scope, ScopeKind, Secrets};
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, HeldCertificate, Material, OrgPublic};
-use crate::network::flow::backups::Backup;
-use crate::network::flow::roll::Roll;
-use crate::network::flow::steps::{PublicFiles, Steps};
 use crate::network::{Beginning, Kafka, Network, Node, Org, Role, StateDatabase, Workload};
 use crate::profile::Profile;
 use rayon::prelude::*;
@@ -151,75 +149,6 @@ pub(super) fn of_kafka(kafka: &Kafka, shared: &Variable) -> [Scope; 2] {
     ]
 }
 
-/// The scope of `flow roll`.
-pub fn roll_scope(roll: &Roll, network: &Network) -> Scope {
-    let own = ("roll", variable(roll));
-    flow_scope(ScopeKind::Roll, &roll.name, &roll.namespace, [own], network)
-}
-
-/// The scope of `flow backup` or `flow restore`.
-pub fn backup_scope(backup: &Backup, network: &Network) -> Scope {
-    let own = ("backup", variable(backup));
-    flow_scope(
-        ScopeKind::Backup,
-        &backup.name,
-        &backup.namespace,
-        [own],
-        network,
-    )
-}
-
-/// The scope of a flow with steps. Each step includes how the administrator of its org is mounted.
-pub fn steps_scope(
-    steps: &Steps,
-    files: &[PublicFiles],
-    network: &Network,
-    material: &Material,
-) -> Scope {
-    let view = View::new(network, material, Shown::Digests);
-    let mut described = json!(steps);
-    let all = described["namespaces"].as_array_mut().into_iter().flatten();
-    for (namespace, of_namespace) in all.zip(&steps.namespaces) {
-        let of_orgs = namespace["steps"].as_array_mut().into_iter().flatten();
-        let acts = |described: &mut Value, name: &str| {
-            let org = network
-                .orgs
-                .iter()
-                .find(|org| org.name == name && org.namespace == of_namespace.name);
-            if let (Some(org), Some(fields)) = (org, described.as_object_mut()) {
-                fields.insert("secrets".to_owned(), json!(org.secrets));
-                fields.insert("admin".to_owned(), view.administrator(org));
-            }
-        };
-        for (described, step) in of_orgs.zip(&of_namespace.steps) {
-            acts(described, &step.org);
-            let signers = described["signers"].as_array_mut().into_iter().flatten();
-            signers
-                .zip(&step.signers)
-                .for_each(|(described, signer)| acts(described, &signer.org));
-        }
-    }
-    let own = [("steps", variable(described)), ("files", variable(files))];
-    let namespace = steps
-        .namespaces
-        .first()
-        .map_or("", |namespace| namespace.name.as_str());
-    flow_scope(ScopeKind::Steps, &steps.account, namespace, own, network)
-}
-
-/// A scope with its own variables and those of all flows.
-fn flow_scope<const N: usize>(
-    kind: ScopeKind,
-    name: &str,
-    namespace: &str,
-    own: [(&'static str, Variable); N],
-    network: &Network,
-) -> Scope {
-    let mut own = Vec::from(own);
-    own.push(("flow", variable(&network.flow)));
-    scope(kind, name, namespace, own, &shared(network))
-}
-
 /// A scope with its own variables and the common ones.
 fn scope(
     kind: ScopeKind,
@@ -257,6 +186,7 @@ pub(super) fn shared(network: &Network) -> Variable {
         chaincodes: _,
         kafka: _,
         flow: _,
+        agents: _,
         topic_replicas,
         monitoring: _,
         allotted_ports: _,

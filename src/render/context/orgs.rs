@@ -10,19 +10,13 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 impl View<'_> {
-    /// Includes the genesis block if its orderers start with one, and the root certificates that flows need.
+    /// Includes the genesis block if its orderers start with one.
     pub(super) fn namespace(
         &self,
         namespace: &Namespace,
         artifacts: &Artifacts,
     ) -> Vec<(&'static str, Variable)> {
         let mut variables = vec![("namespace", variable(namespace))];
-        variables.extend(
-            namespace
-                .flow_roots
-                .iter()
-                .map(|secret| ("flow_roots", self.roots(&secret.roots))),
-        );
         if namespace.hosts.is_some() {
             let hosts = self.network.hosts_to_resolve().into_iter();
             // The dot at the end prevents DNS from searching other domains.

@@ -104,7 +104,7 @@ fn project(version: &str, security: Security) -> Project {
         project = lifecycle::with_chaincode(project, &values);
     }
     if version.starts_with("3.") {
-        super::upgrade::raise_to_3(&project);
+        raise_to_3(&project);
     }
     project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 10ms");
     match security {
@@ -268,4 +268,12 @@ impl Nodes for Network {
     fn stop(&self, node: &str) {
         self.cluster.end(self.pod(node));
     }
+}
+
+/// Gives the channel the capability of Fabric 3.
+fn raise_to_3(project: &Project) {
+    let text = project.read("configtx.yaml");
+    let (others, channel) = text.split_once("\nChannel: ").unwrap();
+    let channel = channel.replacen("V2_0: true", "V3_0: true", 1);
+    project.write("configtx.yaml", &[others, "\nChannel: ", &channel].concat());
 }

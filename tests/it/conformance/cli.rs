@@ -33,7 +33,7 @@ fn brings_a_channel_up(case: &str, values: &str) {
     let begun = Instant::now();
     let project = Project::sample();
     project.write("own.yaml", values);
-    let manifests = Manifests::read(&project.run(&["render", "-f", "own.yaml"]).ok().stdout);
+    let manifests = Manifests::of(&project, &["-f", "own.yaml"]);
     let mut cluster = Cluster::new(manifests, bin, &[]);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("orderer");

@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, host, ports};
 use super::pod::{Pod, write_files};
-use super::process::{Access, FABRIC_PATIENCE, Invocation, Process};
+use super::process::{Access, FABRIC_PATIENCE, Invocation};
 use crate::objects::{IntOrString, KeyToPath};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -116,21 +116,6 @@ impl Admin {
         let mut env = self.env.clone();
         env.insert("CORE_PEER_ADDRESS".to_owned(), at.clone());
         self.run(cluster, &env, [&["peer"], args].concat())
-    }
-
-    /// Starts a program that runs `peer` against a peer.
-    pub fn start(&self, cluster: &Cluster, at: &Address, command: &[&str]) -> Process {
-        let mut env = self.env.clone();
-        env.insert("CORE_PEER_ADDRESS".to_owned(), at.clone());
-        let command: Vec<String> = command.iter().map(|&word| word.to_owned()).collect();
-        let invocation = Invocation {
-            command: &command,
-            env: &env,
-            folders: vec![(self.folder.clone(), Access::ReadWrite)],
-            working_dir: &self.folder,
-        };
-        let log = self.folder.join("log");
-        cluster.sandbox.start("client", &invocation, log)
     }
 
     /// Sends a transaction by way of `peer`, to the orderer that is named; again while that knows no leader.

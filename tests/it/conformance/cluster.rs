@@ -233,25 +233,6 @@ impl Cluster {
         }
     }
 
-    /// What is applied over what was: pods that run go on as they are until they are restarted.
-    pub fn apply(&mut self, manifests: Manifests) {
-        for i in 0..self.pods.len() {
-            let (name, ip) = (self.pods[i].name.clone(), self.pods[i].ip);
-            let mut sets = manifests.stateful_sets.iter();
-            // One that is not among them does not run yet.
-            let Some(set) = sets.find(|set| name_of(*set) == name) else {
-                continue;
-            };
-            let folder = self.folder(&name);
-            // What a ConfigMap says is written for the folder that it is mounted at, and certificates may have been renewed.
-            for volume in ["config", "msp", "tls"] {
-                drop(std::fs::remove_dir_all(folder.join("volumes").join(volume)));
-            }
-            self.pods[i] = Pod::lay_out(set, &manifests, ip, &folder);
-        }
-        self.manifests = manifests;
-    }
-
     /// Ends a pod; its volumes stay.
     pub fn end(&self, pod: &Pod) {
         self.processes.end(&pod.name);

@@ -50,7 +50,7 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
     let begun = Instant::now();
     let project = project();
     project.write("own.yaml", "ca: {enabled: true, logLevel: debug}\n");
-    let manifests = Manifests::read(&project.run(&["render", "-f", "own.yaml"]).ok().stdout);
+    let manifests = Manifests::of(&project, &["-f", "own.yaml"]);
     let mut cluster = Cluster::new(manifests, bin, &[]);
     leave_couchdb_out(&mut cluster, case);
     cluster.start("ca");

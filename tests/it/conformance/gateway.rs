@@ -42,7 +42,7 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     };
     let begun = Instant::now();
     let project = Project::sample();
-    let manifests = Manifests::read(&project.run(&[&["render"], set].concat()).ok().stdout);
+    let manifests = Manifests::of(&project, set);
     let mut cluster = Cluster::with(manifests, bin, &[(STRANGE, GATEWAY)], Peers::All);
     leave_couchdb_out(&mut cluster, case);
     let service = cluster.manifests.service(GATEWAY);

@@ -65,7 +65,15 @@ fn fabric_signs_with_keys_in_an_hsm() {
     }
     project.write("hsm.yaml", &VALUES.replace("LIBRARY", &library));
     let stream = project
-        .run(&["render", "-f", "values.yaml", "-f", "hsm.yaml"])
+        .run(&[
+            "render",
+            "-f",
+            "values.yaml",
+            "-f",
+            "hsm.yaml",
+            "--set",
+            "administrators.secrets=true",
+        ])
         .ok()
         .stdout;
     let secret =

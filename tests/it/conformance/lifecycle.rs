@@ -47,7 +47,7 @@ pub fn with_chaincode(project: Project, values: &str) -> Project {
 
 /// A cluster of it in which nothing runs yet, and the chaincode's program, built here.
 pub fn lay_out(project: &Project, bin: PathBuf, peers: Peers) -> (Cluster, PathBuf) {
-    let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
+    let manifests = Manifests::of(project, &[]);
     let cluster = Cluster::with(manifests, bin, &[], peers);
     let program = build(&cluster);
     (cluster, program)

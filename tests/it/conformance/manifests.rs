@@ -5,6 +5,7 @@ use crate::objects::{
     ByteString, ConfigMap, Deployment, EndpointSlice, Job, Object, Secret, Service, StatefulSet,
     StatefulSetSpec,
 };
+use crate::support::Project;
 use fabkube::yaml;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
@@ -27,6 +28,12 @@ pub struct Manifests {
 }
 
 impl Manifests {
+    /// Renders a project with more options, and with the Secrets that [`super::client::Admin`] needs.
+    pub fn of(project: &Project, options: &[&str]) -> Self {
+        let render = ["render", "--set", "administrators.secrets=true"];
+        Self::read(&project.run(&[&render, options].concat()).ok().stdout)
+    }
+
     /// Reads what `fabkube render` prints.
     pub fn read(stream: &str) -> Self {
         let mut found = Self::default();

@@ -3,7 +3,6 @@
 //! Processes are built from the manifests alone; only these differ from a cluster: mount paths are temporary folders, addresses
 //! are loopback addresses, names come from a hosts file, and CouchDB is left out.
 
-mod backups;
 mod by_hand;
 mod calls;
 mod chaincode;
@@ -13,33 +12,25 @@ mod client;
 mod cluster;
 mod docker;
 mod fabric_ca;
-mod flow_updates;
-mod flows;
 mod gateway;
 mod hsm;
 mod job;
-mod journey;
+mod jobs;
 mod k8s_builder;
-mod kafka;
 mod kubernetes;
 mod lifecycle;
 mod manifests;
 mod net;
 mod network;
-mod node_ous;
 mod operations;
 mod parties;
 mod pod;
+mod populate;
 mod process;
 mod programs;
-mod replacement;
-mod roll;
-mod snapshots;
 mod sources;
 mod system_channel;
-mod takeover;
 mod updates;
-mod upgrade;
 
 use crate::authorities::{P384, company_ca};
 use crate::support::{Project, copy_tree, root};
@@ -93,7 +84,7 @@ fn fabric_starts_the_sample_of_namespaces() {
     };
     let begun = Instant::now();
     let project = Project::copy_of(&root().join("samples/namespaces"));
-    let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
+    let manifests = Manifests::of(&project, &[]);
     let cluster = Cluster::new(manifests, bin, &[]);
     // It has one org of peers, and `transact` takes two: how orgs in namespaces reach each other is shown by others.
     cluster.start("orderer");
@@ -134,7 +125,7 @@ fn fabric_runs_the_sample_with_everything() {
         "clientSecret: prometheus-client",
         "clientSecret: ''",
     );
-    let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
+    let manifests = Manifests::of(&project, &[]);
     let nodes = [
         "orderer-orderer0",
         "orderer-orderer1",
@@ -467,7 +458,7 @@ fn conforms(case: &str, dns: &[(&str, &str)], project: impl Fn() -> Project) {
 
 /// Renders a project and brings its network up.
 fn brings_up(case: &str, dns: &[(&str, &str)], project: &Project) {
-    let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
+    let manifests = Manifests::of(project, &[]);
     runs(
         case,
         dns,

@@ -60,7 +60,15 @@ fn prometheus_has_a_certificate_of_its_own() {
         ),
     );
     let stream = project
-        .run(&["render", "-f", "values.yaml", "-f", "own.yaml"])
+        .run(&[
+            "render",
+            "-f",
+            "values.yaml",
+            "-f",
+            "own.yaml",
+            "--set",
+            "administrators.secrets=true",
+        ])
         .ok()
         .stdout;
     let mut manifests = Manifests::read(&stream);
@@ -80,7 +88,15 @@ fn prometheus_has_a_certificate_of_its_own() {
 fn watched(case: &str, project: Project) {
     project.write("own.yaml", WATCHED);
     let stream = project
-        .run(&["render", "-f", "values.yaml", "-f", "own.yaml"])
+        .run(&[
+            "render",
+            "-f",
+            "values.yaml",
+            "-f",
+            "own.yaml",
+            "--set",
+            "administrators.secrets=true",
+        ])
         .ok()
         .stdout;
     let block = project

@@ -2,7 +2,7 @@
 //! other exports.
 
 use super::cluster::{Cluster, Peers, World};
-use super::flows::{Answers, Flows};
+use super::jobs::{CHAINCODES, CHANNELS, Jobs};
 use super::lifecycle;
 use super::manifests::Manifests;
 use super::net;
@@ -12,7 +12,7 @@ use crate::parties::by_common_names;
 use crate::support::{Project, root};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The hosts that others dial, and the Services behind them.
 const HARBOR: [(&str, &str); 5] = [
@@ -41,7 +41,7 @@ const BOTH: &str = "Organizations: [*Harbor, *Mill]";
 fn party(name: &str) -> Project {
     let project = Project::copy_of(&root().join("samples/parties").join(name));
     let chaincode = format!(
-        "  chaincodes:\n    - {{name: store, image: {}, channels: [{{name: trade, policy: \"AND('HarborMSP.peer', 'MillMSP.peer')\"}}]}}\n",
+        "  chaincodes:\n    - {{name: store, image: {}, initRequired: true, channels: [{{name: trade, policy: \"AND('HarborMSP.peer', 'MillMSP.peer')\"}}]}}\n",
         lifecycle::IMAGE
     );
     project.write("network.yaml", &(project.read("network.yaml") + &chaincode));
@@ -49,7 +49,7 @@ fn party(name: &str) -> Project {
 }
 
 /// An address for each host that others dial.
-pub fn addresses<'a>(hosts: impl Iterator<Item = &'a str>) -> BTreeMap<String, Ipv4Addr> {
+fn addresses<'a>(hosts: impl Iterator<Item = &'a str>) -> BTreeMap<String, Ipv4Addr> {
     hosts
         .map(|host| (host.to_owned(), net::loopback()))
         .collect()
@@ -68,6 +68,55 @@ fn pass_with(from: &Project, to: &Project, file: &str, options: &[&str]) {
     to.run(&["import", file]).ok();
 }
 
+/// The updates that make the running channel match a company's files, in their order.
+fn updates(at: Jobs) -> Vec<PathBuf> {
+    let fetch = "rm -rf updates && mkdir updates && peer channel fetch config config.block -c trade $orderer";
+    at.cluster.wait("the configuration", || at.shell(fetch));
+    let compute = [
+        "channel",
+        "update",
+        "--from",
+        "config.block",
+        "-o",
+        "updates/update.pb",
+    ];
+    at.project.run(&compute).ok();
+    let names = at.project.tree("updates").into_keys();
+    names
+        .map(|it| at.project.path().join("updates").join(it))
+        .collect()
+}
+
+/// Updates the channel with `peer`, and with the signatures of other companies.
+fn update(at: Jobs, others: &[&Project]) {
+    let mut left = updates(at);
+    assert!(!left.is_empty());
+    while let Some(file) = left.first().and_then(|it| it.to_str()) {
+        for other in others {
+            other.run(&["channel", "sign", file]).ok();
+        }
+        at.project
+            .run(&[
+                "channel",
+                "sign",
+                file,
+                "--envelope",
+                "-o",
+                "updates/envelope",
+            ])
+            .ok();
+        let send = "peer channel update -f updates/envelope -c trade $orderer";
+        at.cluster
+            .wait("an orderer to accept the update", || at.shell(send));
+        left = at.cluster.wait("the update to be in a block", || {
+            let now = updates(at);
+            (now.len() < left.len())
+                .then_some(now)
+                .ok_or(format!("{left:?}"))
+        });
+    }
+}
+
 /// A company's cluster, with all of its nodes but CouchDB.
 fn start(
     project: &Project,
@@ -75,7 +124,7 @@ fn start(
     (bin, world): (&Path, &World),
     case: &str,
 ) -> Cluster {
-    let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
+    let manifests = Manifests::of(project, &[]);
     let mut cluster =
         Cluster::beside_others(manifests, bin.to_path_buf(), dns, (Peers::All, world));
     leave_couchdb_out(&mut cluster, case);
@@ -90,7 +139,7 @@ fn start(
 }
 
 /// The same with the hosts that others dial, and the Services behind them.
-pub fn start_at(
+fn start_at(
     project: &Project,
     hosts: &[(String, String)],
     around: (&Path, &World),
@@ -184,24 +233,14 @@ fn join(case: &str, first: &Company, second: &Company) {
     // Harbor begins alone.
     harbor.replace("network.yaml", ", 'MillMSP.peer'", "");
     let of_harbor = start(harbor, first.dns, (&bin, &first.world), case);
-    let at_harbor = Flows {
-        project: harbor,
-        cluster: &of_harbor,
-        set: &[],
-        answers: Answers::Come,
-    };
-    at_harbor.run(&["channels"]);
+    let at_harbor = Jobs::of(harbor, &of_harbor);
+    at_harbor.run(CHANNELS);
 
     // Mill gets what it needs, tells who it is, and is let in.
     pass_with(harbor, mill, "harbor.yaml", first.told);
     let of_mill = start(mill, second.dns, (&bin, &second.world), case);
-    let at_mill = Flows {
-        project: mill,
-        cluster: &of_mill,
-        set: &[],
-        answers: Answers::Come,
-    };
-    at_mill.run(&["channels"]);
+    let at_mill = Jobs::of(mill, &of_mill);
+    at_mill.run(CHANNELS);
     pass_with(mill, harbor, "mill.yaml", second.told);
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
     harbor.replace(
@@ -209,21 +248,18 @@ fn join(case: &str, first: &Company, second: &Company) {
         "'HarborMSP.peer'",
         "'HarborMSP.peer', 'MillMSP.peer'",
     );
-    let said = at_harbor.run(&["update"]);
-    assert!(said.contains("trade: the update is applied"), "{said}");
+    update(at_harbor, &[]);
 
-    // Both define the chaincode: Mill approves first, and Harbor commits it with Mill's peer.
-    let (said, _) = at_mill.run_to_its_end(&["chaincodes", "--timeout", "20"]);
-    assert!(said.contains("trade: store 1.0 is approved"), "{said}");
-    let said = at_harbor.run(&["chaincodes"]);
-    assert!(said.contains("trade: store 1.0 is committed"), "{said}");
-    at_mill.run(&["chaincodes"]);
-    at_harbor.run(&["invoke", r#"{"Args":["put","from","harbor"]}"#]);
-    of_mill.wait("what Harbor wrote to be read at Mill", || {
-        let said = at_mill.run(&["invoke", "--query", r#"{"Args":["get","from"]}"#]);
-        (said.matches(":7051: harbor\n").count() == 2)
-            .then_some(())
-            .ok_or(said)
+    // Each waits for the other's approval, and needs the other's peer to commit and to initialize.
+    let waiting = at_mill.start(CHAINCODES);
+    at_harbor.run(CHAINCODES);
+    waiting.end_with(0);
+    let put = r#"peer chaincode invoke -C trade -n store -c '{"Args":["put","from","harbor"]}' --waitForEvent $orderer $peers"#;
+    of_harbor.wait("Harbor to write", || at_harbor.shell(put));
+    of_mill.wait("Mill to read what Harbor wrote", || {
+        let said = at_mill
+            .shell(r#"peer chaincode query -C trade -n store -c '{"Args":["get","from"]}'"#)?;
+        (said == "harbor\n").then_some(()).ok_or(said)
     });
     [&of_harbor, &of_mill]
         .into_iter()
@@ -280,36 +316,30 @@ fn companies_begin_a_channel_together() {
         let cluster = start(party, &dns, (&bin, &world), case);
         clusters.push(cluster);
     }
-    let flows = |index: usize| Flows {
-        project: &parties[index],
-        cluster: &clusters[index],
-        set: &[],
-        answers: Answers::Come,
-    };
+    let jobs = |index: usize| Jobs::of(&parties[index], &clusters[index]);
     for index in 0..names.len() {
-        flows(index).run(&["channels", "--step", "orderers"]);
+        jobs(index).run(&["orderers"]);
     }
-    // What all have to agree on goes round, and is there for all.
+    (0..names.len()).for_each(|index| drop(jobs(index).run(&["peers"])));
+
+    // Two of three must sign.
     parties
         .iter()
         .for_each(|party| party.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s"));
-    let (said, ended_well) = flows(0).run_to_its_end(&["update"]);
-    assert!(!ended_well && said.contains("others must sign"), "{said}");
-    parties[1].write("log.txt", &said);
-    let said = flows(1).run(&["update", "log.txt"]);
-    assert!(said.contains("trade: the update is applied"), "{said}");
-    assert!(
-        flows(2)
-            .run(&["update"])
-            .contains("trade: no update needed")
-    );
+    update(jobs(0), &[&parties[1]]);
+    clusters[2].wait("the third to have the update", || {
+        let updates = updates(jobs(2));
+        updates
+            .is_empty()
+            .then_some(())
+            .ok_or(format!("{updates:?}"))
+    });
 
     // Two of three are enough for a chaincode, whatever the third does.
-    (0..names.len()).for_each(|index| drop(flows(index).run(&["channels"])));
-    let (said, _) = flows(1).run_to_its_end(&["chaincodes", "--timeout", "20"]);
-    assert!(said.contains("trade: store 1.0 is approved"), "{said}");
-    let said = flows(0).run(&["chaincodes"]);
-    assert!(said.contains("trade: store 1.0 is committed"), "{said}");
+    let waiting = jobs(1).start(CHAINCODES);
+    let said = jobs(0).run(CHAINCODES);
+    assert!(said.contains("trade: store 1.0 is ready"), "{said}");
+    waiting.end_with(0);
     clusters.iter().for_each(no_secret_is_logged);
     say(&format!(
         "conformance: {case}: passed in {:.0?}",
@@ -318,7 +348,7 @@ fn companies_begin_a_channel_together() {
 }
 
 /// configtx.yaml with the first parties alone in the channel.
-pub fn only(project: &Project, parties: &[&str]) {
+fn only(project: &Project, parties: &[&str]) {
     let all = root().join("samples/founders/harbor/configtx.yaml");
     let text = std::fs::read_to_string(all).unwrap();
     let mut keeps = true;
@@ -369,38 +399,25 @@ fn a_company_joins_with_an_orderer() {
     only(&harbor, &["Harbor"]);
     only(&mill, &["Harbor"]);
     let of_harbor = start(&harbor, &hosts[0]);
-    let at_harbor = Flows {
-        project: &harbor,
-        cluster: &of_harbor,
-        set: &[],
-        answers: Answers::Come,
-    };
-    at_harbor.run(&["channels"]);
+    let at_harbor = Jobs::of(&harbor, &of_harbor);
+    at_harbor.run(CHANNELS);
 
     pass(&harbor, &mill, "harbor.yaml");
     mill.run(&["crypto", "generate"]).ok();
     only(&mill, &["Harbor", "Mill"]);
     let of_mill = start(&mill, &hosts[1]);
-    let at_mill = Flows {
-        project: &mill,
-        cluster: &of_mill,
-        set: &[],
-        answers: Answers::Come,
-    };
-    at_mill.run(&["channels"]);
+    let at_mill = Jobs::of(&mill, &of_mill);
+    at_mill.run(&["orderers"]);
+    at_mill.refuse(&["peers"], "not a member of the running channel");
     pass(&mill, &harbor, "mill.yaml");
     only(&harbor, &["Harbor", "Mill"]);
-    let said = at_harbor.run(&["update"]);
-    assert!(said.contains("trade: the update is applied"), "{said}");
+    update(at_harbor, &[]);
+    at_mill.run(&["peers"]);
 
     // From now on neither orders alone, and both sign.
     harbor.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
     mill.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
-    let (said, ended_well) = at_mill.run_to_its_end(&["update"]);
-    assert!(!ended_well && said.contains("others must sign"), "{said}");
-    harbor.write("log.txt", &said);
-    let said = at_harbor.run(&["update", "log.txt"]);
-    assert!(said.contains("trade: the update is applied"), "{said}");
+    update(at_harbor, &[&mill]);
     [&of_harbor, &of_mill]
         .into_iter()
         .for_each(no_secret_is_logged);
@@ -417,7 +434,7 @@ fn founders_hosts(name: &str) -> [(String, String); 3] {
 }
 
 /// What others dial of a company's nodes, and the Services behind it.
-pub fn hosts_of(nodes: [String; 3], company: &str) -> [(String, String); 3] {
+fn hosts_of(nodes: [String; 3], company: &str) -> [(String, String); 3] {
     nodes.map(|node| {
         (
             format!("{node}.{company}.example.com"),

@@ -52,16 +52,6 @@ pub fn programs_from(major: u32, minor: u32) -> Option<PathBuf> {
     None
 }
 
-/// The programs of several versions, which `FABKUBE_FABRIC_VERSIONS` has in `VERSION/bin`.
-pub fn programs_of<const N: usize>(versions: [&str; N]) -> [PathBuf; N] {
-    let folder = path_from("FABKUBE_FABRIC_VERSIONS");
-    versions.map(|version| {
-        let bin = folder.join(version).join("bin");
-        assert!(bin.is_dir(), "FABKUBE_FABRIC_VERSIONS has no {version}/bin");
-        bin
-    })
-}
-
 /// The folder of `fabric-ca-server` and `fabric-ca-client`, if there is one.
 pub fn programs_of_fabric_ca() -> Option<PathBuf> {
     std::env::var_os("FABKUBE_FABRIC_CA_BIN")

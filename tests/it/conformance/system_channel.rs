@@ -125,9 +125,6 @@ fn a_peer_starts_without_the_docker_beside_it() {
     ));
 }
 
-/// Its channel is called so.
-pub const SYSTEM: &str = "system";
-
 pub fn solo() -> Project {
     Project::copy_of(&root().join("samples/solo"))
 }
@@ -216,7 +213,7 @@ fn cluster(case: &str, set: &[&str], project: &Project) -> Option<(Cluster, Vec<
         .flat_map(|pair| ["--set", pair])
         .map(str::to_owned)
         .collect();
-    let manifests = Manifests::read(&made(project, &["render"], &set));
+    let manifests = Manifests::of(project, &Vec::from_iter(set.iter().map(String::as_str)));
     made(
         project,
         &["channel", "tx", "--channel", CHANNEL, "-o", "my.tx"],

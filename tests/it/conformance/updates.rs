@@ -82,7 +82,7 @@ fn fabric_takes_updates_of_a_running_channel() {
     };
     let begun = Instant::now();
     let project = project_before();
-    let manifests = Manifests::read(&project.run(&["render"]).ok().stdout);
+    let manifests = Manifests::of(&project, &[]);
     let block = project
         .path()
         .join(format!("channel-artifacts/{CHANNEL}.block"));

@@ -380,7 +380,7 @@ fn no_bytes_cause_a_panic() {
             for bytes in [&whole[..place], &turned] {
                 crate::fs::write(&file, bytes, Mode::Public).unwrap();
                 let mut problems = Problems::new();
-                let _ = Signable::read(&file, None, &mut problems);
+                let _ = Signable::read(&file, &mut problems);
                 if let Ok(read) = Current::read(&file, &mut problems) {
                     let _ = updates(raft_two_orgs(), &read);
                 }

@@ -206,13 +206,54 @@ pub fn cli_roots(cli: &str) -> String {
     format!("{cli}-roots")
 }
 
-/// The Secret with the TLS root certificates of all ordering orgs, for the pods of flows.
-pub fn flow_roots(network: &str) -> String {
-    format!("{network}-flow-roots")
+/// The label with the kind of an object's pods.
+pub const COMPONENT: &str = "app.kubernetes.io/component";
+
+/// The component of flows, and of the Jobs of `render --populate`.
+pub const FLOW: &str = "flow";
+
+/// The component of the operator.
+pub const OPERATOR: &str = "operator";
+
+/// The component of scheduled backups.
+pub const BACKUP: &str = "backup";
+
+/// The operator's Deployment, account and bundle, in each namespace.
+pub fn operator(network: &str) -> String {
+    format!("{network}-{OPERATOR}")
 }
 
-/// `app.kubernetes.io/name` and `component` of the objects of flows.
-pub const FLOW: (&str, &str) = ("fabric-flow", "flow");
+/// One of the ConfigMaps of a bundle, from 0.
+pub fn bundle_part(bundle: &str, number: usize) -> String {
+    format!("{bundle}-files-{number}")
+}
+
+/// The annotation with the checksum of a bundle.
+pub const BUNDLE_CHECKSUM: &str = "checksum/files";
+
+/// The annotation by which the operator sees that a workload has its current manifest.
+pub const MANIFEST_CHECKSUM: &str = "checksum/manifest";
+
+/// The Lease of a namespace's only writer.
+pub const LEASE: &str = "fabkube";
+
+/// The ConfigMap that exists while a restore is unfinished.
+pub fn restore_marker(network: &str) -> String {
+    format!("{network}-restore")
+}
+
+/// The ConfigMap with a channel's record. The name of a channel can be as long as that of an object.
+pub fn record(network: &str, channel: &str) -> String {
+    format!(
+        "{network}-record-{}",
+        hex::encode(&Sha256::digest(channel)[..5])
+    )
+}
+
+/// The ConfigMap with an agent's signatures for a channel.
+pub fn signatures(network: &str, channel: &str) -> String {
+    format!("{}-signatures", record(network, channel))
+}
 
 /// The Job or the Workflow of a flow. Its pods have the name in a label, so a long name is cut and gets a hash. The mark, of at
 /// most 32 characters, differs in each run.

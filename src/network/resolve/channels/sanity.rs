@@ -34,7 +34,10 @@ impl Reader<'_> {
             })
         };
         let is_looked_for = |org: &&MemberOrg| {
-            members.len() > 1 && org.anchor_peers.is_empty() && org.foreign.is_none()
+            // The operator adds anchor peers for the project's orgs.
+            let gets_one =
+                org.org().is_some() && self.cx.inputs.values.settings.operator.enabled.value;
+            members.len() > 1 && org.anchor_peers.is_empty() && org.foreign.is_none() && !gets_one
         };
         for org in members.iter().filter(is_looked_for).filter(has_peers) {
             let message = "orgs without an anchor peer, whose peers other orgs cannot find";

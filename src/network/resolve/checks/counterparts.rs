@@ -105,7 +105,7 @@ fn check_mutual_tls(cx: &Context<'_>, own: &Overrides) {
     ] {
         if cx.tls == Tls::On && own.flag(key) == Some(true) {
             let message = format!(
-                "with `{key}`, flows and `render --populate` fail, because their Jobs present no client certificate"
+                "with `{key}`, `render --populate` fails, because its Jobs present no client certificate"
             );
             let help =
                 "remove this setting; to limit who can connect, use `networkPolicies.clients`";

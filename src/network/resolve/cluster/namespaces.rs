@@ -9,8 +9,8 @@ use crate::network::resolve::pod::settings;
 use crate::network::resolve::reach::ordering::Genesis;
 use crate::network::resolve::roster::placement::{Placement, is_of_cluster};
 use crate::network::{
-    Addressing, Budget, Channel, GenesisSecret, Kafka, Limits, Namespace, Org, OrgKind, OrgRoot,
-    PodSecurity, Role, RootsSecret, names,
+    Addressing, Budget, Channel, GenesisSecret, Kafka, Limits, Namespace, Org, OrgKind,
+    PodSecurity, Role, names,
 };
 use std::cmp::Reverse;
 
@@ -50,7 +50,6 @@ fn has(namespaces: &[Namespace], name: &str) -> bool {
 
 /// The namespaces of orgs.
 fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
-    let by_tls = cx.inputs.values.settings.operations.tls.enabled;
     let mut groups: Vec<(&str, Vec<&Org>)> = Vec::new();
     for org in all {
         match groups.iter_mut().find(|(name, _)| *name == org.namespace) {
@@ -85,7 +84,6 @@ fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
                 .as_ref()
                 .filter(|_| orderers > 0)
                 .map(|genesis| genesis_secret(cx, genesis)),
-            flow_roots: (orderers > 0 && by_tls).then(|| flow_roots(cx, all)),
             hosts: (cx.addressing == Addressing::Domain)
                 .then(|| names::labels(&cx.network, "fabric", "hosts", None)),
             labels: names::namespace_labels(&cx.network, pod_security, sole),
@@ -184,7 +182,6 @@ fn plain(cx: &Context<'_>, name: &str, pod_security: PodSecurity) -> Namespace {
         pod_security,
         orderers_budget: None,
         genesis: None,
-        flow_roots: None,
         hosts: None,
         limits: None,
         network_policies: Vec::new(),
@@ -207,19 +204,6 @@ fn genesis_secret(cx: &Context<'_>, genesis: &Genesis) -> GenesisSecret {
         name: name.clone(),
         labels: names::node_labels(&cx.network, Role::Orderer, None),
         channel: channel.clone(),
-    }
-}
-
-/// For every namespace with orderers: a flow runs in the namespace of the first orderer that it works with.
-fn flow_roots(cx: &Context<'_>, orgs: &[Org]) -> RootsSecret {
-    let (application, component) = names::FLOW;
-    let of_orderers = orgs
-        .iter()
-        .filter(|org| org.kind == OrgKind::Orderer && !org.nodes.is_empty());
-    RootsSecret {
-        name: names::flow_roots(&cx.network),
-        labels: names::labels(&cx.network, application, component, None),
-        roots: of_orderers.map(OrgRoot::of).collect(),
     }
 }
 

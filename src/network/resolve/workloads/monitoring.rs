@@ -8,6 +8,7 @@ use crate::network::monitoring::{
     Dashboard, Monitoring, NetworkRule, OrgMonitoring, OrgRule, Relabeling, ScrapeTls,
     ServiceMonitor, Volumes,
 };
+use crate::network::names::COMPONENT;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::resolve::roster::drafts::OrgDraft;
@@ -23,7 +24,6 @@ const LABELS: [(&str, &str); 4] = [
     (names::NODE_LABEL, "node"),
     (COMPONENT, "role"),
 ];
-const COMPONENT: &str = "app.kubernetes.io/component";
 const INSTANCE: &str = "app.kubernetes.io/instance";
 
 /// Grafana's limit for the uid of a dashboard.
@@ -165,6 +165,11 @@ pub fn of_org(
 pub fn of_fabric_ca(cx: &Context<'_>, org: &OrgDraft, name: &str) -> Option<ServiceMonitor> {
     let made = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
     service_monitor(cx, name.to_owned(), None, made)
+}
+
+/// The ServiceMonitor of the operators, whose objects have the labels `made`.
+pub fn of_operator(cx: &Context<'_>, made: Labels) -> Option<ServiceMonitor> {
+    service_monitor(cx, names::operator(&cx.network), None, made)
 }
 
 /// The ServiceMonitor of an org's nodes or of its Fabric CA, if it is enabled. Their Services have the labels `made`.

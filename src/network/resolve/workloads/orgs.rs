@@ -2,6 +2,7 @@
 
 use super::nodes::NodeBuilder;
 use super::{cli, fabric_ca, monitoring, operations, state_database};
+use crate::input::given;
 use crate::network::addresses::port;
 use crate::network::resolve::chaincodes::docker;
 use crate::network::resolve::context::Context;
@@ -9,7 +10,9 @@ use crate::network::resolve::plan::Plan;
 use crate::network::resolve::reach::gateway;
 use crate::network::resolve::reach::ports::{self, Written};
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{Budget, Exposure, Listener, Node, Org, OrgKind, Role, Service, names};
+use crate::network::{
+    AdminSecrets, Budget, Exposure, Listener, Node, Org, OrgKind, Role, Service, agent, names,
+};
 
 /// Every org of the roster.
 pub fn build(cx: &Context<'_>, plan: &Plan<'_>) -> Vec<Org> {
@@ -43,7 +46,7 @@ fn org(
     let has_profile = cx.inputs.values.settings.connection_profile.enabled
         && draft.kind == OrgKind::Peer
         && !draft.nodes.is_empty();
-    Org {
+    let org = Org {
         id: draft.id,
         kind: draft.kind,
         name: draft.name.clone(),
@@ -58,6 +61,7 @@ fn org(
         place: draft.place.clone(),
         labels: names::labels(&cx.network, "fabric", "org", Some(&draft.name)),
         secrets: names::org_secrets(&draft.name),
+        admin_secrets: AdminSecrets::None,
         connection_profile: has_profile.then(|| names::connection_profile(&draft.name)),
         budget: budget(cx, draft),
         monitoring: monitoring::of_org(cx, draft, &nodes, service.as_ref(), fabric_ca.as_ref()),
@@ -68,6 +72,32 @@ fn org(
         fabric_ca,
         nodes,
         service,
+    };
+    Org {
+        admin_secrets: admin_secrets(cx, plan, &org),
+        ..org
+    }
+}
+
+fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
+    let settings = &cx.inputs.values.settings;
+    let is_scraped_by_tls = (org.monitoring.service_monitor.iter()).any(|it| it.tls.is_some());
+    let has_backups = given(&settings.backup.schedule)
+        && plan
+            .roster
+            .orgs
+            .first()
+            .is_some_and(|it| it.namespace == org.namespace);
+    if settings.administrators.secrets
+        || settings.operator.enabled.value
+        || org.cli.is_some()
+        || has_backups && agent::needs_admin_for_backups(org)
+    {
+        AdminSecrets::All
+    } else if is_scraped_by_tls {
+        AdminSecrets::Tls
+    } else {
+        AdminSecrets::None
     }
 }
 

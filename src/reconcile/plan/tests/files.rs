@@ -157,6 +157,7 @@ impl Files {
             join_by: JoinBy::Genesis,
             host: String::new(),
             ports: Vec::new(),
+            secrets: Default::default(),
             packages: Vec::from_iter((org(name) != "o").then(|| self.server(org(name)))),
         };
         let chaincode = desired::Chaincode {
@@ -179,6 +180,8 @@ impl Files {
             consenters: self.config().consenters.iter().map(|it| key(it)).collect(),
             chaincodes: vec![chaincode.clone()],
             beginning: Beginning::Block,
+            is_bft: false,
+            has_other_consenters: false,
             genesis: Some(Genesis {
                 hash: Vec::new(),
                 comparison: Some(blocks[name].compare(&self.config())),
@@ -189,9 +192,8 @@ impl Files {
         };
         let workload = |name: &String| desired::Workload {
             key: key(name),
-            image: String::new(),
-            settings: BTreeSet::new(),
             org: org(name).into(),
+            ..Default::default()
         };
         Desired {
             name: "fabric".into(),
@@ -214,7 +216,10 @@ impl Files {
                 .chain(&["o"])
                 .map(ToString::to_string)
                 .collect(),
-            only_org: None,
+            cluster_domain: String::new(),
+            allowed: Default::default(),
+            checksum: String::new(),
+            scope: Default::default(),
         }
     }
 }

@@ -1,8 +1,10 @@
 //! Plans for a simulated network: random histories, and the cases that they do not contain.
 
 mod actions;
+mod agents;
 mod files;
 mod histories;
+mod lessons;
 mod world;
 
 use super::{Plan, plan};
@@ -58,12 +60,16 @@ impl World {
 }
 
 /// A running network, whose files and observation a test changes.
-struct Case {
-    desired: Desired,
-    observed: Observed,
+pub struct Case {
+    pub desired: Desired,
+    pub observed: Observed,
 }
 
 impl Case {
+    pub fn running() -> Self {
+        Self::new(|_| {})
+    }
+
     fn new(change: impl FnOnce(&mut World)) -> Self {
         let mut world = World::default();
         assert!(world.converge().is_empty());
@@ -138,13 +144,13 @@ fn the_first_plan_lists_all_steps() {
 
 #[test]
 fn another_network_is_refused() {
-    let mut keys = Case::new(|_| {});
+    let mut keys = Case::running();
     keys.observed
         .authorities
         .insert(key("msp"), ["other".into()].into());
     let mut volumes = Case::new(|world| world.workloads.clear());
     volumes.desired.orgs[0].authorities = ["other".into()].into();
-    let mut blocks = Case::new(|_| {});
+    let mut blocks = Case::running();
     let ledgers = blocks
         .observed
         .nodes
@@ -163,7 +169,7 @@ fn another_network_is_refused() {
 #[test]
 fn volumes_only_grow() {
     let resized = |size: &str, refusal: Option<&str>| {
-        let mut case = Case::new(|_| {});
+        let mut case = Case::running();
         let storage = Storage {
             size: size.into(),
             class: None,
@@ -228,10 +234,10 @@ fn old_peers_cannot_leave_a_channel() {
 
 #[test]
 fn a_collection_keeps_its_name_and_its_lifetime() {
-    let mut case = Case::new(|_| {});
+    let mut case = Case::running();
     case.collection().block_to_live = 5;
     assert_eq!(case.refusals(), [Code::FK0923]);
-    let mut case = Case::new(|_| {});
+    let mut case = Case::running();
     case.collection().name = "other".into();
     assert_eq!(case.refusals(), [Code::FK0923]);
 }
@@ -248,7 +254,7 @@ fn shared_channels_need_the_next_sequence() {
 
 #[test]
 fn a_lost_approval_leads_to_the_next_sequence() {
-    let mut case = Case::new(|_| {});
+    let mut case = Case::running();
     case.chaincode().approved.get_mut("a").unwrap().is_lost = true;
     assert!(case.ready()[0].ends_with("as sequence 2: a"));
 }
@@ -268,7 +274,7 @@ fn an_update_names_those_who_must_sign() {
 fn new_roots_and_lost_revocations_need_consent() {
     let msp = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
     let changed = || {
-        let mut case = Case::new(|_| {});
+        let mut case = Case::running();
         case.comparison().wanted.get_mut(&msp).unwrap().digest = "new".into();
         case
     };
@@ -328,6 +334,20 @@ fn a_migration_restarts_all_orderers_in_maintenance_mode() {
     record.migration = Some(Migration::Restarting(Default::default()));
     let end = Edit::State(ConsensusState::Normal);
     assert!(matches!(&case.plan().steps[0].action, Action::Update { edit, .. } if *edit == end));
+}
+
+#[test]
+fn peers_cannot_show_that_maintenance_mode_has_ended() {
+    let mut case = Case::new(|world| world.down.extend(["o0", "o1", "o2"].map(Into::into)));
+    let migration = Some(Migration::Restarting(Default::default()));
+    case.observed
+        .inventory
+        .records
+        .get_mut("one")
+        .unwrap()
+        .migration = migration.clone();
+    case.plan();
+    assert_eq!(case.observed.inventory.records["one"].migration, migration);
 }
 
 #[test]

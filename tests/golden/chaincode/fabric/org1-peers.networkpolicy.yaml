@@ -29,5 +29,15 @@ spec:
           protocol: TCP
       from:
         - namespaceSelector:
+            matchExpressions:
+              - key: kubernetes.io/metadata.name
+                operator: In
+                values:
+                  - fabric
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/component: flow
+              app.kubernetes.io/instance: contracts
+        - namespaceSelector:
             matchLabels:
               kubernetes.io/metadata.name: monitoring

@@ -29,5 +29,17 @@ spec:
           protocol: TCP
       from:
         - namespaceSelector:
+            matchExpressions:
+              - key: kubernetes.io/metadata.name
+                operator: In
+                values:
+                  - ord
+                  - org1
+                  - org2
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/component: flow
+              app.kubernetes.io/instance: trade
+        - namespaceSelector:
             matchLabels:
               kubernetes.io/metadata.name: monitoring

@@ -1,12 +1,13 @@
 //! Network policies: who can connect to each pod. Outgoing connections are not restricted.
 
 use crate::diag::{Code, Problem};
+use crate::input::given;
 use crate::input::values::NetworkPolicySettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::structures;
 use crate::network::{
     ChaincodeRuntime, DockerHost, DockerServer, FabricCa, Ingress, Kafka, Labels, Listener,
-    Namespace, NetworkPolicy, Node, Org, OrgKind, PodSource, Port, Role, Sources, names,
+    Namespace, NetworkPolicy, Node, Org, OrgKind, PodSource, Port, Role, Sources, agent, names,
 };
 use crate::yaml::{FreeMap, Spanned};
 use std::collections::BTreeSet;
@@ -54,6 +55,8 @@ pub struct Policies<'a> {
     namespaces: Vec<String>,
     orgs: &'a [Org],
     kafka: Option<&'a Kafka>,
+    /// The components that call nodes as fabkube does.
+    agents: Vec<&'static str>,
 }
 
 impl<'a> Policies<'a> {
@@ -66,7 +69,12 @@ impl<'a> Policies<'a> {
         let with_pods = namespaces
             .iter()
             .filter(|namespace| !namespace.has_jobs_alone());
+        let all = &cx.inputs.values.settings;
+        let mut agents = vec![names::FLOW];
+        agents.extend(all.operator.enabled.then_some(names::OPERATOR));
+        agents.extend(given(&all.backup.schedule).then_some(names::BACKUP));
         Self {
+            agents,
             settings: &cx.inputs.values.settings.network_policies,
             network: &cx.network,
             namespaces: with_pods.map(|namespace| namespace.name.clone()).collect(),
@@ -102,6 +110,7 @@ impl Policies<'_> {
         policies.extend(has_jobs.then(|| self.of_jobs()));
         let authorities = own().filter_map(|org| org.fabric_ca.as_ref());
         policies.extend(authorities.map(|ca| self.of_fabric_ca(ca)));
+        policies.extend(own().next().and_then(|_| self.of_operator()));
         let kafka = self
             .kafka
             .filter(|kafka| kafka.pods.namespace == namespace.name);
@@ -134,7 +143,7 @@ impl Policies<'_> {
             // Orderers without a separate cluster port accept external consenters here.
             (
                 Listener::Grpc,
-                self.clients(&["peer", "orderer", "cli", "flow"], consenters),
+                self.clients(&self.with_agents(&["peer", "orderer", "cli"]), consenters),
             ),
             (
                 Listener::Cluster,
@@ -142,12 +151,11 @@ impl Policies<'_> {
             ),
             (
                 Listener::Admin,
-                only(self.of_components(&["cli", "flow"]), admins),
+                only(self.of_components(&self.with_agents(&["cli"])), admins),
             ),
-            // A flow that restarts orderers one by one checks their state there.
             (
                 Listener::Operations,
-                only(self.of_components(&["flow"]), &self.settings.monitoring),
+                only(self.of_components(&self.agents), &self.settings.monitoring),
             ),
         ];
         Some(NetworkPolicy {
@@ -177,14 +185,17 @@ impl Policies<'_> {
             Some(ChaincodeRuntime::Ccaas | ChaincodeRuntime::None) | None => None,
         };
         let rules = [
-            (Listener::Grpc, self.clients(&["peer", "cli", "flow"], &[])),
+            (
+                Listener::Grpc,
+                self.clients(&self.with_agents(&["peer", "cli"]), &[]),
+            ),
             (
                 Listener::Chaincode,
                 only(chaincodes.into_iter().collect(), &self.settings.chaincodes),
             ),
             (
                 Listener::Operations,
-                only(Vec::new(), &self.settings.monitoring),
+                only(self.of_components(&self.agents), &self.settings.monitoring),
             ),
         ];
         NetworkPolicy {
@@ -195,13 +206,13 @@ impl Policies<'_> {
         }
     }
 
-    /// For an org's chaincode servers: its peers dial them, and flows check whether they run.
+    /// For an org's chaincode servers: its peers dial them, and the Jobs of `render --populate` check whether they run.
     fn of_chaincodes(&self, org: &Org) -> NetworkPolicy {
         let selector = self.own(names::org_selector(&org.name, names::CHAINCODE));
         let ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
         let flows = PodSource {
             namespaces: vec![org.namespace.clone()],
-            selector: names::component_selector(self.network, "flow"),
+            selector: names::component_selector(self.network, names::FLOW),
         };
         NetworkPolicy {
             name: names::chaincodes(&org.name),
@@ -212,6 +223,25 @@ impl Policies<'_> {
                 from: only(vec![self.of_org(org, Role::Peer.as_str()), flows], &[]),
             }],
         }
+    }
+
+    /// For the operator's metrics.
+    fn of_operator(&self) -> Option<NetworkPolicy> {
+        let is_needed =
+            self.agents.contains(&names::OPERATOR) && !self.settings.monitoring.is_empty();
+        is_needed.then(|| NetworkPolicy {
+            name: names::operator(self.network),
+            labels: names::labels(self.network, "fabkube", names::OPERATOR, None),
+            selector: names::component_selector(self.network, names::OPERATOR),
+            ingress: vec![Ingress {
+                ports: vec![agent::PORT],
+                from: only(Vec::new(), &self.settings.monitoring),
+            }],
+        })
+    }
+
+    fn with_agents(&self, components: &[&'static str]) -> Vec<&'static str> {
+        [components, &self.agents].concat()
     }
 
     /// For chaincode Jobs: they dial peers, and nobody dials them.

@@ -1,0 +1,316 @@
+//! `fabkube backup`: saves and restores the volumes of a running network.
+
+use super::apply::{ask, cancelled, refuse, text};
+use super::live_args::{ClusterArgs, interrupted};
+use super::progress::Bytes;
+use super::project_args::ProjectArgs;
+use super::table::{Table, printable};
+use super::{duration, print, report};
+use crate::cluster::{self, Cluster};
+use crate::diag::{Code, Problem, Severity, Silent, count, first};
+use crate::live::Live;
+use crate::live::backup::{Error, Run, Store};
+use crate::network::backup as settings;
+use crate::pipeline::{self, AppliedBy, DeploymentOptions, Prepared};
+use crate::reconcile::Desired;
+use crate::reconcile::backup::{self, Index};
+use crate::reconcile::desired::digest;
+use crate::render::Templates;
+use crate::store::Generate;
+use anyhow::anyhow;
+use indicatif::HumanBytes;
+use std::io::{self, IsTerminal};
+use std::time::Duration;
+use time::OffsetDateTime;
+
+/// How long the pods of a scheduled backup can take to stop or start.
+const TIMEOUT: Duration = Duration::from_secs(600);
+
+#[derive(Debug, clap::Subcommand)]
+pub enum Command {
+    /// Save the volumes of all peers, Fabric CAs and one orderer
+    ///
+    /// One node stops at a time. Backups go to the store in `backup` in values.yaml; by default, to the folder `backups`. They do not include `crypto-config`.
+    #[command(after_help = "Examples:\n  fabkube backup create friday")]
+    Create {
+        /// A new name for the backup (default: the current time)
+        #[arg(value_parser = name)]
+        name: Option<String>,
+        #[command(flatten)]
+        options: Options,
+    },
+    /// List the backups in the store
+    #[command(after_help = "Examples:\n  fabkube backup list")]
+    List(ClusterArgs),
+    /// Read a whole backup, and check that it is intact and belongs to this network
+    #[command(after_help = "Examples:\n  fabkube backup verify friday")]
+    Verify {
+        /// The name of the backup
+        #[arg(value_parser = name)]
+        name: String,
+        #[command(flatten)]
+        cluster: ClusterArgs,
+    },
+    /// Replace the data of the nodes with a backup
+    ///
+    /// Verifies the backup, stops the nodes, and replaces their data. Everything since the backup is lost. If it is interrupted, run it again.
+    #[command(after_help = "Examples:\n  fabkube backup restore friday")]
+    Restore(Restore),
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Restore {
+    /// The name of the backup
+    #[arg(value_parser = name)]
+    name: String,
+    /// Do not ask before deleting the current data
+    #[arg(short, long)]
+    yes: bool,
+    #[command(flatten)]
+    options: Options,
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// Only the peers and the Fabric CA of this organization
+    #[arg(long, value_name = "ORG")]
+    org: Option<String>,
+    /// How long a pod can take to stop or start; copying has no limit
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
+    timeout: Duration,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+/// Checks a backup's name, which is a folder in the store.
+fn name(text: &str) -> Result<String, &'static str> {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    match text.chars().all(is_plain) && !text.is_empty() && !text.starts_with('.') {
+        true => Ok(text.to_owned()),
+        false => Err("use letters, digits, `-`, `_` and `.`, and do not start with `.`"),
+    }
+}
+
+impl Command {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let (org, cluster) = match self {
+            Self::Create { options, .. } | Self::Restore(Restore { options, .. }) => {
+                (options.org.as_deref(), &options.cluster)
+            }
+            Self::List(cluster) | Self::Verify { cluster, .. } => (None, cluster),
+        };
+        let project = &args.project(None);
+        let Prepared {
+            generated,
+            wallets,
+            desired,
+            ..
+        } = args.reported(|problems| {
+            let options = DeploymentOptions {
+                project,
+                generate: Generate::Never,
+                templates: &Templates::built_in(),
+                applied_by: AppliedBy::Others,
+                org,
+                progress: &Silent,
+            };
+            let prepared = pipeline::deployment(options, problems);
+            // The other warnings are left to `check`.
+            problems.retain(|it| it.severity == Severity::Error);
+            prepared.inspect(|it| it.generated.network.warn_of_external_databases(problems))
+        })?;
+        let settings = match generated.network.agents.backups.store {
+            settings::Store::Folder { path } => settings::Store::Folder {
+                path: project.dir.join(path),
+            },
+            store => store,
+        };
+
+        cluster.run_optional(args, async |cluster| {
+            let store = match &settings {
+                settings::Store::Folder { path }
+                    if !matches!(self, Self::Create { .. }) && !path.exists() =>
+                {
+                    Store::empty()
+                }
+                settings => Store::open(settings, &desired, &cluster)
+                    .await
+                    .map_err(|it| explained(it, args))?,
+            };
+            let live = |cluster: Result<Cluster, cluster::Error>| {
+                let cluster = cluster?;
+                report::line(&text::heading(&desired, &cluster.context));
+                Ok::<_, cluster::Error>(Live::new(desired.clone(), wallets, cluster))
+            };
+            let result = async {
+                match self {
+                    Self::Create { name, options } => {
+                        let name = name.clone().unwrap_or_else(duration::timestamp);
+                        Ok(create(&live(cluster)?, &store, &name, options.timeout).await?)
+                    }
+                    Self::List(_) => list(&desired, &store).await,
+                    Self::Verify { name, .. } => Ok(verify(&desired, &store, name).await?),
+                    Self::Restore(restore) => restore.run(&live(cluster)?, &store).await,
+                }
+            };
+            let result = result.await;
+            store.close().await;
+            result.map_err(|error| {
+                error
+                    .downcast()
+                    .map_or_else(|it| it, |it| explained(it, args))
+            })
+        })
+    }
+}
+
+impl Restore {
+    async fn run(&self, live: &Live, store: &Store) -> anyhow::Result<()> {
+        let Self { name, yes, options } = self;
+        let index = store.index(name).await?;
+        let targets = backup::targets(&live.desired, &index).map_err(Error::from)?;
+        let nodes = first(4, targets.iter().map(|it| &it.set.key.name));
+        let what = format!("the data of {nodes} with that of {}", time(&index));
+        if !yes && !io::stdin().is_terminal() {
+            let problem = Problem::new(Code::FK0928, "cannot ask without a terminal");
+            return Err(Error::from(problem.help(format!("add `--yes` to replace {what}"))).into());
+        } else if !yes && ask(&format!("This replaces {what}. Type `yes` to continue: "))? != "yes"
+        {
+            return Err(cancelled());
+        }
+
+        let bar = Bytes::new();
+        Run::new(live, store, options.timeout, &bar)
+            .restore(&index, &targets, interrupted())
+            .await?;
+        drop(bar);
+        report::line(&format!("restored `{name}`"));
+        report::next(&[
+            "`fabkube apply` waits for the nodes, and adds what your files have gained since"
+                .to_owned(),
+        ]);
+        Ok(())
+    }
+}
+
+/// The command of the CronJob.
+pub async fn scheduled(
+    live: &Live,
+    settings: &settings::Store,
+    keep: usize,
+    args: &ProjectArgs,
+) -> anyhow::Result<()> {
+    let run = async {
+        let store = Store::open(settings, &live.desired, &Ok(live.cluster.clone())).await?;
+        // Networks can share a store, and even a name.
+        let key = live
+            .desired
+            .orgs
+            .iter()
+            .flat_map(|it| &it.authorities)
+            .next();
+        let prefix = format!(
+            "scheduled-{:.6}-",
+            digest(key.map_or(&[], |it| it.as_bytes()))
+        );
+        let prune = async || {
+            let (namespaces, work) = (
+                live.desired.managed_namespaces(),
+                store.prune(&prefix, keep),
+            );
+            for name in live
+                .cluster
+                .exclusively(&namespaces, TIMEOUT, |_| {}, work)
+                .await??
+            {
+                report::line(&format!("deleted `{name}`"));
+            }
+            Ok::<_, Error>(())
+        };
+        // The remains of killed runs could fill the store.
+        prune().await?;
+        create(
+            live,
+            &store,
+            &format!("{prefix}{}", duration::timestamp()),
+            TIMEOUT,
+        )
+        .await?;
+        prune().await
+    };
+    run.await.map_err(|it| explained(it, args))
+}
+
+async fn create(live: &Live, store: &Store, name: &str, timeout: Duration) -> Result<(), Error> {
+    let bar = Bytes::new();
+    let index = Run::new(live, store, timeout, &bar)
+        .create(name, interrupted())
+        .await?;
+    drop(bar);
+    report::line(&format!("saved `{name}`: {}", content(&index)));
+    Ok(())
+}
+
+async fn verify(desired: &Desired, store: &Store, name: &str) -> Result<(), Error> {
+    let index = store.index(name).await?;
+    index.check_network(desired)?;
+    store.verify(&index, &Bytes::new()).await?;
+    report::line(&format!("`{name}` is intact: {}", content(&index)));
+    Ok(())
+}
+
+async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
+    let mut all = store.list().await?;
+    if all.is_empty() {
+        report::line("the store has no backups");
+        return Ok(());
+    }
+    all.sort_by_key(|it| it.1.as_ref().map(|it| it.created));
+    let mut table = Table::new(&["NAME", "CREATED", "CONTENT"]);
+    for (name, index) in &all {
+        let (created, content) = match index {
+            None => (String::new(), "incomplete or damaged".to_owned()),
+            Some(it) if it.check_network(desired).is_err() => {
+                (time(it), "another network".to_owned())
+            }
+            Some(it) => (time(it), content(it)),
+        };
+        table.row(&[name.clone(), created, content]);
+    }
+    print(&table.text())
+}
+
+fn content(index: &Index) -> String {
+    let size = index
+        .volumes
+        .iter()
+        .fold(0, |sum, it| it.size().saturating_add(sum));
+    format!(
+        "{} in {}",
+        HumanBytes(size),
+        count(index.volumes.len(), "volume")
+    )
+}
+
+fn time(index: &Index) -> String {
+    let time =
+        OffsetDateTime::from_unix_timestamp(index.created).unwrap_or(OffsetDateTime::UNIX_EPOCH);
+    format!(
+        "{} {:02}:{:02} UTC",
+        time.date(),
+        time.hour(),
+        time.minute()
+    )
+}
+
+fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {
+    let text = printable(&error.to_string());
+    match error {
+        Error::Cluster(error) => error.into(),
+        Error::Refused(problem) => refuse(args, &[*problem]),
+        Error::Store(_) => anyhow!(
+            "{text}\n  help: check `backup` in values.yaml, its credentials and its free space (`fabkube explain backup`)"
+        ),
+        Error::Failed(_) => anyhow!("{text}\n  help: run the command again"),
+    }
+}

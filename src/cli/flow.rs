@@ -1,0 +1,106 @@
+//! `fabkube flow`: the engine as Jobs or Argo Workflows, for pipelines.
+
+use super::project_args::ProjectArgs;
+use super::template_args::TemplateArgs;
+use super::{duration, report};
+use crate::network::agent::{Flow, Kind};
+use crate::output;
+use crate::pipeline;
+use crate::render::Object;
+use clap::{Subcommand, ValueEnum};
+use std::collections::BTreeSet;
+use std::io;
+use std::time::Duration;
+
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Restart changed nodes, join them to their channels, and update these channels
+    #[command(after_help = "Examples:\n  fabkube flow channels | kubectl apply -f -")]
+    Channels(Options),
+    /// Do the same, and deploy the chaincodes of network.yaml
+    #[command(
+        after_help = "Examples:\n  fabkube flow chaincodes | kubectl apply -f -\n  fabkube flow chaincodes --chaincode basic --engine argo | kubectl apply -f -"
+    )]
+    Chaincodes {
+        /// Only this chaincode; repeatable
+        #[arg(long, value_name = "NAME", value_delimiter = ',')]
+        chaincode: Vec<String>,
+        #[command(flatten)]
+        options: Options,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// What runs the flow
+    #[arg(long, value_enum, default_value_t = Engine::Jobs)]
+    engine: Engine,
+    /// A suffix for the names of Jobs and Workflows (default: the current time)
+    #[arg(long, value_name = "NAME", value_parser = mark)]
+    run: Option<String>,
+    /// Give up after this time; the next run continues
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
+    timeout: Duration,
+    #[command(flatten)]
+    templates: TemplateArgs,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Engine {
+    /// Kubernetes Jobs
+    Jobs,
+    /// Argo Workflows
+    Argo,
+}
+
+impl Command {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let (options, chaincodes) = match self {
+            Self::Channels(options) => (options, Some(BTreeSet::new())),
+            Self::Chaincodes { chaincode, options } => {
+                let chosen = BTreeSet::from_iter(chaincode.iter().cloned());
+                (options, Some(chosen).filter(|it| !it.is_empty()))
+            }
+        };
+        let flow = Flow {
+            kind: match options.engine {
+                Engine::Jobs => Kind::Job,
+                Engine::Argo => Kind::Workflow,
+            },
+            chaincodes,
+            mark: options.run.clone().unwrap_or_else(duration::timestamp),
+            timeout: options.timeout.as_secs(),
+        };
+        let objects = project.reported(|problems| {
+            let templates = options.templates.load(problems)?;
+            pipeline::flow(&project.project(None), &flow, &templates, problems)
+        })?;
+
+        output::stream(&objects, &mut io::stdout().lock())?;
+        let logs = Vec::from_iter(objects.iter().filter_map(log));
+        report::next(&[format!(
+            "after `kubectl apply`, follow the log: {}",
+            logs.join(", ")
+        )]);
+        Ok(())
+    }
+}
+
+fn log(object: &Object) -> Option<String> {
+    let (namespace, name) = (object.namespace.as_deref()?, &object.name);
+    match object.kind.as_str() {
+        "Job" => Some(format!("`kubectl -n {namespace} logs -f job/{name}`")),
+        "Workflow" => Some(format!("`argo -n {namespace} logs -f {name}`")),
+        _ => None,
+    }
+}
+
+/// Checks a suffix for Job names.
+fn mark(text: &str) -> Result<String, String> {
+    crate::network::names::check_dns_label(text)?;
+    if text.len() > 32 {
+        Err("it has more than 32 characters".to_owned())
+    } else {
+        Ok(text.to_owned())
+    }
+}

@@ -1,0 +1,204 @@
+//! Copies the volumes of stopped pods to a store, and back. [`crate::reconcile::backup`] decides which.
+
+mod archive;
+mod create;
+mod restore;
+mod store;
+
+pub use store::Store;
+
+use super::{Live, observe};
+use crate::cluster::{self, Cluster, StatefulSet};
+use crate::diag::{Code, Problem};
+use crate::reconcile::desired::{Key, Workload};
+use crate::reconcile::{Observed, other_network};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+/// The name of a backup's index in its folder.
+const INDEX: &str = "index.json";
+
+/// Why a backup or a restore has failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Cluster(#[from] cluster::Error),
+    #[error("cannot use the store for backups: {0}")]
+    Store(String),
+    /// The user's files, options or backup.
+    #[error("{}", .0.message)]
+    Refused(Box<Problem>),
+    /// A pod did not do what it should.
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl From<Problem> for Error {
+    fn from(problem: Problem) -> Self {
+        Self::Refused(problem.into())
+    }
+}
+
+/// Receives the progress of a copy.
+pub trait Progress {
+    /// A copy of about so many bytes begins, and the previous one has ended.
+    fn begin(&self, what: &str, bytes: u64);
+    fn advance(&self, bytes: u64);
+    fn note(&self, text: &str);
+}
+
+/// The receiver of progress.
+pub type Report<'a> = &'a dyn Progress;
+
+/// One backup or restore.
+pub struct Run<'a> {
+    live: &'a Live,
+    store: &'a Store,
+    /// How long a pod can take to stop or start. Copies have no limit.
+    timeout: Duration,
+    report: Report<'a>,
+    /// The StatefulSets that it has stopped.
+    stopped: RefCell<Vec<&'a Workload>>,
+}
+
+async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error> {
+    cluster.stateful_set(key).await.map_err(|error| match error {
+        cluster::Error::NotFound(_) => {
+            let message = format!("`{key}` is not deployed in the namespace `{}`", key.namespace);
+            let help = "start the nodes first, without joining them to channels: `fabkube render | kubectl apply -f -`";
+            Problem::new(Code::FK0767, message).help(help).into()
+        }
+        error => error.into(),
+    })
+}
+
+impl<'a> Run<'a> {
+    /// Does nothing yet.
+    pub fn new(live: &'a Live, store: &'a Store, timeout: Duration, report: Report<'a>) -> Self {
+        Self {
+            live,
+            store,
+            timeout,
+            report,
+            stopped: RefCell::default(),
+        }
+    }
+
+    /// Runs `work` as the only writer, unless the cluster has another network. `stop` interrupts it.
+    async fn exclusively<T>(
+        &self,
+        work: impl Future<Output = Result<T, Error>>,
+        stop: impl Future,
+    ) -> Result<T, Error> {
+        let (live, namespaces) = (self.live, self.live.desired.managed_namespaces());
+        self.claims().await?;
+        let mut observed = observe::objects(live).await?;
+        observed.inventory = live.inventory().await?;
+        if let Some(refusal) = other_network(&live.desired, &observed) {
+            return Err(refusal.into());
+        }
+
+        let on_wait = |holder: &str| {
+            self.report
+                .note(&format!("waiting for another run of fabkube ({holder})"))
+        };
+        let work = async {
+            self.unmount_all().await?;
+            work.await
+        };
+        tokio::select! {
+            result = live.cluster.exclusively(&namespaces, self.timeout, on_wait, work) => result?,
+            _ = stop => {
+                live.cluster.release(&namespaces).await;
+                Err(Error::Failed("interrupted".to_owned()))
+            }
+        }
+    }
+
+    /// The claims of all StatefulSets. Fails if one of these is not deployed.
+    async fn claims(&self) -> Result<BTreeSet<Key>, Error> {
+        let mut claims = BTreeSet::new();
+        for wanted in self.live.desired.stateful_sets() {
+            let set = &stateful_set(&self.live.cluster, &wanted.key).await?;
+            let of_pod = |ordinal| set.volumes().map(move |it| set.claim(it, ordinal));
+            claims.extend((0..wanted.stateful_pods).flat_map(of_pod));
+        }
+        Ok(claims)
+    }
+
+    async fn unmount_all(&self) -> Result<(), Error> {
+        let Live {
+            cluster, desired, ..
+        } = self.live;
+        Ok(cluster
+            .unmount_all(&desired.name, &self.claims().await?, self.timeout)
+            .await?)
+    }
+
+    /// Stops all pods of some StatefulSets, and returns these as they are then.
+    async fn stop(&self, sets: &[&'a Workload]) -> Result<Vec<StatefulSet>, Error> {
+        let (cluster, mut found) = (&self.live.cluster, Vec::new());
+        for set in sets {
+            self.stopped.borrow_mut().push(set);
+            cluster.scale(&set.key, 0).await?;
+            found.push(cluster.stateful_set(&set.key).await?);
+        }
+        for set in sets {
+            for ordinal in 0..set.stateful_pods {
+                let pod = Key::new(&set.key.namespace, &format!("{}-{ordinal}", set.key));
+                cluster.wait_until_gone(&pod, self.timeout).await?;
+            }
+        }
+        Ok(found)
+    }
+
+    /// A copy is worthless if its pod has run meanwhile.
+    async fn check_untouched(&self, set: &StatefulSet) -> Result<(), Error> {
+        let now = self.live.cluster.stateful_set(&set.key).await?;
+        match now.generation() == set.generation() && now.replicas() == 0 {
+            true => Ok(()),
+            false => Err(Error::Failed(format!(
+                "somebody else has changed or started `{}` meanwhile; pause Argo CD or Flux, or let them ignore `spec.replicas`",
+                set.key
+            ))),
+        }
+    }
+
+    /// Starts what [`Self::stop`] has stopped. One failure does not keep the others stopped.
+    async fn start(&self) -> Result<(), Error> {
+        let (stopped, mut result) = (self.stopped.borrow().clone(), Ok(()));
+        for set in stopped {
+            match self.live.cluster.scale(&set.key, set.stateful_pods).await {
+                Ok(()) => self.stopped.borrow_mut().retain(|it| it.key != set.key),
+                failed => result = failed,
+            }
+        }
+        Ok(result?)
+    }
+
+    /// Observes the network until `check` has a result. Until then, it returns the reason.
+    async fn wait<T>(
+        &self,
+        check: impl Fn(&Observed) -> Result<T, String>,
+    ) -> Result<(T, Observed), Error> {
+        let (begun, mut is_told) = (Instant::now(), false);
+        loop {
+            let observed = observe(self.live).await?;
+            let reason = match check(&observed) {
+                Ok(result) => return Ok((result, observed)),
+                Err(reason) => reason,
+            };
+            if begun.elapsed() > self.timeout {
+                return Err(Error::Failed(format!(
+                    "{reason}, after {:?}; `fabkube status` shows why",
+                    self.timeout
+                )));
+            }
+            if begun.elapsed() > Duration::from_secs(20) && !std::mem::replace(&mut is_told, true) {
+                self.report.note(&format!("waiting: {reason}"));
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
+
+use super::store::script;
+use super::{Error, Run};
+use crate::cluster::{self, Restore};
+use crate::live::observe;
+use crate::reconcile::Observed;
+use crate::reconcile::backup::{self, Index, Target, Volume};
+use crate::reconcile::desired::Key;
+use futures_util::TryStreamExt;
+use std::pin::pin;
+
+/// `$1` is the size of the archive, and the other arguments are channels whose logs are left out.
+const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +
+    [ "$1" = 0 ] || head -c "$1" | { tar -x -o -f - && cat >/dev/null; }
+    shift; for channel; do rm -rf "etcdraft/wal/$channel" "etcdraft/snapshot/$channel"; done; sync"#;
+
+impl<'a> Run<'a> {
+    /// Replaces the data of `targets`, after it has read the whole backup. `stop` interrupts it.
+    pub async fn restore(
+        &self,
+        index: &Index,
+        targets: &[Target<'a>],
+        stop: impl Future,
+    ) -> Result<(), Error> {
+        let restore = Restore {
+            backup: index.name.clone(),
+            sets: targets.iter().map(|it| it.set.key.clone()).collect(),
+        };
+        let work = async {
+            self.check_covers(&restore).await?;
+            backup::check_other_nodes(
+                &self.live.desired,
+                &observe::objects(self.live).await?,
+                targets,
+            )?;
+            self.store.verify(index, self.report).await?;
+            self.replace(index, targets, &restore).await
+        };
+        let result = self.exclusively(work, stop).await;
+        if result.is_err() && !self.stopped.borrow().is_empty() {
+            self.report
+                .note("the nodes stay stopped until you run the restore again");
+        }
+        result?;
+
+        // Peers that start empty are not ready before they join their channels.
+        let waiting = |observed: &Observed| {
+            let runs = |key| {
+                observed
+                    .workloads
+                    .get(key)
+                    .is_some_and(|it| it.pods.iter().any(|it| it.is_running))
+            };
+            let stopped = targets.iter().map(|it| &it.set.key).find(|it| !runs(it));
+            stopped.map_or(Ok(()), |it| Err(format!("{it}: the pod does not run")))
+        };
+        self.wait(waiting).await.map(drop)
+    }
+
+    /// An interrupted restore may have left any of its volumes half written.
+    async fn check_covers(&self, restore: &Restore) -> Result<(), cluster::Error> {
+        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let earlier = cluster
+            .unfinished_restore(&desired.name, &desired.managed_namespaces())
+            .await?;
+        let mut left = desired
+            .workloads
+            .iter()
+            .filter(|it| !restore.sets.contains(&it.key));
+        let earlier = earlier.filter(|earlier| left.any(|it| earlier.sets.contains(&it.key)));
+        earlier.map_or(Ok(()), |it| Err(cluster::Error::Restoring(it.backup)))
+    }
+
+    async fn replace(
+        &self,
+        index: &Index,
+        targets: &[Target<'a>],
+        restore: &Restore,
+    ) -> Result<(), Error> {
+        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let namespaces = desired.managed_namespaces();
+        self.create_claims(targets).await?;
+
+        cluster
+            .mark_restore(&desired.name, &namespaces, Some(restore))
+            .await?;
+        // All stop first, so that none receives newer data from another.
+        self.report.note("stopping the nodes");
+        let sets = self
+            .stop(&Vec::from_iter(targets.iter().map(|it| it.set)))
+            .await?;
+        for (target, set) in targets.iter().zip(&sets) {
+            for ordinal in 0..target.set.stateful_pods {
+                for name in set.volumes() {
+                    let (owner, claim) = (target.set.owner(ordinal), set.claim(name, ordinal).name);
+                    let volume = index
+                        .volumes
+                        .iter()
+                        .find(|it| it.owner == owner && it.name == name);
+                    let verb = if volume.is_some() {
+                        "restoring"
+                    } else {
+                        "emptying"
+                    };
+                    let empty = Volume::default();
+                    let volume = volume.unwrap_or(&empty);
+                    self.report.begin(&format!("{verb} {claim}"), volume.size());
+
+                    let pod = cluster.mount(set, name, &claim, self.timeout).await?;
+                    self.unpack(&pod, index, volume, &target.without_logs)
+                        .await?;
+                    cluster.unmount(&pod, self.timeout).await?;
+                }
+            }
+        }
+        for set in &sets {
+            self.check_untouched(set).await?;
+        }
+
+        if backup::goes_back(targets) {
+            self.restore_records(index).await?;
+        }
+        cluster
+            .mark_restore(&desired.name, &namespaces, None)
+            .await?;
+        self.start().await
+    }
+
+    /// Kubernetes creates claims only with their pod.
+    async fn create_claims(&self, targets: &[Target<'a>]) -> Result<(), Error> {
+        let cluster = &self.live.cluster;
+        for target in targets {
+            let set = cluster.stateful_set(&target.set.key).await?;
+            let until = tokio::time::Instant::now() + self.timeout;
+            loop {
+                let found = cluster.claims(&set.key.namespace, &[]).await?;
+                let lacks = |ordinal| {
+                    set.volumes()
+                        .any(|it| !found.contains_key(&set.claim(it, ordinal)))
+                };
+                if !(0..target.set.stateful_pods).any(lacks) {
+                    break;
+                }
+                if tokio::time::Instant::now() > until {
+                    return Err(Error::Failed(format!(
+                        "Kubernetes has not created the volumes of `{}`",
+                        set.key
+                    )));
+                }
+                cluster.scale(&set.key, target.set.stateful_pods).await?;
+                tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn unpack(
+        &self,
+        pod: &Key,
+        index: &Index,
+        volume: &Volume,
+        without_logs: &[&str],
+    ) -> Result<(), Error> {
+        let size = volume.size().to_string();
+        let arguments = [&[&*size], without_logs].concat();
+        let mut input = self
+            .live
+            .cluster
+            .input_of(script(pod, UNPACK, &arguments))
+            .await?;
+        let mut parts = pin!(self.store.read_parts(index, volume));
+        // The problem would say that nothing was changed.
+        let failed = |it: Error| Error::Failed(it.to_string());
+        while let Some(part) = parts.try_next().await.map_err(failed)? {
+            if !input.write(&part).await {
+                break;
+            }
+            self.report.advance(part.len() as u64);
+        }
+        Ok(input.finish().await?)
+    }
+
+    /// With newer records, the old channels would look like somebody else's changes.
+    async fn restore_records(&self, index: &Index) -> Result<(), Error> {
+        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        for channel in self.live.inventory().await?.records.keys() {
+            for namespace in desired.namespaces() {
+                cluster
+                    .delete_record(&desired.name, namespace, channel)
+                    .await?;
+            }
+        }
+        for record in &index.records {
+            self.live.write_record(record).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,323 @@
+//! Where backups are kept: files that are written once, by their path.
+
+use super::Error;
+use crate::cluster::{Cluster, HELPER, Script};
+use crate::fs;
+use crate::network::backup;
+use crate::reconcile::Desired;
+use crate::reconcile::desired::Key;
+use futures_util::{StreamExt, TryStreamExt};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
+use object_store::local::LocalFileSystem;
+use object_store::path::Path;
+use object_store::prefix::PrefixStore;
+use object_store::{ClientOptions, ObjectStore, ObjectStoreExt, PutMode, RetryConfig};
+use std::collections::BTreeMap;
+use std::env;
+use std::time::Duration;
+
+/// No part and no index is larger.
+const LARGEST: usize = 256 << 20;
+
+/// How long the helper of a claim waits between two parts. Nodes restart meanwhile.
+const IDLE: Duration = Duration::from_secs(3600);
+
+/// An open store.
+pub struct Store(Kind);
+
+enum Kind {
+    Objects(Box<dyn ObjectStore>),
+    /// With the helper that mounts it.
+    Claim(Box<Cluster>, Key),
+}
+
+fn failed(error: impl ToString) -> Error {
+    // The query of a URL can contain a token.
+    let text = error.to_string();
+    let words = text.split(' ').map(|it| {
+        if it.contains("://") {
+            it.split('?').next().unwrap_or(it)
+        } else {
+            it
+        }
+    });
+    Error::Store(format!("{:.600}", Vec::from_iter(words).join(" ")))
+}
+
+/// `https://host`, the bucket, and the folder in it.
+struct Location<'a> {
+    origin: &'a str,
+    bucket: &'a str,
+    folder: &'a str,
+}
+
+impl<'a> Location<'a> {
+    fn new(url: &'a str) -> Self {
+        let end = url.match_indices('/').nth(2).map_or(url.len(), |it| it.0);
+        let (origin, path) = url.split_at(end);
+        let path = path.trim_start_matches('/');
+        let (bucket, folder) = path.split_once('/').unwrap_or((path, ""));
+        Self {
+            origin,
+            bucket,
+            folder,
+        }
+    }
+}
+
+/// A node is stopped meanwhile, so a broken store must fail soon.
+fn retries() -> RetryConfig {
+    RetryConfig {
+        max_retries: 5,
+        retry_timeout: Duration::from_secs(60),
+        ..RetryConfig::default()
+    }
+}
+
+fn client_options() -> ClientOptions {
+    // As for nodes: see `fabric_client::Tls`.
+    #[allow(deprecated)]
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    ClientOptions::new()
+        .with_allow_http(true)
+        .with_timeout(Duration::from_secs(300))
+}
+
+impl Store {
+    /// Relative folders are below the current one. `cluster` is only needed for a claim, and for
+    /// credentials that no variable has.
+    pub async fn open(
+        settings: &backup::Store,
+        desired: &Desired,
+        cluster: &Result<Cluster, crate::cluster::Error>,
+    ) -> Result<Self, Error> {
+        let namespace = desired.orgs.first().map_or("", |it| &it.secret.namespace);
+        let credentials = async |secret: &Option<String>, variable: &str| {
+            let Some(name) = secret.as_ref().filter(|_| env::var_os(variable).is_none()) else {
+                return Ok(None);
+            };
+            let found = async { cluster.clone()?.secret(&Key::new(namespace, name)).await };
+            let reason = |it| {
+                Error::Store(format!(
+                    "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: {it}"
+                ))
+            };
+            found.await.map(Some).map_err(reason)
+        };
+        let value = |secret: &BTreeMap<String, Vec<u8>>, key: &str| {
+            let value = secret
+                .get(key)
+                .ok_or_else(|| Error::Store(format!("its Secret has no key `{key}`")))?;
+            Ok::<_, Error>(String::from_utf8_lossy(value).trim().to_owned())
+        };
+
+        Ok(Self(Kind::Objects(match settings {
+            backup::Store::Folder { path } => return Self::folder(path),
+            backup::Store::Claim { name } => {
+                let cluster = cluster.clone()?;
+                let node = desired
+                    .nodes
+                    .iter()
+                    .find(|it| it.key.namespace == namespace);
+                let node = node.ok_or_else(|| {
+                    Error::Store(format!("the namespace `{namespace}` has no node"))
+                })?;
+                let set = super::stateful_set(&cluster, &node.key).await?;
+                let pod = cluster
+                    .mount(&set, "data", name, IDLE)
+                    .await
+                    .map_err(failed)?;
+                return Ok(Self(Kind::Claim(cluster.into(), pod)));
+            }
+            backup::Store::S3 {
+                url,
+                region,
+                secret,
+            } => {
+                let at = Location::new(url);
+                let mut builder = AmazonS3Builder::from_env()
+                    .with_config(AmazonS3ConfigKey::S3Endpoint, at.origin)
+                    .with_bucket_name(at.bucket);
+                if let Some(secret) = credentials(secret, "AWS_ACCESS_KEY_ID").await? {
+                    builder = builder
+                        .with_access_key_id(value(&secret, "accessKeyId")?)
+                        .with_secret_access_key(value(&secret, "secretAccessKey")?);
+                }
+                let builder = builder
+                    .with_region(region)
+                    .with_retry(retries())
+                    .with_client_options(client_options());
+                Box::new(PrefixStore::new(
+                    builder.build().map_err(failed)?,
+                    at.folder,
+                ))
+            }
+            backup::Store::Azure { url, secret } => {
+                let at = Location::new(url);
+                let account = at.origin.split(['/', '.', ':']).nth(3).unwrap_or_default();
+                let mut builder = MicrosoftAzureBuilder::from_env()
+                    .with_endpoint(at.origin.to_owned())
+                    .with_account(account);
+                if let Some(secret) = credentials(secret, "AZURE_STORAGE_SAS_KEY").await? {
+                    builder = builder.with_config(AzureConfigKey::SasKey, value(&secret, "sas")?);
+                }
+                let builder = builder
+                    .with_container_name(at.bucket)
+                    .with_retry(retries())
+                    .with_client_options(client_options());
+                Box::new(PrefixStore::new(
+                    builder.build().map_err(failed)?,
+                    at.folder,
+                ))
+            }
+        })))
+    }
+
+    pub(super) fn folder(path: &std::path::Path) -> Result<Self, Error> {
+        fs::make_private_dir(path).map_err(failed)?;
+        let store = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
+        let store = store.with_automatic_cleanup(true).with_fsync(true);
+        Ok(Self(Kind::Objects(Box::new(store))))
+    }
+
+    /// A store without backups, to read from instead of a folder that does not exist.
+    pub fn empty() -> Self {
+        Self(Kind::Objects(Box::new(
+            object_store::memory::InMemory::new(),
+        )))
+    }
+
+    /// Ends the helper of a claim.
+    pub async fn close(self) {
+        if let Kind::Claim(cluster, pod) = self.0 {
+            let _ = cluster.unmount(&pod, Duration::from_secs(10)).await;
+        }
+    }
+
+    /// Writes a file completely or not at all. It fails if the file exists, unless the store is too
+    /// old to know this condition.
+    pub(super) async fn put(&self, path: &str, bytes: Vec<u8>) -> Result<(), Error> {
+        let path = &Path::parse(path).map_err(failed)?;
+        match &self.0 {
+            Kind::Objects(store) => {
+                let payload = object_store::PutPayload::from(bytes);
+                let mut written = store
+                    .put_opts(path, payload.clone(), PutMode::Create.into())
+                    .await;
+                if written
+                    .as_ref()
+                    .is_err_and(|it| it.to_string().contains("501 Not Implemented"))
+                {
+                    written = store.put(path, payload).await;
+                }
+                match written {
+                    // A retry has found the file of the request whose answer was lost.
+                    Err(object_store::Error::AlreadyExists { .. })
+                        if !path.as_ref().ends_with(super::INDEX) =>
+                    {
+                        Ok(())
+                    }
+                    written => written.map(drop).map_err(failed),
+                }
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"f=/volume/$1; umask 007; mkdir -p "${f%/*}"; head -c "$2" >"$f#"
+                    [ "$(wc -c <"$f#")" -eq "$2" ] && [ ! -e "$f" ] || exit 1; sync "$f#"; mv "$f#" "$f""#;
+                let arguments = &[path.as_ref(), &bytes.len().to_string()];
+                let mut stream = cluster.input_of(script(pod, text, arguments)).await?;
+                stream.write(&bytes).await;
+                stream.finish().await.map_err(failed)
+            }
+        }
+    }
+
+    /// `None` if the file does not exist, is empty, or is too large to be one of fabkube's.
+    pub(super) async fn get(&self, path: &str) -> Result<Option<Vec<u8>>, Error> {
+        let Ok(path) = &Path::parse(path) else {
+            return Ok(None);
+        };
+        let bytes = match &self.0 {
+            Kind::Objects(store) => match store.get(path).await {
+                Err(object_store::Error::NotFound { .. }) => return Ok(None),
+                Ok(found) if found.meta.size > LARGEST as u64 => return Ok(None),
+                found => found.map_err(failed)?.bytes().await.map_err(failed)?.into(),
+            },
+            Kind::Claim(cluster, pod) => {
+                let (text, arguments) = (
+                    r#"[ ! -e "/volume/$1" ] || head -c "$2" "/volume/$1""#,
+                    &[path.as_ref(), &LARGEST.to_string()],
+                );
+                let mut stream = cluster.output_of(script(pod, text, arguments)).await?;
+                let bytes = stream.read(LARGEST).await?;
+                stream.finish().await.map(|()| bytes).map_err(failed)?
+            }
+        };
+        Ok(Some(bytes).filter(|it| !it.is_empty()))
+    }
+
+    /// The names of the folders at the top.
+    pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
+        let mut names: Vec<String> = match &self.0 {
+            Kind::Objects(store) => {
+                let found = store.list_with_delimiter(None).await.map_err(failed)?;
+                found
+                    .common_prefixes
+                    .iter()
+                    .filter_map(Path::filename)
+                    .map(str::to_owned)
+                    .collect()
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done"#;
+                cluster
+                    .exec(script(pod, text, &[]))
+                    .await?
+                    .lines()
+                    .map(str::to_owned)
+                    .collect()
+            }
+        };
+        names.retain(|it| it != "lost+found");
+        Ok(names)
+    }
+
+    /// Deletes an index, or a folder with its content.
+    pub(super) async fn delete(&self, path: &str) -> Result<(), Error> {
+        let path = &Path::parse(path).map_err(failed)?;
+        match &self.0 {
+            Kind::Objects(store) if path.as_ref().ends_with(super::INDEX) => {
+                match store.delete(path).await {
+                    Err(object_store::Error::NotFound { .. }) => Ok(()),
+                    deleted => deleted.map_err(failed),
+                }
+            }
+            Kind::Objects(store) => {
+                let files = store.list(Some(path)).map_ok(|it| it.location).boxed();
+                store
+                    .delete_stream(files)
+                    .try_for_each(async |_| Ok(()))
+                    .await
+                    .map_err(failed)
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"f=/volume/$1; rm -rf "$f"; rmdir "${f%/*}" 2>&1 || true"#;
+                cluster
+                    .exec(script(pod, text, &[path.as_ref()]))
+                    .await
+                    .map(drop)
+                    .map_err(failed)
+            }
+        }
+    }
+}
+
+/// A script in a helper.
+pub(super) fn script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
+    Script {
+        pod,
+        container: HELPER,
+        text,
+        arguments,
+    }
+}

@@ -1,0 +1,234 @@
+//! Agents: pods that run fabkube itself. Each gets the files as a bundle in ConfigMaps.
+
+mod rights;
+
+pub use rights::{Grant, Rule};
+
+use super::backup::{Backups, Store};
+use super::monitoring::ServiceMonitor;
+use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
+use crate::diag::{Code, Problem};
+use serde::Serialize;
+use std::collections::BTreeSet;
+
+/// A pod mounts each administrator's `msp` and `tls` below this folder and the common name.
+pub const KEYS: &str = "/etc/fabkube";
+
+/// Where the CronJob mounts the claim for backups.
+const BACKUPS: &str = "/backups";
+
+/// The operator's port for probes and metrics.
+pub const PORT: u16 = 9443;
+
+/// What values.yaml says about agents.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// Of fabkube, if the user has built one.
+    pub image: Option<Image>,
+    pub operator: Option<Operator>,
+    /// `operator.allow`.
+    pub allowed: BTreeSet<String>,
+    pub backups: Backups,
+}
+
+/// What the operators of all namespaces have in common.
+#[derive(Clone, Debug)]
+pub struct Operator {
+    /// Without a namespace.
+    pub workload: Workload,
+    pub service_monitor: Option<ServiceMonitor>,
+}
+
+/// One pod.
+#[derive(Clone, Debug, Serialize)]
+pub struct Agent {
+    #[serde(flatten)]
+    pub kind: Kind,
+    #[serde(flatten)]
+    pub workload: Workload,
+    /// The name of its ServiceAccount and of its bundle. All runs of flows have the same.
+    pub account: String,
+    /// For `fabkube agent`, without the bundle and its checksum.
+    pub arguments: Vec<String>,
+    /// The orgs whose administrators' keys it mounts.
+    #[serde(skip)]
+    pub admins: Vec<OrgId>,
+    pub grants: Vec<Grant>,
+}
+
+/// What starts an agent.
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Kind {
+    /// A Deployment.
+    Operator {
+        port: u16,
+        service_monitor: Option<Box<ServiceMonitor>>,
+        /// Those of its PrometheusRule, if it has one.
+        rule_labels: Option<Labels>,
+    },
+    Job,
+    /// Of Argo.
+    Workflow,
+    /// A CronJob.
+    Backup {
+        schedule: String,
+        /// The claim for backups, and where it is mounted.
+        claim: Option<String>,
+        path: &'static str,
+    },
+}
+
+/// One run of `fabkube flow`.
+#[derive(Clone, Debug)]
+pub struct Flow {
+    /// [`Kind::Job`] or [`Kind::Workflow`].
+    pub kind: Kind,
+    /// The only chaincodes that it deploys, by name. `None`: all.
+    pub chaincodes: Option<BTreeSet<String>>,
+    /// The suffix of its name, different in each run.
+    pub mark: String,
+    /// In seconds.
+    pub timeout: u64,
+}
+
+/// `what` needs the image, and the command `instead` does not.
+pub fn missing_image(what: &str, instead: &str) -> Problem {
+    let help = format!(
+        "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load docker-image fabkube:dev`) or push it, and \
+         write `fabkube: {{image: {{repository: fabkube, tag: dev}}}}` in values.yaml; {instead} works without an image"
+    );
+    Problem::new(Code::FK0772, format!("{what} needs an image of fabkube")).help(help)
+}
+
+/// Whether scheduled backups need an org's administrator to see which orderer has all blocks.
+pub fn needs_admin_for_backups(org: &Org) -> bool {
+    org.kind == OrgKind::Orderer && !org.has_public_metrics()
+}
+
+impl Network {
+    /// The namespaces of orgs, in their order.
+    fn org_namespaces(&self) -> Vec<&str> {
+        let all = self.namespaces.iter().map(|it| &*it.name);
+        all.filter(|it| self.orgs_in(it).next().is_some()).collect()
+    }
+
+    fn orgs_in(&self, namespace: &str) -> impl Iterator<Item = &Org> {
+        self.orgs.iter().filter(move |it| it.namespace == namespace)
+    }
+
+    /// One for each namespace with orgs, if the operator is enabled.
+    pub fn operators(&self) -> Vec<Agent> {
+        let Some(operator) = &self.agents.operator else {
+            return Vec::new();
+        };
+        let kind = Kind::Operator {
+            port: PORT,
+            service_monitor: operator.service_monitor.clone().map(Box::new),
+            rule_labels: self.monitoring.rule.as_ref().map(|rule| {
+                let all = rule.labels.iter().chain(&operator.workload.labels);
+                all.map(|(key, it)| (key.clone(), it.clone())).collect()
+            }),
+        };
+        self.in_each_namespace(&Agent {
+            kind,
+            workload: operator.workload.clone(),
+            account: names::operator(&self.name),
+            arguments: vec![names::OPERATOR.to_owned()],
+            admins: Vec::new(),
+            grants: Vec::new(),
+        })
+    }
+
+    /// The agents of a flow, one for each namespace with orgs.
+    pub fn flows(&self, flow: &Flow, image: &Image) -> Vec<Agent> {
+        let mut arguments = vec![
+            names::FLOW.to_owned(),
+            format!("--timeout={}s", flow.timeout),
+        ];
+        let mut what = "chaincodes";
+        match &flow.chaincodes {
+            Some(all) if all.is_empty() => {
+                what = "channels";
+                arguments.push("--no-chaincodes".to_owned());
+            }
+            all => arguments.extend(all.iter().flatten().map(|it| format!("--chaincode={it}"))),
+        }
+        self.in_each_namespace(&Agent {
+            kind: flow.kind.clone(),
+            workload: self.job(names::job(&self.name, what, &flow.mark), names::FLOW, image),
+            account: format!("{}-{}", self.name, names::FLOW),
+            arguments,
+            admins: Vec::new(),
+            grants: Vec::new(),
+        })
+    }
+
+    fn in_each_namespace(&self, agent: &Agent) -> Vec<Agent> {
+        let in_namespace = |namespace: &str| {
+            let mut agent = agent.clone();
+            namespace.clone_into(&mut agent.workload.namespace);
+            agent.admins = self.orgs_in(namespace).map(|it| it.id).collect();
+            agent.grants = rights::of_engine(self, &agent);
+            agent
+        };
+        self.org_namespaces()
+            .into_iter()
+            .map(in_namespace)
+            .collect()
+    }
+
+    /// The CronJob, if backups have a schedule.
+    pub fn scheduled_backup(&self) -> Option<Agent> {
+        let Backups { store, schedule } = &self.agents.backups;
+        let (schedule, image) = schedule.as_ref().zip(self.agents.image.as_ref())?;
+        let (claim, store) = match store {
+            Store::Claim { name } => (
+                Some(name.clone()),
+                Store::Folder {
+                    path: BACKUPS.into(),
+                },
+            ),
+            store => (None, store.clone()),
+        };
+        let name = format!("{}-{}", self.name, names::BACKUP);
+        let mut workload = self.job(name.clone(), names::BACKUP, image);
+        workload.namespace.clone_from(&self.orgs.first()?.namespace);
+        let admins = self
+            .orgs_in(&workload.namespace)
+            .filter(|it| needs_admin_for_backups(it));
+        Some(Agent {
+            kind: Kind::Backup {
+                schedule: schedule.cron.clone(),
+                claim,
+                path: BACKUPS,
+            },
+            arguments: vec![
+                names::BACKUP.to_owned(),
+                format!("--keep={}", schedule.keep),
+                format!("--store={}", serde_json::json!(store)),
+            ],
+            admins: admins.map(|it| it.id).collect(),
+            grants: rights::of_backup(self, &name),
+            account: name,
+            workload,
+        })
+    }
+
+    /// A pod with the settings of `flow`, without a namespace.
+    fn job(&self, name: String, component: &str, image: &Image) -> Workload {
+        let mut template = PodTemplate {
+            image: image.clone(),
+            ..self.flow.clone()
+        };
+        for labels in [&mut template.labels, &mut template.pod.labels] {
+            labels.insert(names::COMPONENT.to_owned(), component.to_owned());
+        }
+        Workload {
+            name,
+            namespace: String::new(),
+            selector: Labels::new(),
+            template,
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! Where backups are kept, and when they are made.
+
+use super::{Network, StateDatabase};
+use crate::diag::{Code, Problem, Problems};
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+/// The section `backup` of values.yaml.
+#[derive(Clone, Debug)]
+pub struct Backups {
+    pub store: Store,
+    pub schedule: Option<Schedule>,
+}
+
+/// Claims and Secrets are in the network's first namespace.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "kind")]
+pub enum Store {
+    /// Relative to the project.
+    Folder { path: PathBuf },
+    /// A PersistentVolumeClaim.
+    Claim { name: String },
+    /// `url` has the bucket; the Secret has `accessKeyId` and `secretAccessKey`.
+    S3 {
+        url: String,
+        region: String,
+        secret: Option<String>,
+    },
+    /// `url` has the container; the Secret has `sas`, a token of a shared access signature.
+    Azure { url: String, secret: Option<String> },
+}
+
+/// The settings of the CronJob.
+#[derive(Clone, Debug)]
+pub struct Schedule {
+    pub cron: String,
+    /// How many of its backups stay.
+    pub keep: u64,
+}
+
+impl Network {
+    /// Warns about external state databases, which would be ahead of a restored peer.
+    pub fn warn_of_external_databases(&self, problems: &mut Problems) {
+        for peer in self.nodes() {
+            if let Some(StateDatabase::External(_)) = peer.state_database {
+                let message = format!(
+                    "backups do not contain the external state database of `{}`",
+                    peer.name
+                );
+                problems.push(Problem::new(Code::FK0765, message).at(&peer.place).help(
+                    "before a restore, stop the peer and empty this database: the peer rebuilds it from its blocks",
+                ));
+            }
+        }
+    }
+}

@@ -1,0 +1,276 @@
+//! Peers install the chaincodes of network.yaml, their orgs approve the definitions, and one org
+//! commits each.
+
+use super::instantiation::instantiation;
+use super::steps::{Action, Step, with_peers};
+use super::{elsewhere, endorsers};
+use crate::diag::{Code, Problem, Problems};
+use crate::network::{
+    Chaincode, ChaincodeChannel, ChaincodeServer, Channel, Endorsement, Lifecycle, MemberOrg,
+    Network, Node, Org, OrgId, OrgKind, addresses, names,
+};
+
+fn label(chaincode: &Chaincode) -> String {
+    names::package_label(&chaincode.name, &chaincode.version)
+}
+
+/// A package that an org installs.
+#[derive(Clone, Debug)]
+pub struct Packaged {
+    pub org: OrgId,
+    pub chaincode: String,
+    pub version: String,
+    pub id: String,
+    /// Its file: `<MSP ID>.<label>.tgz`.
+    pub file: String,
+}
+
+impl Packaged {
+    fn is_of(&self, chaincode: &Chaincode) -> bool {
+        (&self.chaincode, &self.version) == (&chaincode.name, &chaincode.version)
+    }
+}
+
+/// The steps that install `packages`, and define their chaincodes.
+pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) -> Vec<Step> {
+    let chosen = network.chaincodes.iter();
+    let chosen = Vec::from_iter(chosen.filter(|it| it.is_installed(&network.channels)));
+    let defined = defined(&chosen, None);
+    let lifecycle = chosen
+        .first()
+        .map_or(Lifecycle::Definition, |chaincode| chaincode.lifecycle);
+    let collections = network
+        .chaincodes
+        .iter()
+        .any(|one| !one.collections.is_empty())
+        .then(|| collections_of(network));
+    check_commits(network, &defined, problems);
+    let mut steps = Vec::new();
+    let peers = network
+        .orgs
+        .iter()
+        .filter(|org| org.kind == OrgKind::Peer && !org.nodes.is_empty());
+    for org in peers {
+        let mine = packages.iter().filter(|one| one.org == org.id);
+        let mine: Vec<&Packaged> = mine.collect();
+        let installs = mine
+            .iter()
+            .flat_map(|one| org.nodes.iter().map(move |node| install(one, node)));
+        let definitions = defined.iter().filter_map(|one| match lifecycle {
+            Lifecycle::Definition => {
+                let package = mine.iter().find(|package| package.is_of(one.chaincode));
+                definition(
+                    network,
+                    one,
+                    org,
+                    package.map(|package| package.id.as_str()),
+                )
+            }
+            Lifecycle::Instantiation => instantiation(network, one, org),
+        });
+        let (installs, definitions) = (Vec::from_iter(installs), Vec::from_iter(definitions));
+        if installs.is_empty() && definitions.is_empty() {
+            continue;
+        }
+        let own = vec![
+            ("INSTALLS", installs.join("\n")),
+            ("DEFINITIONS", definitions.join("\n")),
+            ("SERVERS", servers(network, org)),
+        ];
+        let action = match lifecycle {
+            Lifecycle::Definition => Action::DefineChaincodes,
+            Lifecycle::Instantiation => Action::InstantiateChaincodes,
+        };
+        let mut step = Step::new(network, org, action, &org.nodes[0].image)
+            .with_env(own)
+            .with_nodes(network, org);
+        let files = mine.iter().map(|one| files_of(network, one));
+        step.files.extend(files.chain(collections.clone()));
+        steps.push(step);
+    }
+    steps
+}
+
+/// The ConfigMap with a package.
+pub fn files_of(network: &Network, packaged: &Packaged) -> String {
+    let org = &network.org(packaged.org).name;
+    format!(
+        "{}-package",
+        names::chaincode_server(org, &packaged.chaincode, &packaged.version)
+    )
+}
+
+/// The ConfigMap with the collections of all chaincodes.
+pub fn collections_of(network: &Network) -> String {
+    format!("{}-flow-collections", network.name)
+}
+
+/// The file with a chaincode's collections, in Fabric's format.
+pub fn collections_file(chaincode: &Chaincode) -> String {
+    file_name(&format!("{}.collections.json", label(chaincode)))
+}
+
+/// A valid file name for a ConfigMap: versions may contain `+`, but none differ only in that (`FK0802`).
+pub fn file_name(name: &str) -> String {
+    name.replace('+', "_")
+}
+
+fn install(packaged: &Packaged, node: &Node) -> String {
+    format!("{} {} {}", packaged.id, packaged.file, node.address)
+}
+
+/// The addresses of an org's chaincode servers, one line per server.
+fn servers(network: &Network, org: &Org) -> String {
+    let line = |server: &ChaincodeServer| {
+        let host =
+            addresses::service_fqdn(&server.name, &server.namespace, &network.cluster_domain);
+        format!(
+            "{} {} {host}:{}",
+            server.chaincode, server.version, server.port
+        )
+    };
+    org.chaincodes
+        .iter()
+        .filter(|server| server.replicas > 0)
+        .map(line)
+        .collect::<Vec<_>>()
+        .join("\n")
+}
+
+/// A line of fields separated by `|`; the last one, the policy, may contain spaces. `None` if the org is not in the channel, or
+/// if the channel accepts no definitions. All members of the channel approve, as it requires, even those that install no package.
+fn definition(
+    network: &Network,
+    Defined { chaincode, of }: &Defined<'_>,
+    org: &Org,
+    package: Option<&str>,
+) -> Option<String> {
+    let channel = network.channel(&of.name);
+    let channel = channel.filter(|channel| channel.takes_definitions())?;
+    let application = channel.config.application.as_ref()?;
+    let approving: Vec<&Org> = with_peers(network, &channel.members).collect();
+    if !approving.iter().any(|member| member.id == org.id) {
+        return None;
+    }
+    // One org commits, and the others wait for it. If external orgs have to commit, all wait.
+    let commits = approving[0].id == org.id && can_commit(channel, &approving);
+    let endorsers = if commits {
+        application.endorsement_sum(&application.commit_endorsement())
+    } else {
+        String::new()
+    };
+    let initializers = if chaincode.init_required {
+        endorsers::endorsers(network, of)
+    } else {
+        String::new()
+    };
+    let (kind, policy) = match &of.endorsement {
+        None => ("", String::new()),
+        Some(Endorsement::Signature(policy)) => ("--signature-policy", policy.to_string()),
+        Some(Endorsement::Channel(path)) => ("--channel-config-policy", path.clone()),
+    };
+    let fields = [
+        of.name.clone(),
+        chaincode.name.clone(),
+        chaincode.version.clone(),
+        chaincode
+            .sequence
+            .map(|sequence| sequence.to_string())
+            .unwrap_or_default(),
+        initializers,
+        initialization(chaincode),
+        chaincode.plugins.endorsement.clone().unwrap_or_default(),
+        chaincode.plugins.validation.clone().unwrap_or_default(),
+        given_collections(chaincode),
+        package.unwrap_or_default().to_owned(),
+        endorsers,
+        kind.to_owned(),
+        policy,
+    ];
+    Some(fields.join("|"))
+}
+
+/// Whether peers of some orgs are enough to endorse the commit of a definition.
+fn can_commit(channel: &Channel, approving: &[&Org]) -> bool {
+    let Some(application) = &channel.config.application else {
+        return true;
+    };
+    let is_ours = |member: &MemberOrg| {
+        elsewhere::is_reached(member) || approving.iter().any(|org| member.org() == Some(org.id))
+    };
+    application.is_endorsed(&application.commit_endorsement(), &is_ours)
+}
+
+/// Warns about definitions that the peers here cannot commit without others: the steps wait until these have committed.
+fn check_commits(network: &Network, defined: &[Defined<'_>], problems: &mut Problems) {
+    for Defined { chaincode, of } in defined
+        .iter()
+        .filter(|one| one.chaincode.lifecycle == Lifecycle::Definition)
+    {
+        let Some(channel) = network.channel(&of.name) else {
+            continue;
+        };
+        if !can_commit(
+            channel,
+            &with_peers(network, &channel.members).collect::<Vec<_>>(),
+        ) {
+            let (name, channel) = (&chaincode.name, &channel.name);
+            let message = format!(
+                "the Jobs cannot commit the chaincode `{name}` alone: peers of other organizations in `{channel}` must endorse the commit"
+            );
+            let problem = Problem::new(Code::FK0825, message).at(&chaincode.place);
+            problems
+                .push(problem.help("when these organizations have approved the chaincode, commit it with `fabkube apply`"));
+        }
+    }
+}
+
+/// A chaincode, and a channel that it is defined in.
+#[derive(Clone, Copy, Debug)]
+pub struct Defined<'n> {
+    pub chaincode: &'n Chaincode,
+    pub of: &'n ChaincodeChannel,
+}
+
+/// The definitions of the chosen chaincodes that are installed here. Each channel gets only the last version in the list.
+pub fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defined<'n>> {
+    let installed = chosen
+        .iter()
+        .filter(|chaincode| !chaincode.installs.is_empty());
+    let all = installed.flat_map(|chaincode| {
+        chaincode
+            .channels
+            .iter()
+            .map(move |of| Defined { chaincode, of })
+    });
+    let all: Vec<Defined<'_>> = all
+        .filter(|one| channel.is_none_or(|name| one.of.name == name))
+        .collect();
+    let is_same = |a: &Defined<'_>, b: &Defined<'_>| {
+        (&a.chaincode.name, &a.of.name) == (&b.chaincode.name, &b.of.name)
+    };
+    let is_last = |(index, one): &(usize, &Defined<'n>)| {
+        !all[index + 1..].iter().any(|later| is_same(later, one))
+    };
+    all.iter()
+        .enumerate()
+        .filter(is_last)
+        .map(|(_, one)| *one)
+        .collect()
+}
+
+/// The arguments of `Init` in the format of `peer`, without `|`, which separates fields.
+pub(super) fn initialization(chaincode: &Chaincode) -> String {
+    serde_json::json!({ "Args": chaincode.init_arguments })
+        .to_string()
+        .replace('|', r"\u007c")
+}
+
+/// The file with its collections, if it has any.
+pub(super) fn given_collections(chaincode: &Chaincode) -> String {
+    if chaincode.collections.is_empty() {
+        String::new()
+    } else {
+        collections_file(chaincode)
+    }
+}

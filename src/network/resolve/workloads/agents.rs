@@ -1,0 +1,178 @@
+//! The settings of the operator, flows and backups. `network::agent` builds their pods.
+
+use super::monitoring;
+use crate::diag::{Code, Problem};
+use crate::input::values::BackupSettings;
+use crate::input::{self, given};
+use crate::network::agent::{Operator, Settings, missing_image};
+use crate::network::backup::{Backups, Schedule, Store};
+use crate::network::resolve::context::Context;
+use crate::network::resolve::pod::{self, settings};
+use crate::network::{Image, PodTemplate, addresses, names};
+use crate::yaml::Spanned;
+use std::collections::BTreeMap;
+
+/// The help for names of objects that backups use.
+const IN_FIRST_NAMESPACE: &str =
+    "write the name of one that exists in the network's first namespace";
+
+/// The pods of all Jobs. `hosts` has the IP address of each host that DNS does not resolve.
+pub fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
+    let image = settings::image(cx, &cx.inputs.values.settings.flow.image, "");
+    let labels = names::labels(&cx.network, "fabric-flow", names::FLOW, None);
+    let base = pod::Base {
+        hosts: Some(hosts),
+        ..pod::Base::new(labels, image)
+    };
+    let mut template = pod::template(cx, &cx.inputs.values.pod(names::FLOW), base);
+    // A Job has only one pod.
+    template.pod.topology_spread_constraints.clear();
+    template
+}
+
+/// Everything that runs fabkube in the cluster.
+pub fn settings(cx: &Context<'_>) -> Settings {
+    let all = &cx.inputs.values.settings;
+    let image = &all.fabkube.image;
+    let image = given(&image.repository).then(|| settings::image(cx, image, ""));
+    let (enabled, schedule) = (&all.operator.enabled, &all.backup.schedule);
+    if image.is_none() && enabled.value {
+        cx.report(missing_image("the operator", "`fabkube apply`").at(&enabled.place));
+    } else if image.is_none() && given(schedule) {
+        let problem = missing_image("`backup.schedule`", "`fabkube backup create`");
+        cx.report(problem.at(&schedule.place));
+    }
+
+    Settings {
+        operator: (image.clone().filter(|_| enabled.value)).map(|it| operator(cx, it)),
+        allowed: all
+            .operator
+            .allow
+            .iter()
+            .map(|it| it.value.clone())
+            .collect(),
+        backups: backups(cx, &all.backup),
+        image,
+    }
+}
+
+fn operator(cx: &Context<'_>, image: Image) -> Operator {
+    let labels = names::labels(&cx.network, "fabkube", names::OPERATOR, None);
+    let (name, settings) = (
+        names::operator(&cx.network),
+        cx.inputs.values.pod(names::OPERATOR),
+    );
+    let mut workload = pod::workload(
+        cx,
+        &name,
+        "",
+        &settings,
+        pod::Base::new(labels.clone(), image),
+    );
+    workload.template.pod.topology_spread_constraints.clear();
+    Operator {
+        workload,
+        service_monitor: monitoring::of_operator(cx, labels),
+    }
+}
+
+fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
+    let store = store(cx, given);
+    let BackupSettings { schedule, keep, .. } = given;
+    if !input::given(schedule) {
+        return Backups {
+            store,
+            schedule: None,
+        };
+    }
+
+    let report = |message: String, place, help: &str| {
+        cx.report(Problem::new(Code::FK0763, message).at(place).help(help));
+    };
+    if matches!(store, Store::Folder { .. }) {
+        let message = "scheduled backups cannot be written to a folder on your machine";
+        let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
+        report(message.to_owned(), &schedule.place, help);
+    }
+    if !schedule.starts_with('@') && schedule.split_whitespace().count() != 5 {
+        let help =
+            "write minute, hour, day, month and weekday: `0 3 * * *` is every night at three";
+        report(
+            format!("invalid schedule `{schedule}`"),
+            &schedule.place,
+            help,
+        );
+    }
+    if keep.value < 1 {
+        let message = format!("invalid number of backups to keep: `{}`", keep.value);
+        report(message, &keep.place, "write a number of at least 1");
+    }
+    let schedule = Schedule {
+        cron: schedule.value.clone(),
+        keep: keep.value.unsigned_abs(),
+    };
+    Backups {
+        store,
+        schedule: Some(schedule),
+    }
+}
+
+fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
+    let BackupSettings {
+        folder,
+        claim,
+        s3,
+        azure,
+        ..
+    } = given;
+    settings::check_name(cx, claim, "a PersistentVolumeClaim", IN_FIRST_NAMESPACE);
+    let url = |url: &Spanned<String>| {
+        let below = url.strip_prefix("https://").or(url.strip_prefix("http://"));
+        if input::given(url)
+            && below
+                .is_none_or(|it| !it.trim_end_matches('/').contains('/') || it.contains(['@', '?']))
+        {
+            let shown = addresses::without_user(url.split('?').next().unwrap_or_default());
+            let problem = Problem::new(Code::FK0224, format!("invalid URL `{shown}`"));
+            let help = "write `https://HOST/BUCKET`, and put credentials into the `secret`";
+            cx.report(problem.at(&url.place).help(help));
+        }
+        url.trim_end_matches('/').to_owned()
+    };
+    let secret = |name: &Spanned<String>| {
+        settings::check_name(cx, name, "a Secret", IN_FIRST_NAMESPACE);
+        input::given(name).then(|| name.value.clone())
+    };
+
+    let of_folder = Store::Folder {
+        path: input::given_or(folder, "backups").into(),
+    };
+    let of_s3 = Store::S3 {
+        url: url(&s3.url),
+        region: input::given_or(&s3.region, "us-east-1").to_owned(),
+        secret: secret(&s3.secret),
+    };
+    let of_azure = Store::Azure {
+        url: url(&azure.url),
+        secret: secret(&azure.secret),
+    };
+    let of_claim = Store::Claim {
+        name: claim.value.clone(),
+    };
+    let mut stores = vec![
+        (folder, of_folder.clone()),
+        (claim, of_claim),
+        (&s3.url, of_s3),
+        (&azure.url, of_azure),
+    ];
+    stores.retain(|it| input::given(it.0));
+    if stores.len() > 1 {
+        let problem = Problem::new(
+            Code::FK0763,
+            "`backup` names several stores, but backups go to only one",
+        );
+        let problem = problem.at_all(stores.iter().map(|it| it.0.place.clone()));
+        cx.report(problem.help("keep one of `folder`, `claim`, `s3` and `azure`"));
+    }
+    stores.pop().map_or(of_folder, |it| it.1)
+}

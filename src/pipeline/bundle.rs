@@ -1,0 +1,166 @@
+//! Turns the files into what the engine needs, for `apply` and for agents.
+
+use super::Generated;
+use crate::chaincode;
+use crate::channel::{self, Encoding, Extent, Hosts, Signable, Wanted};
+use crate::cluster::Manifests;
+use crate::crypto::Wallet;
+use crate::diag::{Problems, Severity, Stop};
+use crate::network::Beginning;
+use crate::reconcile::desired::digest;
+use crate::reconcile::{Bundle, Desired, Payload};
+use std::collections::BTreeMap;
+
+/// `wallets` are in the order of the network's orgs.
+pub(super) fn bundle(
+    generated: &Generated,
+    wallets: &[Wallet],
+    problems: &mut Problems,
+) -> Result<Bundle, Stop> {
+    let network = &generated.network;
+    let mut desired = Desired::new(network, wallets);
+    for (node, wanted) in network.nodes().zip(&mut desired.nodes) {
+        let certificate = &generated.material.public().node(node.id).tls.certificate;
+        wanted.tls_key = Some(certificate.key_fingerprint.clone());
+    }
+    let system_channel = Some(&generated.previous.system_channel);
+    let former = system_channel.filter(|it| !it.is_empty() && network.channel(it).is_none());
+    desired.former_system_channel = former.cloned();
+
+    // Other messages guess what a running channel has. A plan knows it.
+    let mut found = Problems::new();
+    let configs = configs(generated, &mut found);
+    found.retain(|it| it.severity == Severity::Error);
+    problems.append(found);
+    let payload = Payload {
+        configs: configs?,
+        beginnings: beginnings(generated, problems)?,
+        packages: packages(generated, &mut desired, problems)?,
+    };
+    Ok(Bundle { desired, payload })
+}
+
+/// The bundle of agents. It depends only on public files, so it is the same without private keys.
+pub(super) fn text(
+    generated: &Generated,
+    manifests: &Manifests,
+    problems: &mut Problems,
+) -> Result<String, Stop> {
+    let (network, public) = (&generated.network, generated.material.public());
+    let wallets = Vec::from_iter(public.orgs.iter().map(Wallet::public));
+    let mut bundle = bundle(generated, &wallets, problems)?;
+    add_checksums(generated, manifests, &mut bundle.desired);
+    for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
+        wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
+        let mut users = org.users.iter().zip(&public.org(org.id).users);
+        let admin = users.find(|it| it.0.admin).map(|it| &it.1.certificate.pem);
+        wanted.admin_certificate = admin.map(|it| digest(it)).unwrap_or_default();
+    }
+    Ok(bundle.into_text())
+}
+
+/// Adds what shows whether others have applied the manifests.
+pub(super) fn add_checksums(generated: &Generated, manifests: &Manifests, desired: &mut Desired) {
+    // Their own manifests contain the checksum of the bundle.
+    for workload in desired.workloads.iter_mut().filter(|it| !it.is_operator()) {
+        workload.settings = manifests.settings(&workload.key);
+    }
+    for (node, wanted) in generated.network.nodes().zip(&mut desired.nodes) {
+        let public = generated.material.public().node(node.id);
+        wanted.secrets = [
+            (node.secrets.msp.clone(), digest(&public.certificate.pem)),
+            (
+                node.secrets.tls.clone(),
+                digest(&public.tls.certificate.pem),
+            ),
+        ]
+        .into();
+    }
+}
+
+/// The configuration of each channel in the files.
+pub(super) fn configs(
+    generated: &Generated,
+    problems: &mut Problems,
+) -> Result<BTreeMap<String, Wanted>, Stop> {
+    let mut network = generated.network.clone();
+    network.add_anchor_peers();
+    let foreign = channel::without_foreign(&mut network, None, problems)?;
+    let encoding = Encoding {
+        network: &network,
+        public: generated.material.public(),
+        hosts: Hosts::Deployed,
+    };
+    let mut all = channel::wanted(encoding, Extent::Everything, foreign, problems)?;
+    let mut channels = network.channels.iter();
+    if let Some(index) = channels.position(|it| it.begins_with == Beginning::SystemBlock) {
+        let system = all[index].clone();
+        all.iter_mut().for_each(|it| it.inherit(&system));
+    }
+    Ok(all
+        .into_iter()
+        .map(|it| (it.channel().to_owned(), it))
+        .collect())
+}
+
+/// See [`Payload::beginnings`].
+fn beginnings(
+    generated: &Generated,
+    problems: &mut Problems,
+) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
+    let mut all = BTreeMap::new();
+    for channel in &generated.network.channels {
+        let mut blocks = generated.artifacts.blocks.iter();
+        let bytes = match blocks.find(|it| it.channel == channel.name) {
+            Some(block) => block.bytes.clone(),
+            None => {
+                let creation = channel::channel_creation(channel)?;
+                Signable::from_bytes(&creation, channel.place.clone(), problems)?.into_update()
+            }
+        };
+        all.insert(channel.name.clone(), bytes);
+    }
+    Ok(all)
+}
+
+/// Packs all chaincodes, and adds the IDs of the packages to `desired`.
+fn packages(
+    generated: &Generated,
+    desired: &mut Desired,
+    problems: &mut Problems,
+) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
+    let network = &generated.network;
+    let mut all = BTreeMap::new();
+    for chaincode in network
+        .chaincodes
+        .iter()
+        .filter(|it| it.is_installed(&network.channels))
+    {
+        for install in &chaincode.installs {
+            let public = Some(generated.material.public());
+            let Some(package) = chaincode::pack(chaincode, install, public, problems)? else {
+                continue;
+            };
+            let org = network.org(install.org);
+            let name = &desired.orgs[org.id.index()].name;
+            for peer in desired.nodes.iter_mut().filter(|it| it.org == *name) {
+                peer.packages.push(package.id.clone());
+            }
+            for defined in desired
+                .channels
+                .iter_mut()
+                .flat_map(|it| &mut it.chaincodes)
+            {
+                if defined.name == chaincode.name && defined.definition.version == chaincode.version
+                {
+                    defined
+                        .packages
+                        .insert(org.msp_id.clone(), package.id.clone());
+                }
+            }
+            all.insert(package.id, package.bytes);
+        }
+    }
+    problems.stop_on_errors()?;
+    Ok(all)
+}

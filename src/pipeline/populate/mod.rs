@@ -1,0 +1,90 @@
+//! The Jobs of `render --populate`.
+
+mod files;
+
+use super::Generated;
+use crate::chaincode;
+use crate::diag::{Problems, Stop};
+use crate::network::Beginning;
+use crate::network::populate::chaincodes::{self, Packaged};
+use crate::network::populate::channels;
+use crate::render::{self, Object, Shown, Templates, View};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use files::{all_roots, collections, of_channel, public_files};
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+
+/// The data of ConfigMaps by name: file names and their content in base64.
+type ConfigMaps = BTreeMap<String, BTreeMap<String, String>>;
+
+/// The objects that populate a network. The names of Jobs contain a hash of their content, because a
+/// Job cannot be changed: applying the same Jobs again does nothing, and changed ones run.
+pub fn populate(
+    generated: &Generated,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
+    let network = &generated.network;
+    let mut known = all_roots(generated)?;
+    known.insert(chaincodes::collections_of(network), collections(network));
+    for channel in &network.channels {
+        if channel.begins_with != Beginning::SystemBlock {
+            let files = known
+                .entry(channels::files_of(network, channel))
+                .or_default();
+            files.append(&mut of_channel(generated, channel, problems)?);
+        }
+    }
+    let packages = packages(generated, &mut known, problems)?;
+    let mut steps = channels::steps(network);
+    steps.extend(chaincodes::steps(network, &packages, problems));
+    steps.iter().for_each(|it| it.check(problems));
+    problems.stop_on_errors()?;
+
+    let files = public_files(network, &steps, &known);
+    let view = View::new(network, &generated.material, Shown::Digests);
+    let render = |mark: &str, problems: &mut Problems| {
+        let steps = Vec::from_iter(steps.iter().map(|it| it.mark(network, mark)));
+        render::scopes([view.populate(&steps, &files)], templates, problems)
+    };
+    // The second call reports the same problems.
+    let draft = render("0", &mut Problems::new()).unwrap_or_default();
+    let text = String::from_iter(draft.iter().map(Object::text));
+    render(&hex::encode(&Sha256::digest(text)[..5]), problems)
+}
+
+/// Packs all chaincodes, and adds their ConfigMaps to `known`.
+fn packages(
+    generated: &Generated,
+    known: &mut ConfigMaps,
+    problems: &mut Problems,
+) -> Result<Vec<Packaged>, Stop> {
+    let (network, public) = (&generated.network, Some(generated.material.public()));
+    let mut packages = Vec::new();
+    for chaincode in network
+        .chaincodes
+        .iter()
+        .filter(|it| it.is_installed(&network.channels))
+    {
+        for install in &chaincode.installs {
+            let Some(package) = chaincode::pack(chaincode, install, public, problems)? else {
+                continue;
+            };
+            let packaged = Packaged {
+                org: install.org,
+                chaincode: chaincode.name.clone(),
+                version: chaincode.version.clone(),
+                id: package.id.clone(),
+                file: chaincodes::file_name(&package.file(&network.org(install.org).msp_id)),
+            };
+            let data = [(
+                packaged.file.clone(),
+                BASE64_STANDARD.encode(&package.bytes),
+            )];
+            known.insert(chaincodes::files_of(network, &packaged), data.into());
+            packages.push(packaged);
+        }
+    }
+    Ok(packages)
+}

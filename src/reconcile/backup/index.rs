@@ -1,0 +1,149 @@
+//! The list of a backup's content. It is written last, so a backup without it is incomplete.
+
+use crate::diag::{Code, Problem};
+use crate::reconcile::Desired;
+use crate::reconcile::desired::digest;
+use crate::reconcile::record::Record;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A change that another fabkube would misread needs a new number.
+const FORMAT: u32 = 1;
+
+/// The content of a backup.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Index {
+    /// That of its folder, which users can rename.
+    #[serde(skip)]
+    pub name: String,
+    pub network: String,
+    /// When it began, in seconds since 1970.
+    pub created: i64,
+    /// Fingerprints of the keys of each org's CAs, by [`crate::reconcile::desired::Org::name`].
+    pub authorities: BTreeMap<String, BTreeSet<String>>,
+    /// The hash of each channel's genesis block, in hex.
+    pub blocks: BTreeMap<String, String>,
+    /// See [`super::log_users`].
+    pub log_users: BTreeMap<String, BTreeSet<String>>,
+    pub records: Vec<Record>,
+    pub volumes: Vec<Volume>,
+}
+
+/// A tar archive of one volume, in parts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Volume {
+    /// See [`crate::reconcile::desired::Workload::owner`].
+    pub owner: String,
+    /// Of its claim template: `data` or `couchdb`.
+    pub name: String,
+    /// The folder of its parts, below that of the backup.
+    pub folder: String,
+    pub parts: Vec<Part>,
+}
+
+/// A gzip file. All parts of a volume together are one, too.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Part {
+    /// In bytes, before compression.
+    pub size: u64,
+    /// Of the file, in hex.
+    pub sha256: String,
+}
+
+/// The file.
+#[derive(Serialize, Deserialize)]
+struct File {
+    format: u32,
+    /// Of `index`.
+    checksum: String,
+    index: serde_json::Value,
+}
+
+impl Volume {
+    /// In bytes, before compression.
+    pub fn size(&self) -> u64 {
+        self.parts
+            .iter()
+            .fold(0, |sum, it| it.size.saturating_add(sum))
+    }
+}
+
+impl Index {
+    /// A backup without volumes and records.
+    pub fn new(name: &str, desired: &Desired, created: i64) -> Self {
+        let orgs = desired.orgs.iter().filter(|it| desired.manages(&it.name));
+        let blocks = desired
+            .channels
+            .iter()
+            .filter_map(|it| Some((it.name.clone(), hex::encode(&it.genesis.as_ref()?.hash))));
+        Self {
+            name: name.to_owned(),
+            network: desired.name.clone(),
+            created,
+            authorities: orgs
+                .map(|it| (it.name.clone(), it.authorities.clone()))
+                .collect(),
+            blocks: blocks.collect(),
+            ..Self::default()
+        }
+    }
+
+    /// JSON, with a checksum.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let index = serde_json::json!(self);
+        let file = File {
+            format: FORMAT,
+            checksum: digest(index.to_string().as_bytes()),
+            index,
+        };
+        serde_json::to_vec(&file).unwrap_or_default()
+    }
+
+    /// Reads the result of [`Self::to_bytes`]. Fails if it is damaged, or has another format.
+    pub fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
+        let named = |index| Self {
+            name: name.to_owned(),
+            ..index
+        };
+        let file = serde_json::from_slice::<File>(bytes).ok();
+        let file = file.filter(|it| it.checksum == digest(it.index.to_string().as_bytes()));
+        let reason = match file.map(|it| (it.format, serde_json::from_value(it.index))) {
+            Some((FORMAT, Ok(index))) => return Ok(named(index)),
+            Some((FORMAT, Err(_))) | None => "has a damaged index",
+            Some(_) => "is from another version of fabkube",
+        };
+        Err(named(Self::default()).unusable(reason))
+    }
+
+    /// The problem with a backup; `reason` continues the sentence.
+    pub fn unusable(&self, reason: &str) -> Problem {
+        let message = format!("the backup `{}` {reason}", self.name);
+        Problem::new(Code::FK0767, message)
+            .help("nothing was changed; `fabkube backup list` shows other backups")
+    }
+
+    /// Refuses a backup whose ledgers the project's nodes could not use.
+    pub fn check_network(&self, desired: &Desired) -> Result<(), Problem> {
+        let shared = desired
+            .orgs
+            .iter()
+            .filter_map(|it| Some((it, self.authorities.get(&it.name)?)));
+        let shared =
+            Vec::from_iter(shared.map(|(org, saved)| !saved.is_disjoint(&org.authorities)));
+        if shared.is_empty() || shared.contains(&false) {
+            return Err(self.unusable("is from another network, whose CAs have other keys"));
+        }
+        let own = Self::new("", desired, 0).blocks;
+        match self
+            .blocks
+            .iter()
+            .find(|(name, it)| own.get(*name).is_some_and(|own| own != *it))
+        {
+            Some((name, _)) => Err(self.unusable(&format!(
+                "has another genesis block of `{name}` than your `channel-artifacts`"
+            ))),
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,285 @@
+//! Decides what a backup contains, and what a restore does with it.
+//!
+//! All orderers have the same data, so only one is saved. It is saved after the peers, so that no
+//! peer has a block that it lacks. A restore starts every orderer with its data. Raft logs from
+//! different times could not be combined: one would have entries as committed that the others decide
+//! again.
+
+mod index;
+#[cfg(test)]
+mod tests;
+
+pub use index::{Index, Part, Volume};
+
+use super::desired::{Channel, Node, Workload};
+use super::observed::{PodState, Runnable};
+use super::{Desired, Observed};
+use crate::diag::{Code, Problem, first};
+use crate::network::{Beginning, Role, names};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The owner of the one volume that all orderers get.
+const ORDERERS: &str = "orderers";
+
+/// The height of each channel, by its name.
+pub type Heights = BTreeMap<String, u64>;
+
+impl Workload {
+    fn is_orderer(&self) -> bool {
+        self.component == Role::Orderer.as_str()
+    }
+
+    /// Whether it is Kafka or ZooKeeper.
+    fn is_broker(&self) -> bool {
+        self.org.is_empty()
+    }
+
+    /// Identifies the volumes of one of its pods in a backup, independently of its namespace.
+    pub fn owner(&self, ordinal: usize) -> String {
+        match self.is_orderer() {
+            true => ORDERERS.to_owned(),
+            false => format!("{}/{}-{ordinal}", self.org, self.key),
+        }
+    }
+}
+
+impl Desired {
+    /// The StatefulSets that this run may stop.
+    pub fn stateful_sets(&self) -> impl Iterator<Item = &Workload> {
+        let all = self.workloads.iter().filter(|it| it.stateful_pods > 0);
+        all.filter(|it| self.manages(&it.org))
+    }
+
+    fn orderers(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|it| it.role == Role::Orderer)
+    }
+
+    /// Whether the files make an orderer a consenter. Solo and Kafka have none, and channels that a
+    /// transaction has created usually inherit theirs.
+    fn is_consenter(&self, orderer: &Node, channel: &Channel) -> bool {
+        let system = self
+            .channels
+            .iter()
+            .find(|it| it.beginning == Beginning::SystemBlock);
+        let channel = system
+            .filter(|_| channel.consenters.is_empty())
+            .unwrap_or(channel);
+        channel.consenters.is_empty() || channel.consenters.contains(&orderer.key)
+    }
+}
+
+/// One orderer's data works for all only if all have the same channels.
+pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
+    let all = Vec::from_iter(desired.orderers());
+    let managed = all.iter().filter(|it| desired.manages(&it.org)).count();
+    let message = match all.iter().find(|it| it.channels != all[0].channels) {
+        _ if managed == 0 => return Ok(()),
+        _ if desired.scope.orgs.is_some() => {
+            "orderers can only be saved and restored with the whole network".to_owned()
+        }
+        Some(other) => format!(
+            "all orderers would get the same data, but `{}` and `{}` have different channels",
+            all[0].key, other.key
+        ),
+        None if candidates(desired).next().is_none() => {
+            "no orderer is a consenter of every channel".to_owned()
+        }
+        None => return Ok(()),
+    };
+    let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from the orderers";
+    Err(Problem::new(Code::FK0764, message).help(help))
+}
+
+/// The orderers that are consenters of all their channels.
+fn candidates(desired: &Desired) -> impl Iterator<Item = &Node> {
+    desired.orderers().filter(|orderer| {
+        let mut own = desired
+            .channels
+            .iter()
+            .filter(|it| orderer.channels.contains(&it.name));
+        desired.manages(&orderer.org) && own.all(|it| desired.is_consenter(orderer, it))
+    })
+}
+
+/// Peers and Fabric CAs, which are saved first and one at a time.
+pub fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
+    desired
+        .stateful_sets()
+        .filter(|it| !it.is_orderer() && !it.is_broker())
+}
+
+/// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages that
+/// the orderer has read.
+pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
+    desired
+        .stateful_sets()
+        .filter(|it| it.is_broker())
+        .collect()
+}
+
+/// The highest ledger of each channel.
+pub fn heights(observed: &Observed) -> Heights {
+    let channels = observed.channels.iter();
+    channels
+        .map(|(name, it)| (name.clone(), it.height))
+        .collect()
+}
+
+/// The orderer to save: it has these heights, and if possible leads no channel. `Ok(None)` if none is
+/// saved, and the reason if it has to wait.
+pub fn saved_orderer<'a>(
+    desired: &'a Desired,
+    observed: &Observed,
+    goal: &Heights,
+) -> Result<Option<&'a Workload>, String> {
+    if candidates(desired).next().is_none() {
+        return Ok(None);
+    }
+    let ledgers = |node: &'a Node| {
+        node.channels
+            .iter()
+            .map(move |it| (it, observed.ledger(node, it)))
+    };
+    let complete = candidates(desired).filter(|node| {
+        ledgers(node).all(|(name, it)| {
+            it.is_some_and(|it| !it.is_passive && Some(&it.height) >= goal.get(name))
+        })
+    });
+    let best = complete.min_by_key(|node| {
+        ledgers(node).any(|it| it.1.is_some_and(|it| it.is_leader == Some(true)))
+    });
+    let best = best.ok_or("no orderer is known to have all blocks")?;
+    Ok(desired.workloads.iter().find(|it| it.key == best.key))
+}
+
+/// Why no pod may stop now: another one is not ready, or has not caught up with `before`.
+pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -> Option<String> {
+    for set in desired.stateful_sets() {
+        let pods = observed
+            .workloads
+            .get(&set.key)
+            .into_iter()
+            .flat_map(|it| &it.pods);
+        if pods.filter(|it| it.state == PodState::Ready).count() < set.stateful_pods {
+            return Some(format!("{}: the pod is not ready", set.key));
+        }
+    }
+    for node in desired.nodes.iter().filter(|it| desired.manages(&it.org)) {
+        for channel in &node.channels {
+            let Some(old) = before.ledger(node, channel) else {
+                continue;
+            };
+            let is_back = observed.ledger(node, channel).is_some_and(|new| {
+                let runs = |name| new.chaincodes.get(name) == Some(&Ok(Runnable::Yes));
+                new.height >= old.height
+                    && (new.has_leader != Some(false) || old.has_leader == Some(false))
+                    && old
+                        .chaincodes
+                        .iter()
+                        .all(|(name, it)| *it != Ok(Runnable::Yes) || runs(name))
+            });
+            if !is_back {
+                return Some(format!("{}: does not serve `{channel}` yet", node.key));
+            }
+        }
+    }
+    None
+}
+
+/// The orderers that may use the Raft log of each channel, by their names. The logs of BFT belong to
+/// one node, which tolerates their loss.
+pub fn log_users(desired: &Desired, observed: &Observed) -> BTreeMap<String, BTreeSet<String>> {
+    let users = |channel: &Channel| {
+        let found = observed.channels.get(&channel.name);
+        let running = found.and_then(|it| it.config.as_ref()?.as_ref().ok());
+        let users = desired
+            .orderers()
+            .filter(|node| match (running, &node.tls_key) {
+                (Some(running), Some(key)) => running.is_raft() && running.consenters.contains(key),
+                _ => !channel.is_bft && desired.is_consenter(node, channel),
+            });
+        users.map(|it| it.key.name.clone()).collect()
+    };
+    desired
+        .channels
+        .iter()
+        .map(|it| (it.name.clone(), users(it)))
+        .collect()
+}
+
+/// A StatefulSet whose volumes a restore replaces.
+#[derive(Debug)]
+pub struct Target<'a> {
+    pub set: &'a Workload,
+    /// The channels whose consensus logs it must not get.
+    pub without_logs: Vec<&'a str>,
+}
+
+/// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup lacks
+/// start empty, because they would be ahead.
+pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<'a>>, Problem> {
+    index.check_network(desired)?;
+    let is_saved = |set: &Workload| index.volumes.iter().any(|it| it.owner == set.owner(0));
+    let goes_back = desired
+        .stateful_sets()
+        .any(|it| it.is_orderer() && is_saved(it));
+    if goes_back {
+        check_orderers(desired)?;
+    }
+    if let Some(channel) = desired
+        .channels
+        .iter()
+        .find(|it| goes_back && it.has_other_consenters)
+    {
+        let message = format!(
+            "the orderers of others in `{}` would not be restored",
+            channel.name
+        );
+        let help = "restore only the peers of one organization: `--org ORG`; for an orderer that has lost its volume, run `fabkube apply`";
+        return Err(Problem::new(Code::FK0764, message)
+            .at(&channel.place)
+            .help(help));
+    }
+
+    let sets = desired
+        .stateful_sets()
+        .filter(|it| is_saved(it) || goes_back && it.component != names::CA);
+    let targets = Vec::from_iter(sets.map(|set| {
+        let logs = index
+            .log_users
+            .iter()
+            .filter(|it| set.is_orderer() && !it.1.contains(&set.key.name));
+        Target {
+            set,
+            without_logs: logs.map(|it| &**it.0).collect(),
+        }
+    }));
+    match targets.is_empty() {
+        true => Err(index.unusable("has none of these nodes")),
+        false => Ok(targets),
+    }
+}
+
+/// A node that the files lack would keep the blocks that all others forget.
+pub fn check_other_nodes(
+    desired: &Desired,
+    observed: &Observed,
+    targets: &[Target<'_>],
+) -> Result<(), Problem> {
+    let others = Vec::from_iter(observed.removed_nodes(desired));
+    if others.is_empty() || !goes_back(targets) {
+        return Ok(());
+    }
+    let message = format!(
+        "{} would keep newer blocks, because your files lack them",
+        first(5, others.iter())
+    );
+    let help =
+        "use the files of the running network, or first remove these nodes with `fabkube apply`";
+    Err(Problem::new(Code::FK0764, message).help(help))
+}
+
+/// Whether a restore replaces the ledgers of orderers.
+pub fn goes_back(targets: &[Target<'_>]) -> bool {
+    targets.iter().any(|it| it.set.is_orderer())
+}

@@ -1,0 +1,113 @@
+use super::*;
+use crate::reconcile::plan::tests::Case;
+
+/// A running network, and a backup of all its nodes.
+fn saved() -> (Case, Index) {
+    let mut case = Case::running();
+    case.desired.workloads.truncate(case.desired.nodes.len());
+    for (set, node) in case.desired.workloads.iter_mut().zip(&case.desired.nodes) {
+        (set.stateful_pods, set.component) = (1, node.role.as_str().into());
+    }
+
+    let mut index = Index::new("monday", &case.desired, 0);
+    index.log_users = log_users(&case.desired, &case.observed);
+    let owners = BTreeSet::from_iter(case.desired.workloads.iter().map(|it| it.owner(0)));
+    index.volumes.extend(owners.into_iter().map(|owner| Volume {
+        owner,
+        ..Volume::default()
+    }));
+    (case, index)
+}
+
+fn orderer(case: &Case) -> Result<&str, String> {
+    let found = saved_orderer(&case.desired, &case.observed, &heights(&case.observed))?;
+    Ok(&found.unwrap().key.name)
+}
+
+#[test]
+fn the_saved_orderer_has_all_blocks_and_rather_does_not_lead() {
+    let (mut case, _) = saved();
+    assert_eq!(orderer(&case), Ok("o1"));
+    case.ledger("o1").height -= 1;
+    case.ledger("o2").height -= 1;
+    assert_eq!(orderer(&case), Ok("o0"));
+    case.ledger("o0").height -= 1;
+    assert!(orderer(&case).is_err());
+}
+
+#[test]
+fn the_next_node_stops_when_the_last_one_is_back() {
+    let (mut case, _) = saved();
+    let before = case.observed.clone();
+    assert_eq!(wait_to_stop(&case.desired, &case.observed, &before), None);
+    case.ledger("a0")
+        .chaincodes
+        .insert("cc".into(), Ok(Runnable::NoEndorsers));
+    assert!(wait_to_stop(&case.desired, &case.observed, &before).is_some());
+}
+
+#[test]
+fn a_peer_that_the_backup_lacks_goes_back_with_the_orderers() {
+    let (mut case, mut index) = saved();
+    index.volumes.retain(|it| it.owner != "a/a1-0");
+    assert_eq!(targets(&case.desired, &index).unwrap().len(), 7);
+
+    index.authorities.insert("a".into(), ["ca".into()].into());
+    case.desired.scope.orgs = Some(["a".into()].into());
+    assert_eq!(targets(&case.desired, &index).unwrap().len(), 1);
+}
+
+#[test]
+fn a_later_orderer_gets_no_raft_log() {
+    let (case, mut index) = saved();
+    index.log_users.get_mut("one").unwrap().remove("o2");
+    let targets = targets(&case.desired, &index).unwrap();
+    let without = targets.iter().filter(|it| !it.without_logs.is_empty());
+    assert_eq!(Vec::from_iter(without.map(|it| &it.set.key.name)), ["o2"]);
+}
+
+#[test]
+fn orderers_do_not_go_back_without_those_of_other_companies() {
+    let (mut case, index) = saved();
+    case.desired.channels[0].has_other_consenters = true;
+    assert_eq!(
+        targets(&case.desired, &index).unwrap_err().code,
+        Code::FK0764
+    );
+}
+
+#[test]
+fn a_backup_of_another_network_is_refused() {
+    let (case, index) = saved();
+    let (mut keys, mut blocks) = (index.clone(), index);
+    keys.authorities
+        .values_mut()
+        .for_each(|it| *it = ["other".into()].into());
+    blocks.blocks.insert("one".into(), "00".into());
+    for index in [keys, blocks] {
+        assert_eq!(
+            targets(&case.desired, &index).unwrap_err().code,
+            Code::FK0767
+        );
+    }
+}
+
+#[test]
+fn a_changed_or_truncated_index_is_refused() {
+    let (_, index) = saved();
+    let text = String::from_utf8(index.to_bytes()).unwrap();
+    assert_eq!(Index::from_bytes("monday", text.as_bytes()), Ok(index));
+    for damaged in [&text.replace("a1-0", "a2-0"), &text[..text.len() - 1]] {
+        assert!(Index::from_bytes("monday", damaged.as_bytes()).is_err());
+    }
+}
+
+#[test]
+fn no_node_keeps_blocks_that_the_orderers_forget() {
+    let (mut case, index) = saved();
+    let removed = case.desired.nodes.pop().unwrap();
+    let found = case.observed.workloads.get_mut(&removed.key).unwrap();
+    (found.is_node, found.network) = (true, case.desired.name.clone());
+    let targets = targets(&case.desired, &index).unwrap();
+    assert!(check_other_nodes(&case.desired, &case.observed, &targets).is_err());
+}

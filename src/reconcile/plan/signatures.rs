@@ -1,0 +1,148 @@
+//! Who signs an update. Agents in several namespaces publish their signatures, and the one that
+//! completes them submits the update.
+
+use super::config::Difference;
+use super::{Planner, View, joins};
+use crate::channel::{Edit, Part, SettingKey};
+use crate::network::{PrincipalRole, Rule};
+use crate::reconcile::action::{Action, Delivery, Effect, Step, Wait};
+use crate::reconcile::desired::Node;
+use crate::reconcile::record::{Origin, Signature};
+use std::collections::BTreeSet;
+
+/// Whether the administrators of some MSPs satisfy a rule.
+fn is_met(rule: &Rule, signs: impl Fn(&String) -> bool) -> bool {
+    rule.holds(&|it| {
+        matches!(it.role, PrincipalRole::Admin | PrincipalRole::Member) && signs(&it.msp_id)
+    })
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn can_sign(&self, rule: &Rule) -> bool {
+        is_met(rule, |it| self.desired.signers.contains(it))
+    }
+
+    /// An update with the signatures that its `guards` need.
+    pub(super) fn signed(
+        &self,
+        view: &View<'a>,
+        edit: Edit,
+        guards: impl Iterator<Item = &'a Rule>,
+    ) -> Step {
+        let guards = Vec::from_iter(guards);
+        let is_own = |it: &str| self.desired.signers.contains(it);
+        let published = self.published(view).filter(|it| it.edit == edit);
+        let published = BTreeSet::from_iter(published.map(|it| &*it.msp_id));
+        let lacking = guards.iter().copied();
+        let lacking =
+            lacking.filter(|rule| !is_met(rule, |it| is_own(it) || published.contains(&**it)));
+        let lacking = Vec::from_iter(lacking);
+
+        let members = view.comparison.map(joins::members).unwrap_or_default();
+        let named = BTreeSet::from_iter(guards.iter().flat_map(|it| it.msp_ids()));
+        let signers = named
+            .into_iter()
+            .filter(|it| is_own(it) && members.contains(it));
+        let signers = Vec::from_iter(signers.map(str::to_owned));
+
+        let is_partner = |id: &String| self.desired.partners().any(|it| it.msp_id == *id);
+        let asks_partners = !lacking.is_empty()
+            && lacking
+                .iter()
+                .all(|rule| is_met(rule, |it| is_own(it) || is_partner(it)))
+            && signers.iter().any(|it| !published.contains(&**it));
+        let action = Action::Update {
+            channel: view.name().to_owned(),
+            sequence: view.sequence(),
+            edit,
+            source: view.source.map(|it| it.key.clone()).unwrap_or_default(),
+            delivery: if asks_partners {
+                Delivery::Publish
+            } else {
+                Delivery::Submit
+            },
+        };
+
+        let others = BTreeSet::from_iter(lacking.iter().flat_map(|it| it.msp_ids()));
+        let others = others
+            .into_iter()
+            .filter(|it| !is_own(it) && !published.contains(it));
+        Step {
+            signers,
+            others: others.map(str::to_owned).collect(),
+            wait: (!lacking.is_empty() && !asks_partners).then_some(Wait::Others),
+            ..Step::new(action, Effect::Change, "update channel", &view.name())
+        }
+    }
+
+    /// The signatures that fit these files and the running configuration.
+    fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a Signature> {
+        let desired = self.desired;
+        let all = self.observed.inventory.signatures.iter();
+        all.filter(move |it| {
+            desired.scope.agent.is_some()
+                && (&*it.channel, it.sequence) == (view.name(), view.sequence())
+                && it.checksum == desired.checksum
+        })
+    }
+
+    /// The orderer of a partner that a setting makes a consenter.
+    pub(super) fn partner_consenter(&self, view: &View<'a>, key: &SettingKey) -> Option<&'a Node> {
+        let Part::Consenter(key) = &key.part else {
+            return None;
+        };
+        view.orderers.iter().copied().find(|it| {
+            it.tls_key.as_ref() == Some(key) && self.desired.is_partner(&it.key.namespace)
+        })
+    }
+
+    /// Signs an update that a partner asks for. Only the partner knows when its nodes are ready for
+    /// it, so this agent does not submit it.
+    pub(super) fn cosign(&mut self, view: &View<'a>, differences: &[Difference<'a>]) {
+        let is_own = |it: &Signature| self.desired.signers.contains(&it.msp_id);
+        let step = self.published(view).find_map(|request| {
+            if self
+                .published(view)
+                .any(|it| it.edit == request.edit && is_own(it))
+            {
+                return None;
+            }
+            let guards = self.check_request(view, request, differences)?;
+            let mut step = self.signed(view, request.edit.clone(), guards.into_iter());
+            if let Action::Update { delivery, .. } = &mut step.action {
+                *delivery = Delivery::Publish;
+            }
+            let step = step.because(format!("{} has signed it", request.msp_id));
+            (step.wait.is_none() && !step.signers.is_empty()).then_some(step)
+        });
+        self.plan.steps.extend(step);
+    }
+
+    /// The guards of a requested update, if it leads to the files. A partner may also remove its own
+    /// consenter, which is how it replaces one that has lost its ledger.
+    fn check_request(
+        &self,
+        view: &View<'a>,
+        request: &Signature,
+        differences: &[Difference<'a>],
+    ) -> Option<Vec<&'a Rule>> {
+        match &request.edit {
+            Edit::Settings(keys) => {
+                let is_due = |it: &&Difference<'a>| it.origin != Origin::Channel;
+                let find = |key| differences.iter().filter(is_due).find(|it| it.key == key);
+                let all: Vec<_> = keys.iter().map(find).collect::<Option<_>>()?;
+                let is_early = self.wait_for_restarts(view, &all).is_some();
+                (!is_early).then(|| all.iter().map(|it| it.guard).collect())
+            }
+            Edit::RemoveConsenter(key) => {
+                let key = SettingKey::new(&["Orderer"], Part::Consenter(key.clone()));
+                let owner = &self.partner_consenter(view, &key)?.key.namespace;
+                let mut orgs = self.desired.partners();
+                orgs.find(|it| it.msp_id == request.msp_id && it.secret.namespace == *owner)?;
+                Some(vec![&view.comparison?.running.get(&key)?.guard])
+            }
+            // Each agent with orderers has this step itself.
+            Edit::State(_) => None,
+        }
+    }
+}

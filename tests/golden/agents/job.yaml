@@ -1,0 +1,289 @@
+# Source: agent/serviceaccount.yaml.j2
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: contracts-flow
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: contracts
+automountServiceAccountToken: false
+---
+# Source: agent/role.yaml.j2
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: contracts-flow
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: contracts
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    verbs:
+      - get
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+      - persistentvolumeclaims
+      - events
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - pods/log
+    verbs:
+      - get
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets
+      - deployments
+    verbs:
+      - list
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - fabkube
+    verbs:
+      - get
+      - update
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - orderer-msp
+      - org1-msp
+      - org2-msp
+      - orderer-orderer0-msp
+      - orderer-orderer0-tls
+      - org1-peer0-msp
+      - org1-peer0-tls
+      - org1-peer1-msp
+      - org1-peer1-tls
+      - org2-peer0-msp
+      - org2-peer0-tls
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    resourceNames:
+      - orderer-orderer0-0
+      - org1-peer0-0
+      - org1-peer1-0
+      - org2-peer0-0
+    verbs:
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - contracts-record-6c1a493db1
+      - contracts-record-6c1a493db1-signatures
+    verbs:
+      - create
+      - patch
+  - apiGroups:
+      - argoproj.io
+    resources:
+      - workflowtaskresults
+    verbs:
+      - create
+      - patch
+---
+# Source: agent/role.yaml.j2
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: contracts-flow
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: contracts
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: contracts-flow
+subjects:
+  - kind: ServiceAccount
+    name: contracts-flow
+    namespace: fabric
+---
+# Source: agent/job.yaml.j2
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: contracts-channels-1
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: flow
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: contracts
+spec:
+  backoffLimit: 3
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+      - action: FailJob
+        onExitCodes:
+          operator: In
+          values:
+            - 1
+            - 2
+            - 3
+  ttlSecondsAfterFinished: 86400
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: flow
+        app.kubernetes.io/instance: contracts
+        app.kubernetes.io/managed-by: fabkube
+        app.kubernetes.io/name: fabric-flow
+        app.kubernetes.io/part-of: contracts
+    spec:
+      restartPolicy: Never
+      serviceAccountName: contracts-flow
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 7051
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 7051
+        runAsNonRoot: true
+        runAsUser: 7051
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: fabkube
+          image: docker.io/fabkube:dev
+          imagePullPolicy: IfNotPresent
+          command:
+            - fabkube
+            - agent
+          args:
+            - --bundle=fabric/contracts-flow
+            - --checksum=CHECKSUM
+            - flow
+            - --timeout=600s
+            - --no-chaincodes
+          resources:
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - name: msp-1
+              mountPath: /etc/fabkube/Admin@example.com/msp
+              readOnly: true
+            - name: tls-1
+              mountPath: /etc/fabkube/Admin@example.com/tls
+              readOnly: true
+            - name: msp-2
+              mountPath: /etc/fabkube/Admin@org1.example.com/msp
+              readOnly: true
+            - name: tls-2
+              mountPath: /etc/fabkube/Admin@org1.example.com/tls
+              readOnly: true
+            - name: msp-3
+              mountPath: /etc/fabkube/Admin@org2.example.com/msp
+              readOnly: true
+            - name: tls-3
+              mountPath: /etc/fabkube/Admin@org2.example.com/tls
+              readOnly: true
+      volumes:
+        - name: msp-1
+          secret:
+            secretName: orderer-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-1
+          secret:
+            secretName: orderer-admin-tls
+            defaultMode: 288
+        - name: msp-2
+          secret:
+            secretName: org1-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.org1.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.org1.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@org1.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-2
+          secret:
+            secretName: org1-admin-tls
+            defaultMode: 288
+        - name: msp-3
+          secret:
+            secretName: org2-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.org2.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.org2.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@org2.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-3
+          secret:
+            secretName: org2-admin-tls
+            defaultMode: 288

@@ -1,0 +1,327 @@
+//! The manifests of pods that run fabkube: the operator, flows and scheduled backups. `tests/cluster` runs them.
+
+use crate::cluster::Cluster;
+use crate::properties::restricted::violations;
+use crate::support::{OWN_IMAGE, Project, compare_with_file, root};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+const OPERATOR: &[&str] = &["render", "--set", "operator.enabled=true"];
+const BACKUP: &[&str] = &[
+    "render",
+    "--set",
+    "backup.schedule=@daily,backup.claim=backups",
+];
+
+fn stream(project: &Project, command: &[&str], options: &[&str]) -> String {
+    project
+        .run(&[command, options, OWN_IMAGE].concat())
+        .ok()
+        .stdout
+}
+
+fn printed(project: &Project, command: &[&str], options: &[&str]) -> Cluster {
+    Cluster::read(&stream(project, command, options))
+}
+
+fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap()
+}
+
+/// The ConfigMaps with the parts of a bundle.
+fn parts(cluster: &Cluster) -> Vec<&Value> {
+    let all = cluster.of_kind("ConfigMap");
+    all.filter(|it| it["data"]["files.json"].is_string())
+        .collect()
+}
+
+fn bundle(cluster: &Cluster) -> String {
+    let parts = parts(cluster).into_iter();
+    parts
+        .map(|it| it["data"]["files.json"].as_str().unwrap())
+        .collect()
+}
+
+fn checksum(cluster: &Cluster) -> &str {
+    parts(cluster)[0]["metadata"]["annotations"]["checksum/files"]
+        .as_str()
+        .unwrap()
+}
+
+/// `schemas` checks the fields of the golden files.
+#[test]
+fn manifests_match_their_golden_files_and_pods_are_restricted() {
+    let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.enabled=true,networkPolicies.enabled=true";
+    let (job, pod) = (["flow", "channels", "--run", "1"], "/spec/template/spec");
+    let workflow = [
+        "flow",
+        "chaincodes",
+        "--chaincode",
+        "audit",
+        "--run",
+        "1",
+        "--engine",
+        "argo",
+    ];
+    for (golden, sample, command, path) in [
+        (
+            "operator",
+            "namespaces",
+            &*[OPERATOR, &["--set", monitoring]].concat(),
+            pod,
+        ),
+        (
+            "backup",
+            "namespaces",
+            BACKUP,
+            "/spec/jobTemplate/spec/template/spec",
+        ),
+        ("job", "chaincode", &job, pod),
+        ("workflow", "chaincode", &workflow, "/spec/templates/0"),
+    ] {
+        let stream = stream(&Project::other_sample_with_stores(sample), command, &[]);
+        let is_own = |text: &&str| {
+            let object: Value = serde_yaml::from_str(text).unwrap();
+            let component = object["metadata"]["labels"]["app.kubernetes.io/component"].as_str();
+            matches!(component, Some("operator" | "backup" | "flow"))
+                && object["kind"] != "ConfigMap"
+        };
+        let own = Vec::from_iter(stream.split("---\n").filter(is_own)).join("---\n");
+        // It changes with each manifest of the network.
+        let own = own.replace(checksum(&Cluster::read(&stream)), "CHECKSUM");
+        compare_with_file(
+            &root().join(format!("tests/golden/agents/{golden}.yaml")),
+            &own,
+        );
+
+        let objects = Cluster::read(&own).objects;
+        let (object, pod) = objects
+            .iter()
+            .find_map(|it| Some((it, it.pointer(path)?)))
+            .unwrap();
+        let mut pod = pod.clone();
+        if object["kind"] == "Workflow" {
+            pod["containers"] = json!([pod["container"]]);
+            pod["securityContext"] = object["spec"]["securityContext"].clone();
+            assert!(
+                !object.to_string().contains("{{"),
+                "Argo would read a parameter"
+            );
+        }
+        assert!(pod["containers"][0].is_object(), "{golden}");
+        assert_eq!(violations(&pod, "restricted"), [""; 0], "{golden}");
+    }
+}
+
+#[test]
+fn the_bundle_neither_contains_nor_needs_private_keys() {
+    let project = Project::other_sample_with_stores("chaincode");
+    let cluster = printed(&project, OPERATOR, &[]);
+    let text = bundle(&cluster);
+    assert!(text.contains("CERTIFICATE") && !text.contains("PRIVATE KEY"));
+
+    for (path, bytes) in project.tree("crypto-config") {
+        let key = String::from_utf8(bytes).unwrap();
+        if key.contains("PRIVATE KEY") {
+            assert!(
+                !text.contains(key.lines().nth(2).unwrap()),
+                "{}",
+                path.display()
+            );
+            project.remove(&format!("crypto-config/{}", path.display()));
+        }
+    }
+    let redacted = printed(&project, OPERATOR, &["--frozen", "--secrets", "redact"]);
+    assert!(parts(&redacted) == parts(&cluster));
+}
+
+/// Otherwise, the operator would not restart, and `kubectl rollout status` would not wait.
+#[test]
+fn the_checksum_changes_with_the_settings_of_nodes() {
+    let project = Project::sample_with_stores();
+    let [first, same, other] = ["1Gi", "1Gi", "2Gi"].map(|memory| {
+        let set = format!("peer.resources.limits.memory={memory}");
+        let cluster = printed(&project, OPERATOR, &["--set", &set]);
+        let operator = cluster.of_kind("Deployment").next().unwrap();
+        assert!(
+            operator["spec"]["template"]
+                .to_string()
+                .contains(checksum(&cluster))
+        );
+        checksum(&cluster).to_owned()
+    });
+    assert!(first == same && first != other, "{first} {same} {other}");
+}
+
+#[test]
+fn an_operator_gets_only_the_keys_of_its_namespace_and_none_of_fabric_cas() {
+    let project = Project::other_sample_with_stores("namespaces");
+    let cluster = printed(&project, OPERATOR, &["--set", "ca.enabled=true"]);
+    let is_of_ca = |it: &&Value| it["metadata"]["labels"]["app.kubernetes.io/component"] == "ca";
+    let of_cas = Vec::from_iter(cluster.of_kind("Secret").filter(is_of_ca).map(name));
+    assert!(of_cas.len() >= 2, "{of_cas:?}");
+
+    let rules = cluster
+        .of_kind("Role")
+        .flat_map(|it| it["rules"].as_array().unwrap());
+    let rules = Vec::from_iter(rules.filter(|it| it["resources"].to_string().contains("secrets")));
+    assert_eq!(rules.len(), 2);
+    for rule in rules {
+        // Without names, a rule is for all Secrets.
+        let names = rule["resourceNames"].as_array().unwrap();
+        assert!(
+            !names.is_empty() && rule["verbs"] == json!(["get"]),
+            "{rule}"
+        );
+        assert!(
+            names
+                .iter()
+                .all(|it| !of_cas.contains(&it.as_str().unwrap())),
+            "{rule}"
+        );
+    }
+
+    for (namespace, org) in [("ord", "orderer"), ("org1", "org1")] {
+        let operator = cluster
+            .find_in(namespace, "Deployment", "apart-operator")
+            .unwrap();
+        let volumes = operator["spec"]["template"]["spec"]["volumes"]
+            .as_array()
+            .unwrap();
+        let mounted = Vec::from_iter(
+            volumes
+                .iter()
+                .map(|it| it["secret"]["secretName"].as_str().unwrap()),
+        );
+        assert_eq!(
+            mounted,
+            [format!("{org}-admin-msp"), format!("{org}-admin-tls")]
+        );
+        assert!(
+            mounted
+                .iter()
+                .all(|it| cluster.find(operator, "Secret", it).is_some())
+        );
+    }
+}
+
+#[test]
+fn administrators_keys_are_rendered_only_where_they_are_needed() {
+    let project = Project::sample_with_stores();
+    let admins = |command: &[&str]| -> BTreeSet<String> {
+        let cluster = printed(&project, command, &[]);
+        let names = cluster.of_kind("Secret").map(name);
+        names
+            .filter(|it| it.contains("-admin-"))
+            .map(String::from)
+            .collect()
+    };
+    assert_eq!(admins(&["render"]), BTreeSet::new());
+    assert_eq!(admins(BACKUP), BTreeSet::new());
+
+    let all =
+        ["orderer", "org1", "org2"].map(|org| ["msp", "tls"].map(|it| format!("{org}-admin-{it}")));
+    for command in [
+        &["render", "--populate"][..],
+        &["render", "--set", "cli.enabled=true"],
+        &["render", "--set", "administrators.secrets=true"],
+        &["flow", "channels"],
+        OPERATOR,
+    ] {
+        assert_eq!(
+            admins(command),
+            BTreeSet::from_iter(all.concat()),
+            "{command:?}"
+        );
+    }
+}
+
+#[test]
+fn the_operator_replaces_the_jobs_of_populate() {
+    let cluster = printed(&Project::sample_with_stores(), OPERATOR, &["--populate"]);
+    assert_eq!(
+        ["Job", "Deployment"].map(|it| cluster.of_kind(it).count()),
+        [0, 1]
+    );
+}
+
+/// `kubectl apply` copies an object into an annotation, which can have 256 KiB.
+#[test]
+fn a_large_bundle_is_split() {
+    let cluster = printed(&large_network(), OPERATOR, &["--secrets", "omit"]);
+    let parts = parts(&cluster);
+    assert!(parts.len() > 2, "{}", parts.len());
+    for part in parts {
+        assert!(part.to_string().len() < 256 * 1024, "{}", name(part));
+    }
+    let whole: Value = serde_json::from_str(&bundle(&cluster)).unwrap();
+    assert!(whole.to_string().contains("org20-peer2"));
+}
+
+/// 20 orgs in 10 channels.
+pub fn large_network() -> Project {
+    let (orgs, channels) = (20, 10);
+    let project = Project::empty();
+    let list =
+        |one: &dyn Fn(usize) -> String, count: usize| (1..=count).map(one).collect::<String>();
+    let org = |i| {
+        format!(
+            "  - {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: true, Template: {{Count: 3}}}}\n"
+        )
+    };
+    project.write(
+        "crypto-config.yaml",
+        &format!("OrdererOrgs:\n  - {{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [{{Hostname: o}}]}}\nPeerOrgs:\n{}", list(&org, orgs)),
+    );
+    let policies = |more: &str| {
+        format!(
+            "{{Readers: {{Type: ImplicitMeta, Rule: ANY Readers}}, Writers: {{Type: ImplicitMeta, Rule: ANY Writers}}, Admins: {{Type: ImplicitMeta, Rule: MAJORITY Admins}}{more}}}"
+        )
+    };
+    let signed = |msp: &str| {
+        let rule = |role: &str| format!("{{Type: Signature, Rule: \"OR('{msp}.{role}')\"}}");
+        format!(
+            "{{Readers: {}, Writers: {}, Admins: {}, Endorsement: {}}}",
+            rule("member"),
+            rule("member"),
+            rule("admin"),
+            rule("peer")
+        )
+    };
+    let member = |i| {
+        format!(
+            "  - &Org{i}\n    Name: Org{i}\n    ID: Org{i}MSP\n    MSPDir: crypto-config/peerOrganizations/org{i}.example.com/msp\n    Policies: {}\n    AnchorPeers: [{{Host: peer0.org{i}.example.com, Port: 7051}}]\n",
+            signed(&format!("Org{i}MSP"))
+        )
+    };
+    let tls =
+        "crypto-config/ordererOrganizations/example.com/orderers/o.example.com/tls/server.crt";
+    let all = (1..=orgs)
+        .map(|i| format!("*Org{i}"))
+        .collect::<Vec<_>>()
+        .join(", ");
+    let block_validation = ", BlockValidation: {Type: ImplicitMeta, Rule: ANY Writers}";
+    let endorsement = ", Endorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}, LifecycleEndorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}";
+    let profile = |i| {
+        format!(
+            "  channel{i}:\n    Policies: {}\n    Capabilities: {{V2_0: true}}\n    Orderer:\n      OrdererType: etcdraft\n      EtcdRaft: {{Consenters: [{{Host: o.example.com, Port: 7050, ClientTLSCert: {tls}, ServerTLSCert: {tls}}}]}}\n      Organizations: [*Orderer]\n      Policies: {}\n      Capabilities: {{V2_0: true}}\n    Application:\n      Organizations: [{all}]\n      Policies: {}\n      Capabilities: {{V2_0: true}}\n",
+            policies(""),
+            policies(block_validation),
+            policies(endorsement)
+        )
+    };
+    let orderer = format!(
+        "  - &Orderer\n    Name: Orderer\n    ID: OrdererMSP\n    MSPDir: crypto-config/ordererOrganizations/example.com/msp\n    Policies: {}\n    OrdererEndpoints: [o.example.com:7050]\n",
+        signed("OrdererMSP")
+    );
+    project.write(
+        "configtx.yaml",
+        &format!(
+            "Organizations:\n{orderer}{}Profiles:\n{}",
+            list(&member, orgs),
+            list(&profile, channels)
+        ),
+    );
+    project.run(&["channel", "genesis"]).ok();
+    project
+}

@@ -1,0 +1,261 @@
+//! The Jobs of `render --populate` set up real networks, and refuse to change running ones.
+
+use super::cluster::{Cluster, Peers};
+use super::jobs::{ALL, Answers, CHAINCODES, CHANNELS, Jobs};
+use super::manifests::Manifests;
+use super::network::{leave_couchdb_out, no_secret_is_logged};
+use super::process::Invocation;
+use super::programs::{ccaas_builder, programs, programs_from, say, version};
+use super::{lifecycle, system_channel};
+use fabkube::network::FabricVersion;
+
+#[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
+fn jobs_set_up_a_network_and_refuse_to_change_it() {
+    let Some(bin) = programs_from(2, 5) else {
+        return;
+    };
+    let builder = ccaas_builder(&bin);
+    let project = lifecycle::project("");
+    let collections = "      collections: [{name: prices, policy: \"OR('Org1MSP.member')\"}]\n";
+    project.replace(
+        "network.yaml",
+        "      image:",
+        &format!("{collections}      image:"),
+    );
+    // Only one org runs it, but both must approve it. It starts with its second definition, and with `Init`.
+    let audit = format!(
+        "    - {{name: audit, image: {}, orgs: [Org2], sequence: 2, initRequired: true, channels: [{{name: mychannel, policy: \"OR('Org2MSP.peer')\"}}]}}\n",
+        lifecycle::IMAGE
+    );
+    project.write("network.yaml", &(project.read("network.yaml") + &audit));
+
+    let (mut cluster, program) = lifecycle::lay_out(&project, bin, Peers::All);
+    leave_couchdb_out(&mut cluster, "populate");
+    lifecycle::serve(&mut cluster, &program, &builder);
+    for component in ["orderer", "peer", "chaincode"] {
+        cluster.start(component);
+    }
+
+    let jobs = Jobs::of(&project, &cluster);
+    let unreliable = Jobs {
+        answers: Answers::AreLost,
+        ..jobs
+    };
+    for (jobs, orderers) in [(unreliable, 3), (jobs, 0)] {
+        let said = jobs.run(CHANNELS) + &jobs.run(CHAINCODES);
+        let lines = [
+            "has joined the channel",
+            "is in the channel",
+            "mychannel: store 1.0 is ready (sequence 1)",
+            "mychannel: audit 1.0 is ready (sequence 2)",
+        ];
+        assert_eq!(
+            lines.map(|it| said.matches(it).count()),
+            [orderers, 4, 2, 2],
+            "{said}"
+        );
+        // Peers refuse all other calls before `Init`.
+        let put = r#"peer chaincode invoke -C mychannel -n audit -c '{"Args":["put","a","b"]}' --waitForEvent $orderer"#;
+        jobs.shell(put).unwrap();
+    }
+    lifecycle::put_and_get(&cluster, &project);
+
+    refuse_other_definitions(jobs);
+    refuse_an_empty_orderer(jobs);
+    refuse_another_genesis_block(jobs);
+    no_secret_is_logged(&cluster);
+}
+
+fn refuse_other_definitions(jobs: Jobs) {
+    let network = jobs.project.read("network.yaml");
+    for (old, new, reason) in [
+        (
+            "AND(",
+            "OR(",
+            "store 1.0: the channel has another definition",
+        ),
+        (
+            "Org1MSP.member",
+            "Org2MSP.member",
+            "store 1.0: the channel has another definition",
+        ),
+        (
+            "name: prices",
+            "name: costs",
+            "store 1.0: the channel has another definition",
+        ),
+        (
+            "'1.0'",
+            "'1.1'",
+            "store 1.1: the channel has another version",
+        ),
+    ] {
+        jobs.project.replace("network.yaml", old, new);
+        jobs.refuse(CHAINCODES, reason);
+        jobs.project.write("network.yaml", &network);
+    }
+    // Packages contain the certificates for the server.
+    let set = &["--set", "chaincode.tls.enabled=true"];
+    Manifests::of(jobs.project, set);
+    Jobs { set, ..jobs }.refuse(
+        CHAINCODES,
+        "store 1.0: the organization runs another package",
+    );
+
+    let committed = jobs.shell("peer lifecycle chaincode querycommitted -C mychannel -n store");
+    assert!(committed.unwrap().contains("Version: 1.0, Sequence: 1,"));
+}
+
+/// If all are empty, only the peers show that the channel is in use.
+fn refuse_an_empty_orderer(jobs: Jobs) {
+    let orderers = jobs.cluster.nodes("orderer");
+    for emptied in [&orderers[2..], &orderers[..2]] {
+        for orderer in emptied {
+            jobs.cluster.end(orderer);
+            let volume = jobs.cluster.folder(&orderer.name).join("volumes/data");
+            std::fs::remove_dir_all(&volume).unwrap();
+            std::fs::create_dir(&volume).unwrap();
+            jobs.cluster.begin(orderer);
+        }
+        let said = jobs.start(&["orderers"]).end_with(3);
+        let line = format!(
+            "the channel is in use, but the orderer at {}.",
+            emptied[0].name
+        );
+        assert!(
+            said.contains(&line) && said.contains("`fabkube apply`"),
+            "{said}"
+        );
+    }
+}
+
+fn refuse_another_genesis_block(jobs: Jobs) {
+    jobs.project
+        .replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
+    let replace = ["channel", "genesis", "--replace", "--channel", "mychannel"];
+    jobs.project.run(&replace).ok();
+    let said = jobs.start(&["peers"]).end_with(3);
+    assert!(
+        said.contains("has joined another channel with the same name"),
+        "{said}"
+    );
+}
+
+/// Up to Fabric 2.5, a transaction makes the orderers create a channel.
+#[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
+fn jobs_create_a_channel_with_a_system_channel() {
+    let bin = programs();
+    let of_version = version(&bin);
+    if !of_version
+        .parse()
+        .is_ok_and(|it: FabricVersion| it.features().system_channel)
+    {
+        return say(&format!(
+            "skipped: Fabric {of_version} has no system channel"
+        ));
+    }
+    let project = system_channel::raft();
+    let settings = format!("fabric.version={of_version},chaincode.runtime=none");
+    let set = ["--set", &settings];
+    let cluster = Cluster::with(Manifests::of(&project, &set), bin, &[], Peers::All);
+    cluster.start("orderer");
+    cluster.start("peer");
+
+    let jobs = Jobs {
+        set: &set,
+        ..Jobs::of(&project, &cluster)
+    };
+    for answers in [Answers::AreLost, Answers::Come] {
+        let said = Jobs { answers, ..jobs }.run(CHANNELS);
+        assert_eq!(said.matches("is in the channel").count(), 2, "{said}");
+        // One update for the anchor peers of each org.
+        cluster.wait("three blocks", || {
+            let fetched =
+                jobs.shell("peer channel fetch newest newest.block -c mychannel $orderer 2>&1")?;
+            fetched.contains("block: 2\n").then_some(()).ok_or(fetched)
+        });
+    }
+    no_secret_is_logged(&cluster);
+}
+
+/// Fabric 1.4 runs chaincodes with Docker. Here, peers are in development mode instead.
+#[test]
+#[ignore = "needs FABKUBE_FABRIC_BIN"]
+fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
+    let case = "instantiation";
+    let bin = programs();
+    let of_version = version(&bin);
+    if of_version
+        .parse()
+        .is_ok_and(|version: FabricVersion| version.features().lifecycle)
+    {
+        return say(&format!("skipped: {case} is not for Fabric {of_version}"));
+    }
+    let project = system_channel::without_tls(system_channel::solo());
+    project.write("store/main.go", "package main\n");
+    let policy = "OR('Org1MSP.peer', 'Org2MSP.peer')";
+    let chaincode = format!(
+        "    - name: store\n      version: v1\n      language: golang\n      path: store\n      channels: [{{name: mychannel, policy: \"{policy}\"}}]\n"
+    );
+    project.write(
+        "network.yaml",
+        &format!("{}  chaincodes:\n{chaincode}", project.read("network.yaml")),
+    );
+    let of_version = format!("fabric.version={of_version}");
+    let set = ["--set", &of_version];
+    let manifests = Manifests::of(&project, &set);
+    let mut cluster = Cluster::with(manifests, bin, &[], Peers::All);
+    let program = lifecycle::build(&cluster);
+    for pod in &mut cluster.pods {
+        pod.env
+            .insert("CORE_CHAINCODE_MODE".to_owned(), "dev".to_owned());
+    }
+    cluster.start("orderer");
+    cluster.start_but_ready("peer", r#""component":"docker""#);
+    let command = [program.to_str().unwrap().to_owned()];
+    let (id, mut running) = ("store:v1", Vec::new());
+    for peer in cluster.nodes("peer") {
+        let variables = [
+            (
+                "CORE_PEER_ADDRESS",
+                peer.variable("CORE_PEER_CHAINCODELISTENADDRESS"),
+            ),
+            ("CORE_CHAINCODE_ID_NAME", id),
+            ("CORE_PEER_TLS_ENABLED", "false"),
+        ];
+        let env = variables
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .into();
+        let folder = cluster.folder(&format!("{}-store", peer.name));
+        let invocation = Invocation {
+            command: &command,
+            env: &env,
+            folders: Vec::new(),
+            working_dir: &folder,
+        };
+        running.push(cluster.sandbox.start(id, &invocation, folder.join("log")));
+    }
+
+    let jobs = Jobs {
+        set: &set,
+        ..Jobs::of(&project, &cluster)
+    };
+    for answers in [Answers::AreLost, Answers::Come] {
+        let said = Jobs { answers, ..jobs }.run(ALL);
+        assert_eq!(
+            said.matches("mychannel: store v1 is ready").count(),
+            2,
+            "{said}"
+        );
+    }
+    let call = r#"peer chaincode invoke -C mychannel -n store -c '{"Args":["put","what","1.4"]}' --waitForEvent -o "$1" &&
+        peer chaincode query -C mychannel -n store -c '{"Args":["get","what"]}'"#;
+    assert_eq!(jobs.shell(call).unwrap(), "1.4\n");
+
+    project.replace("network.yaml", "version: v1", "version: v2");
+    jobs.refuse(CHAINCODES, "the channel has another version of store");
+    drop(running);
+    no_secret_is_logged(&cluster);
+}
