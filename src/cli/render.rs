@@ -39,7 +39,7 @@ pub struct Args {
     /// Start a new network with a new fabkube.lock, and generate missing keys and blocks
     #[arg(long, conflicts_with = "frozen")]
     new_network: bool,
-    /// Add Jobs that set up new channels and chaincodes; the operator needs none
+    /// Add Jobs that set up new channels and chaincodes, unless the operator does that
     #[arg(long, conflicts_with = "show_only")]
     populate: bool,
     #[command(flatten)]

@@ -34,7 +34,8 @@ pub fn flow(cx: &Context<'_>, hosts: &BTreeMap<String, String>) -> PodTemplate {
 pub fn settings(cx: &Context<'_>) -> Settings {
     let all = &cx.inputs.values.settings;
     let image = &all.fabkube.image;
-    let image = given(&image.repository).then(|| settings::image(cx, image, ""));
+    let is_named = given(&image.repository) && (given(&image.tag) || given(&image.digest));
+    let image = is_named.then(|| settings::image(cx, image, ""));
     let (enabled, schedule) = (&all.operator.enabled, &all.backup.schedule);
     if image.is_none() && enabled.value {
         cx.report(missing_image("the operator", "`fabkube apply`").at(&enabled.place));
@@ -94,7 +95,7 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
         let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
         report(message.to_owned(), &schedule.place, help);
     }
-    if !schedule.starts_with('@') && schedule.split_whitespace().count() != 5 {
+    if !schedule.starts_with('@') && !is_cron(schedule) {
         let help =
             "write minute, hour, day, month and weekday: `0 3 * * *` is every night at three";
         report(
@@ -117,6 +118,19 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
     }
 }
 
+/// Checks the number of fields, and the highest value of each. Kubernetes checks the rest.
+fn is_cron(schedule: &str) -> bool {
+    let fields = Vec::from_iter(schedule.split_whitespace());
+    let fits = |(field, limit): (&&str, u32)| {
+        let values = field.split(',').flat_map(|it| it.split('/').take(1));
+        let mut numbers = values
+            .flat_map(|it| it.split('-'))
+            .flat_map(str::parse::<u32>);
+        numbers.all(|it| it <= limit)
+    };
+    fields.len() == 5 && fields.iter().zip([59, 23, 31, 12, 6]).all(fits)
+}
+
 fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
     let BackupSettings {
         folder,
@@ -134,11 +148,25 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
         {
             let shown = addresses::without_user(url.split('?').next().unwrap_or_default());
             let problem = Problem::new(Code::FK0224, format!("invalid URL `{shown}`"));
-            let help = "write `https://HOST/BUCKET`, and put credentials into the `secret`";
+            let help = "write `https://HOST/BUCKET` or `https://HOST/CONTAINER` without `?` and `@`; credentials belong in the `secret`";
             cx.report(problem.at(&url.place).help(help));
         }
         url.trim_end_matches('/').to_owned()
     };
+    for (setting, url) in [
+        (&s3.region, &s3.url),
+        (&s3.secret, &s3.url),
+        (&azure.secret, &azure.url),
+    ] {
+        if input::given(setting) && !input::given(url) {
+            let problem = Problem::new(Code::FK0763, "this store for backups has no `url`");
+            cx.report(
+                problem
+                    .at(&setting.place)
+                    .help("add `url`, or remove this setting"),
+            );
+        }
+    }
     let secret = |name: &Spanned<String>| {
         settings::check_name(cx, name, "a Secret", IN_FIRST_NAMESPACE);
         input::given(name).then(|| name.value.clone())
