@@ -11,10 +11,25 @@ use std::io::{Read, Write};
 use tokio::task::spawn_blocking;
 
 /// The size of a part before compression.
-pub(super) const PART: usize = 8 << 20;
+pub(super) const PART: usize = 2 << 20;
 
 /// One part is compressed while another is sent.
 const AT_ONCE: usize = 2;
+
+/// Room for a part. See [`in_worker`].
+pub(super) fn buffer() -> Vec<u8> {
+    Vec::with_capacity(PART + PART / 8)
+}
+
+/// Lends a part to another thread. Only the runtime's thread allocates and frees parts: mimalloc
+/// reuses what another thread has freed so late that a restore would need 600 MB.
+async fn in_worker<T: Send + 'static>(
+    part: Vec<u8>,
+    work: impl FnOnce(&[u8]) -> T + Send + 'static,
+) -> Result<T, Error> {
+    let done = spawn_blocking(move || (work(&part), part)).await;
+    Ok(done.map_err(internal)?.0)
+}
 
 fn path(backup: &str, folder: &str, number: usize) -> String {
     format!("{backup}/{folder}/{number:06}.gz")
@@ -63,18 +78,14 @@ impl Store {
         let writes = parts.enumerate().map(|(number, raw)| async move {
             let raw = raw?;
             let size = raw.len() as u64;
-            let compress = move || {
-                let mut encoder =
-                    GzEncoder::new(Vec::with_capacity(PART + PART / 8), Compression::fast());
-                encoder.write_all(&raw)?;
+            let mut encoder = GzEncoder::new(buffer(), Compression::fast());
+            let compress = move |raw: &[u8]| {
+                encoder.write_all(raw)?;
                 encoder
                     .finish()
                     .map(|it| (hex::encode(Sha256::digest(&it)), it))
             };
-            let (sha256, file) = spawn_blocking(compress)
-                .await
-                .map_err(internal)?
-                .map_err(internal)?;
+            let (sha256, file) = in_worker(raw, compress).await?.map_err(internal)?;
             self.put(&path(backup, folder, number), file).await?;
             report.advance(size);
             Ok(Part { size, sha256 })
@@ -100,16 +111,16 @@ impl Store {
                     .await?
                     .ok_or_else(|| damaged("is missing"))?;
                 let part = part.clone();
-                let unpack = move || {
-                    let mut raw = Vec::with_capacity(PART + 1);
-                    (hex::encode(Sha256::digest(&file)) == part.sha256).then_some(())?;
-                    GzDecoder::new(&*file)
+                let mut raw = buffer();
+                let unpack = move |file: &[u8]| {
+                    (hex::encode(Sha256::digest(file)) == part.sha256).then_some(())?;
+                    GzDecoder::new(file)
                         .take(PART as u64 + 1)
                         .read_to_end(&mut raw)
                         .ok()?;
                     (raw.len() as u64 == part.size).then_some(raw)
                 };
-                let raw = spawn_blocking(unpack).await.map_err(internal)?;
+                let raw = in_worker(file, unpack).await?;
                 Ok(raw.ok_or_else(|| damaged("has a wrong checksum"))?)
             });
         stream::iter(reads).buffered(AT_ONCE)

@@ -1,6 +1,7 @@
 //! Where backups are kept: files that are written once, by their path.
 
 use super::Error;
+use super::archive::buffer;
 use crate::cluster::{Cluster, HELPER, Script};
 use crate::fs;
 use crate::network::backup;
@@ -241,7 +242,13 @@ impl Store {
             Kind::Objects(store) => match store.get(path).await {
                 Err(object_store::Error::NotFound { .. }) => return Ok(None),
                 Ok(found) if found.meta.size > LARGEST as u64 => return Ok(None),
-                found => found.map_err(failed)?.bytes().await.map_err(failed)?.into(),
+                found => {
+                    let (mut chunks, mut bytes) = (found.map_err(failed)?.into_stream(), buffer());
+                    while let Some(chunk) = chunks.try_next().await.map_err(failed)? {
+                        bytes.extend_from_slice(&chunk);
+                    }
+                    bytes
+                }
             },
             Kind::Claim(cluster, pod) => {
                 let (text, arguments) = (
