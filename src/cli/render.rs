@@ -224,10 +224,11 @@ impl Args {
         }
         let mut objects = pipeline::objects(&generated, &templates, secrets, problems)?;
         if secrets != Secrets::Only {
-            pending::say(&pipeline::pending(&generated, &objects), again);
+            let revisions = pipeline::revisions(&generated, &objects);
+            pending::say(&pipeline::pending(&generated, &revisions), again);
             let is_complete = self.show_only.is_empty() && self.secrets != SecretsArg::Redact;
             if options.policy.generate.writes() && is_complete {
-                pipeline::remember_revisions(project, &generated, &objects)?;
+                pipeline::remember_revisions(project, &generated, revisions)?;
             }
         }
         if populates && secrets != Secrets::Only {

@@ -1,6 +1,8 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
-use super::{Founding, Generated, RunOptions, bundle, generate, objects, remember_revisions};
+use super::{
+    Founding, Generated, RunOptions, bundle, generate, objects, remember_revisions, revisions,
+};
 use crate::cluster::Manifests;
 use crate::crypto::{self, Wallet};
 use crate::diag::{Code, Problem, Problems, Progress, Stop};
@@ -133,7 +135,7 @@ fn prepare(
     }
     desired.checksum = Manifests::bundle_checksum(&all);
     if options.generate.writes() && only.is_none() {
-        remember_revisions(options.project, &generated, &all)?;
+        remember_revisions(options.project, &generated, revisions(&generated, &all))?;
     }
 
     let deployment = Deployment {

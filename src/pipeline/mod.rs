@@ -27,7 +27,7 @@ pub use packages::{OrgPackage, WantedPackages, packages};
 pub use parties::{Imported, export, import};
 pub use populate::populate;
 pub use rehearsal::{Checked, check, images, rehearse};
-pub use revisions::{Pending, pending, remember_revisions};
+pub use revisions::{Pending, pending, remember_revisions, revisions};
 pub use transactions::{
     anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };

@@ -1,6 +1,8 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is written.
 
-use super::{Founding, Generated, Pending, RunOptions, generate, note_unnamed, objects, pending};
+use super::{
+    Founding, Generated, Pending, RunOptions, generate, note_unnamed, objects, pending, revisions,
+};
 use crate::chaincode;
 use crate::diag::{Problems, Stop};
 use crate::lock::LockPolicy;
@@ -46,7 +48,7 @@ pub fn check(
     note_unnamed(project, &generated.network, problems)?;
     Ok(Checked {
         objects: objects.len(),
-        pending: pending(&generated, &objects),
+        pending: pending(&generated, &revisions(&generated, &objects)),
         node_changes: generated.node_changes,
         network: generated.network,
     })

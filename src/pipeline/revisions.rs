@@ -15,7 +15,10 @@ use std::collections::{BTreeMap, BTreeSet};
 pub type Pending = BTreeMap<String, Vec<String>>;
 
 /// See [`Lock::revisions`].
-fn revisions(generated: &Generated, objects: &[Object]) -> BTreeMap<String, String> {
+pub type Revisions = BTreeMap<String, String>;
+
+/// Those of the files. This encodes all channels.
+pub fn revisions(generated: &Generated, objects: &[Object]) -> Revisions {
     let network = &generated.network;
     let mut all = BTreeMap::new();
     let mut add = |namespace: &str, what: String, content: &[u8]| {
@@ -48,7 +51,7 @@ fn revisions(generated: &Generated, objects: &[Object]) -> BTreeMap<String, Stri
 }
 
 /// The changes since the lock file was written. The operator handles all but removals.
-pub fn pending(generated: &Generated, objects: &[Object]) -> Pending {
+pub fn pending(generated: &Generated, now: &Revisions) -> Pending {
     let (network, known) = (&generated.network, &generated.previous.revisions);
     let mut pending = Pending::new();
     let mut add = |verb: &str, name: &str| {
@@ -61,11 +64,6 @@ pub fn pending(generated: &Generated, objects: &[Object]) -> Pending {
         add("remove", name);
     }
 
-    let now = if known.is_empty() {
-        BTreeMap::new()
-    } else {
-        revisions(generated, objects)
-    };
     for (key, old) in known.iter().filter(|it| network.has_key(it.0)) {
         let what = key.split_once('/').map_or("", |it| it.1);
         match (now.get(key), what.strip_prefix("node ")) {
@@ -84,14 +82,14 @@ pub fn pending(generated: &Generated, objects: &[Object]) -> Pending {
 pub fn remember_revisions(
     project: &Project,
     generated: &Generated,
-    objects: &[Object],
+    now: Revisions,
 ) -> Result<(), Stop> {
     let file = project.lock_file();
     let mut lock = Lock::load(&file, LockPolicy::Use, &mut Problems::new())?;
     let known = lock.revisions.clone();
     lock.revisions
         .retain(|key, _| !generated.network.has_key(key));
-    lock.revisions.extend(revisions(generated, objects));
+    lock.revisions.extend(now);
     if lock.revisions != known {
         lock.save(&file)?;
     }
