@@ -130,9 +130,7 @@ impl Run<'_> {
 
         let namespaces = self.live.desired.managed_namespaces();
         let work = async {
-            cluster
-                .check_no_restore(&self.live.desired.name, &namespaces)
-                .await?;
+            self.live.check_no_restore().await?;
             let mut memory = Memory::default();
             let ending = timeout_at(until, self.rounds(&mut memory)).await;
             ending.unwrap_or(Ok(Ending::TimedOut(memory.plan, memory.findings)))

@@ -1,12 +1,12 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use super::observe::{self, inventory::namespaces};
+use super::observe::inventory::namespaces;
 use crate::cluster::{Error, concurrently};
 use crate::diag::Problem;
 use crate::network::Namespace;
 use crate::reconcile::desired::ObjectKey;
-use crate::reconcile::other_network;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -35,11 +35,10 @@ impl Live {
         rendered: &[Namespace],
     ) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
-        let mut observed = observe::objects(self).await?;
-        observed.inventory = self.inventory().await?;
-        if let Some(refusal) = other_network(desired, &observed) {
-            return Ok(Err(refusal));
-        }
+        let observed = match self.own_objects().await? {
+            Ok(observed) => observed,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
 
         let mut all = namespaces(desired, &observed.inventory);
         all.extend(rendered.iter().map(|it| &*it.name));

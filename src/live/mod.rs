@@ -82,6 +82,14 @@ impl Live {
         }
     }
 
+    /// Fails if a restore is unfinished in a namespace that this run may change.
+    pub async fn check_no_restore(&self) -> std::result::Result<(), cluster::Error> {
+        let namespaces = self.desired.managed_namespaces();
+        self.cluster
+            .check_no_restore(&self.desired.name, &namespaces)
+            .await
+    }
+
     /// Each operator has its own record, and must know what this run has done.
     async fn write_record(&self, record: &Record) -> std::result::Result<(), cluster::Error> {
         let desired = &self.desired;

@@ -148,6 +148,13 @@ impl Network {
         })
     }
 
+    /// The chaincodes that peers install.
+    pub fn installed_chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
+        self.chaincodes
+            .iter()
+            .filter(|it| it.is_installed(&self.channels))
+    }
+
     /// The channel with a name.
     pub fn channel(&self, name: &str) -> Option<&Channel> {
         self.channels.iter().find(|channel| channel.name == name)

@@ -11,7 +11,7 @@ pub struct NodeChanges {
     /// How many were rendered before.
     pub kept: usize,
     pub new: Vec<String>,
-    /// The names of nodes and chaincode servers that are no longer rendered.
+    /// The nodes and chaincode servers that were removed from the files, by name.
     pub removed: BTreeSet<String>,
 }
 

@@ -131,11 +131,7 @@ fn packages(
 ) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
     let network = &generated.network;
     let mut all = BTreeMap::new();
-    for chaincode in network
-        .chaincodes
-        .iter()
-        .filter(|it| it.is_installed(&network.channels))
-    {
+    for chaincode in network.installed_chaincodes() {
         for install in &chaincode.installs {
             let public = Some(generated.material.public());
             let Some(package) = chaincode::pack(chaincode, install, public, problems)? else {

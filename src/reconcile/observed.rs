@@ -47,6 +47,20 @@ pub struct Inventory {
     pub bundles: BTreeMap<Key, String>,
 }
 
+impl Inventory {
+    /// The signatures for one version of a channel's configuration, and for the files with this checksum.
+    pub fn signatures_for(
+        &self,
+        channel: &str,
+        sequence: u64,
+        checksum: &str,
+    ) -> impl Iterator<Item = &Signature> {
+        self.signatures.iter().filter(move |it| {
+            (&*it.channel, it.sequence, &*it.checksum) == (channel, sequence, checksum)
+        })
+    }
+}
+
 /// An object, compared with its manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Object {

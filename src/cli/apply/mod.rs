@@ -118,10 +118,7 @@ impl Target {
     }
 
     async fn plan(&self) -> anyhow::Result<Plan> {
-        let desired = &self.live.desired;
-        (self.live.cluster)
-            .check_no_restore(&desired.name, &desired.managed_namespaces())
-            .await?;
+        self.live.check_no_restore().await?;
         let observed = self.live.survey(&self.deployment).await?;
         Ok(reconcile::plan(&self.live.desired, &observed))
     }

@@ -43,11 +43,7 @@ impl Store {
     /// The index of a backup.
     pub async fn index(&self, name: &str) -> Result<Index, Error> {
         let Some(bytes) = self.get(&format!("{name}/{INDEX}")).await? else {
-            let index = Index {
-                name: name.to_owned(),
-                ..Index::default()
-            };
-            return Err(index.unusable("was not found, or is incomplete").into());
+            return Err(Index::unusable(name, "was not found, or is incomplete").into());
         };
         Ok(Index::from_bytes(name, &bytes)?)
     }
@@ -105,7 +101,9 @@ impl Store {
             .enumerate()
             .map(move |(number, part)| async move {
                 let path = path(&index.name, &volume.folder, number);
-                let damaged = |reason| index.unusable(&format!("is damaged: `{path}` {reason}"));
+                let damaged = |reason| {
+                    Index::unusable(&index.name, &format!("is damaged: `{path}` {reason}"))
+                };
                 let file = self
                     .get(&path)
                     .await?

@@ -47,11 +47,8 @@ impl<'a> Run<'a> {
 
     /// Starts the stopped nodes. The Lease may have been lost, and a restore may have begun since.
     async fn recover(&self) {
-        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
         let start = async || {
-            cluster
-                .check_no_restore(&desired.name, &desired.managed_namespaces())
-                .await?;
+            self.live.check_no_restore().await?;
             self.start().await
         };
         let attempts = async {
@@ -68,9 +65,7 @@ impl<'a> Run<'a> {
 
     async fn save(&self, name: &str, run: &str) -> Result<Index, Error> {
         let (cluster, desired) = (&self.live.cluster, &self.live.desired);
-        cluster
-            .check_no_restore(&desired.name, &desired.managed_namespaces())
-            .await?;
+        self.live.check_no_restore().await?;
         // A killed run may have left one stopped.
         for set in desired.stateful_sets() {
             if cluster.stateful_set(&set.key).await?.replicas() == 0 {

@@ -10,8 +10,8 @@ pub use store::Store;
 use super::{Live, observe};
 use crate::cluster::{self, Cluster, StatefulSet};
 use crate::diag::{Code, Problem};
+use crate::reconcile::Observed;
 use crate::reconcile::desired::{Key, Workload};
-use crate::reconcile::{Observed, other_network};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -92,19 +92,17 @@ impl<'a> Run<'a> {
         stop: impl Future,
     ) -> Result<T, Error> {
         let (live, namespaces) = (self.live, self.live.desired.managed_namespaces());
-        self.claims().await?;
-        let mut observed = observe::objects(live).await?;
-        observed.inventory = live.inventory().await?;
-        if let Some(refusal) = other_network(&live.desired, &observed) {
-            return Err(refusal.into());
-        }
+        let claims = self.claims().await?;
+        live.own_objects().await??;
 
         let on_wait = |holder: &str| {
             self.report
                 .note(&format!("waiting for another run of fabkube ({holder})"))
         };
         let work = async {
-            self.unmount_all().await?;
+            live.cluster
+                .unmount_all(&live.desired.name, &claims, self.timeout)
+                .await?;
             work.await
         };
         tokio::select! {
@@ -125,15 +123,6 @@ impl<'a> Run<'a> {
             claims.extend((0..wanted.stateful_pods).flat_map(of_pod));
         }
         Ok(claims)
-    }
-
-    async fn unmount_all(&self) -> Result<(), Error> {
-        let Live {
-            cluster, desired, ..
-        } = self.live;
-        Ok(cluster
-            .unmount_all(&desired.name, &self.claims().await?, self.timeout)
-            .await?)
     }
 
     /// Stops all pods of some StatefulSets, and returns these as they are then.

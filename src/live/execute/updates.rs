@@ -98,11 +98,8 @@ impl Executor<'_> {
 
     /// The signatures that agents have published for the same configuration and the same files.
     fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &Signature> {
-        let all = self.observed.inventory.signatures.iter();
-        all.filter(move |it| {
-            (&*it.channel, it.sequence) == (update.channel, update.sequence)
-                && it.checksum == self.live.desired.checksum
-        })
+        let (inventory, checksum) = (&self.observed.inventory, &self.live.desired.checksum);
+        inventory.signatures_for(update.channel, update.sequence, checksum)
     }
 
     pub(super) async fn publish(&self, update: &Update<'_>) -> Result<(), Error> {

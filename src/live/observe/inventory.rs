@@ -1,12 +1,13 @@
 //! The observation for a plan, which adds objects, volume claims and records to that of the status.
 
 use crate::cluster::{self, concurrently};
+use crate::diag::Problem;
 use crate::live::{Deployment, Live};
 use crate::network::names;
 use crate::reconcile::desired::{Key, ObjectKey};
 use crate::reconcile::observed::{Inventory, Object};
 use crate::reconcile::record::Signature;
-use crate::reconcile::{Desired, Observed};
+use crate::reconcile::{Desired, Observed, other_network};
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,6 +53,16 @@ impl Live {
             inventory,
             ..observed
         })
+    }
+
+    /// What Kubernetes and the records show without any call to a node, or why the cluster has
+    /// another network.
+    pub(in crate::live) async fn own_objects(
+        &self,
+    ) -> Result<Result<Observed, Problem>, cluster::Error> {
+        let mut observed = super::objects(self).await?;
+        observed.inventory = self.inventory().await?;
+        Ok(other_network(&self.desired, &observed).map_or(Ok(observed), Err))
     }
 
     /// Claims and records, without objects.

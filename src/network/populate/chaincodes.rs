@@ -33,8 +33,7 @@ impl Packaged {
 
 /// The steps that install `packages`, and define their chaincodes.
 pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) -> Vec<Step> {
-    let chosen = network.chaincodes.iter();
-    let chosen = Vec::from_iter(chosen.filter(|it| it.is_installed(&network.channels)));
+    let chosen = Vec::from_iter(network.installed_chaincodes());
     let defined = defined(&chosen, None);
     let lifecycle = chosen
         .first()

@@ -62,11 +62,7 @@ fn packages(
 ) -> Result<Vec<Packaged>, Stop> {
     let (network, public) = (&generated.network, Some(generated.material.public()));
     let mut packages = Vec::new();
-    for chaincode in network
-        .chaincodes
-        .iter()
-        .filter(|it| it.is_installed(&network.channels))
-    {
+    for chaincode in network.installed_chaincodes() {
         for install in &chaincode.installs {
             let Some(package) = chaincode::pack(chaincode, install, public, problems)? else {
                 continue;

@@ -102,23 +102,24 @@ impl Index {
 
     /// Reads the result of [`Self::to_bytes`]. Fails if it is damaged, or has another format.
     pub fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
-        let named = |index| Self {
-            name: name.to_owned(),
-            ..index
-        };
         let file = serde_json::from_slice::<File>(bytes).ok();
         let file = file.filter(|it| it.checksum == digest(it.index.to_string().as_bytes()));
         let reason = match file.map(|it| (it.format, serde_json::from_value(it.index))) {
-            Some((FORMAT, Ok(index))) => return Ok(named(index)),
+            Some((FORMAT, Ok(index))) => {
+                return Ok(Self {
+                    name: name.to_owned(),
+                    ..index
+                });
+            }
             Some((FORMAT, Err(_))) | None => "has a damaged index",
             Some(_) => "is from another version of fabkube",
         };
-        Err(named(Self::default()).unusable(reason))
+        Err(Self::unusable(name, reason))
     }
 
     /// The problem with a backup; `reason` continues the sentence.
-    pub fn unusable(&self, reason: &str) -> Problem {
-        let message = format!("the backup `{}` {reason}", self.name);
+    pub fn unusable(name: &str, reason: &str) -> Problem {
+        let message = format!("the backup `{name}` {reason}");
         Problem::new(Code::FK0767, message)
             .help("nothing was changed; `fabkube backup list` shows other backups")
     }
@@ -132,7 +133,10 @@ impl Index {
         let shared =
             Vec::from_iter(shared.map(|(org, saved)| !saved.is_disjoint(&org.authorities)));
         if shared.is_empty() || shared.contains(&false) {
-            return Err(self.unusable("is from another network, whose CAs have other keys"));
+            return Err(Self::unusable(
+                &self.name,
+                "is from another network, whose CAs have other keys",
+            ));
         }
         let own = Self::new("", desired, 0).blocks;
         match self
@@ -140,9 +144,10 @@ impl Index {
             .iter()
             .find(|(name, it)| own.get(*name).is_some_and(|own| own != *it))
         {
-            Some((name, _)) => Err(self.unusable(&format!(
-                "has another genesis block of `{name}` than your `channel-artifacts`"
-            ))),
+            Some((name, _)) => Err(Self::unusable(
+                &self.name,
+                &format!("has another genesis block of `{name}` than your `channel-artifacts`"),
+            )),
             None => Ok(()),
         }
     }

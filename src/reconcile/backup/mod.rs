@@ -255,7 +255,7 @@ pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<
         }
     }));
     match targets.is_empty() {
-        true => Err(index.unusable("has none of these nodes")),
+        true => Err(Index::unusable(&index.name, "has none of these nodes")),
         false => Ok(targets),
     }
 }

@@ -60,12 +60,7 @@ impl Desired {
             })
             .filter(|it| !stopped.contains(&it.key));
 
-        let installed = Vec::from_iter(
-            network
-                .chaincodes
-                .iter()
-                .filter(|it| it.is_installed(&network.channels)),
-        );
+        let installed = Vec::from_iter(network.installed_chaincodes());
         let channels = network.channels.iter().map(|channel| Channel {
             name: channel.name.clone(),
             consenters: (channel.config.consenters().iter())

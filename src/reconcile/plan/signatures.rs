@@ -77,13 +77,9 @@ impl<'a> Planner<'a> {
 
     /// The signatures that fit these files and the running configuration.
     fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a Signature> {
-        let desired = self.desired;
-        let all = self.observed.inventory.signatures.iter();
-        all.filter(move |it| {
-            desired.scope.agent.is_some()
-                && (&*it.channel, it.sequence) == (view.name(), view.sequence())
-                && it.checksum == desired.checksum
-        })
+        let (desired, inventory) = (self.desired, &self.observed.inventory);
+        let all = inventory.signatures_for(view.name(), view.sequence(), &desired.checksum);
+        all.filter(|_| desired.scope.agent.is_some())
     }
 
     /// The orderer of a partner that a setting makes a consenter.
