@@ -13,9 +13,12 @@ use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
 use object_store::local::LocalFileSystem;
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
-use object_store::{ClientOptions, ObjectStore, ObjectStoreExt, PutMode, RetryConfig};
+use object_store::{
+    ClientOptions, GetResultPayload, ObjectStore, ObjectStoreExt, PutMode, RetryConfig,
+};
 use std::collections::BTreeMap;
 use std::env;
+use std::io::Read;
 use std::time::Duration;
 
 /// No part and no index is larger.
@@ -243,9 +246,17 @@ impl Store {
                 Err(object_store::Error::NotFound { .. }) => return Ok(None),
                 Ok(found) if found.meta.size > LARGEST as u64 => return Ok(None),
                 found => {
-                    let (mut chunks, mut bytes) = (found.map_err(failed)?.into_stream(), buffer());
-                    while let Some(chunk) = chunks.try_next().await.map_err(failed)? {
-                        bytes.extend_from_slice(&chunk);
+                    let mut bytes = buffer();
+                    match found.map_err(failed)?.payload {
+                        // As a stream, each 8 KB would go through a pool of threads, each with its own heap.
+                        GetResultPayload::File(mut file, _) => {
+                            file.read_to_end(&mut bytes).map_err(failed)?;
+                        }
+                        GetResultPayload::Stream(mut chunks) => {
+                            while let Some(chunk) = chunks.try_next().await.map_err(failed)? {
+                                bytes.extend_from_slice(&chunk);
+                            }
+                        }
                     }
                     bytes
                 }
