@@ -23,6 +23,9 @@ addressing: service
 # The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
+# Whether peers and orderers accept only clients with a TLS certificate from a member of their channels (`fabkube explain security`).
+mutualTls: false
+
 # The namespaces of the network (`fabkube explain namespaces`).
 namespaces:
   # `single`: all objects are in one namespace. `per-org`: each org has its own. After a change, all nodes start with empty volumes.
@@ -565,11 +568,13 @@ flow:
   serviceAccount: {annotations: {}}
 
 # Settings for one org, by its Domain: `name` (the prefix of its objects' names), `peer`, `orderer`, `gateway`, `couchdb`, `chaincode`,
-# `ca`, `cli`, and `nodes` for single nodes by hostname:
+# `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`) and `attributes`:
 #   orgs:
 #     org1.example.com:
 #       name: org1
 #       peer: {storage: {size: 50Gi}}
 #       nodes:
 #         peer1: {nodeSelector: {disk: ssd}, couchdb: {storage: {size: 20Gi}}}
+#       users:
+#         alice: {role: client, attributes: {department: sales}}
 orgs: {}

@@ -52,6 +52,7 @@ fn desired(orgs: u32) -> Desired {
         generate: Generate::Missing,
         templates: &Templates::load(None, problems).unwrap(),
         applied_by: AppliedBy::Fabkube,
+        founding: pipeline::Founding::Own,
         org: None,
         progress: &Silent,
     };
@@ -85,6 +86,7 @@ fn outdated(desired: &Desired) -> Observed {
             ledgers: Ok([(channel.name.clone(), Ok(ledger))].into()),
             packages: Some(Ok(Default::default())),
             anonymous: None,
+            admin_error: None,
             details: Vec::new(),
         };
         observed.nodes.insert(node.key.clone(), found);

@@ -120,12 +120,18 @@ pub struct DeployedOrg {
 pub struct OrgLock {
     pub ca: String,
     pub tlsca: String,
+    /// The signing key of its `Admin`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub admin: String,
     /// The TLS keys of the org's consenters, by common name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub consenters: BTreeMap<String, String>,
     /// The signing keys of BFT consenters, by common name, which identify them in channels, too.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
+    /// The former keys of its orderers, which genesis blocks can still name.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub replaced: Vec<String>,
     /// Only lets older lock files load. It is neither used nor written.
     #[serde(skip_serializing)]
     verified: String,
@@ -137,6 +143,9 @@ pub struct OrgLock {
 pub struct ChannelLock {
     /// `sha256:` and the hex SHA-256 of the block file.
     pub block: String,
+    /// Whether it was imported, and still has to be compared with configtx.yaml.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unchecked: bool,
 }
 
 /// The key of an org in the lock file: its folder in `crypto-config`, with `/` on every system.

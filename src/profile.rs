@@ -6,6 +6,7 @@
 
 use crate::crypto::PublicMaterial;
 use crate::diag::{Code, Problem, Problems, Stop, first};
+use crate::fs::slashed;
 use crate::network::addresses::port;
 use crate::network::{Channel, HostPort, Listener, Network, Node, Org, Role, Tls};
 use crate::yaml;
@@ -85,6 +86,17 @@ impl Profile {
             "peers": peers,
             "orderers": endpoints.collect::<Map<_, _>>(),
         });
+        if let Some(user) = org.users.first().filter(|_| network.has_mutual_tls) {
+            // A profile contains no private key.
+            let folder = format!(
+                "crypto-config/{}/users/{}/tls",
+                slashed(&org.dir()),
+                user.common_name
+            );
+            let file = |name| json!({ "path": format!("{folder}/{name}") });
+            value["client"]["tlsCerts"] =
+                json!({ "client": { "cert": file("client.crt"), "key": file("client.key") } });
+        }
         if let Some((name, authority)) = view.authority() {
             value["organizations"][&org.short_name]["certificateAuthorities"] = json!([name]);
             value["certificateAuthorities"] = json!({ name: authority });

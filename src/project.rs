@@ -101,6 +101,11 @@ impl Project {
         self.at("fabkube.lock")
     }
 
+    /// The folder for updates that other companies must sign.
+    pub fn proposals(&self) -> PathBuf {
+        self.lock_file().with_file_name("proposals")
+    }
+
     fn at(&self, name: &str) -> PathBuf {
         if self.dir.as_os_str().is_empty() || self.dir == Path::new(".") {
             PathBuf::from(name)

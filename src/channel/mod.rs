@@ -31,6 +31,7 @@ pub use stored::history::{History, history, stored_system_channel};
 pub use update::changes::{Change, ChangeKind, Element};
 pub use update::compute::{Form, Update};
 pub use update::current::{ConsensusState, Current, Target};
+pub use update::proposal::{Review, Standing};
 pub use update::settings::{Comparison, Edit, Part, Setting, SettingKey, Settings};
 pub use update::signing::Signable;
 pub use update::wanted::{Extent, Foreign, Wanted, wanted, without_foreign};

@@ -107,6 +107,7 @@ impl Command {
             ..
         } = args.reported(|problems| {
             let options = DeploymentOptions {
+                founding: pipeline::Founding::Own,
                 project,
                 generate: Generate::Never,
                 templates: &Templates::built_in(),

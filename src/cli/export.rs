@@ -1,7 +1,7 @@
 //! `fabkube export`: the data that other companies need from this network.
 
 use super::project_args::ProjectArgs;
-use super::{given_file, print};
+use super::{given_file, print, report};
 use crate::diag::{Problems, Stop};
 use crate::network::names;
 use crate::party::{ExportOptions, ExternalAccess, Machines, Readers, Services};
@@ -37,7 +37,7 @@ fn domain(text: &str) -> Result<String, String> {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        print(&project.reported(|problems| {
+        let export = project.reported(|problems| {
             let readers = if self.same_cluster {
                 Readers::InThisCluster
             } else {
@@ -49,7 +49,10 @@ impl Args {
                 readers: &readers,
             };
             pipeline::export(&project.project(None), asked, problems)
-        })?)
+        })?;
+        report::line("the other companies must see the same fingerprints when they import this:");
+        export.fingerprints.iter().for_each(|it| report::line(it));
+        print(&export.yaml)
     }
 
     fn outside(&self, problems: &mut Problems) -> Result<ExternalAccess, Stop> {

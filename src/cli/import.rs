@@ -13,13 +13,22 @@ pub struct Args {
     /// Files from `fabkube export` (`-`: stdin)
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
+    /// Accept a new CA or administrator of a known organization, or a genesis block that differs from your files; repeatable
+    #[arg(long, value_name = "FINGERPRINT")]
+    trust: Vec<String>,
 }
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let Imported { import, generated } = project.reported(|problems| {
             let files = self.given(problems)?;
-            pipeline::import(&project.project(None), &files, problems, &Bar::new())
+            pipeline::import(
+                &project.project(None),
+                &files,
+                &self.trust,
+                problems,
+                &Bar::new(),
+            )
         })?;
         import.messages.iter().for_each(|said| report::line(said));
         import

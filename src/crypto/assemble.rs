@@ -7,6 +7,7 @@ use super::material::{
     FabricCaKeys, IdentityPublic, Material, OrgKeys, OrgPublic, PairKeys, PublicMaterial, TlsPublic,
 };
 use super::plan::Usage;
+use super::revocations::Revocations;
 use super::secret::Secret;
 use crate::diag::Stop;
 use crate::network::{Network, Org};
@@ -34,7 +35,7 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
     let mut identities = |count| -> Result<(Vec<_>, Vec<_>), Stop> {
         members.by_ref().take(count).map(member).collect()
     };
-    let (nodes, mut node_keys) = identities(org.nodes.len())?;
+    let (mut nodes, mut node_keys) = identities(org.nodes.len())?;
     let (users, user_keys) = identities(org.users.len())?;
     let mut servers = members.map(|server| tls_pair(server.tls, server.tls_ca));
     let fabric_ca = org
@@ -48,10 +49,18 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
             keys.identity = None;
         }
     }
+    // Nodes check their own administrators, such as who installs chaincode, only against their own MSP.
+    for node in &mut nodes {
+        node.msp
+            .crls
+            .retain(|own| found.msp.crls.iter().all(|it| it.bytes != own.bytes));
+        node.msp.crls.extend_from_slice(&found.msp.crls);
+    }
     let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
     let (fabric_ca, tls) = fabric_ca.unzip();
     let public = OrgPublic {
+        revocations: Revocations::of(&found.msp),
         msp: found.msp,
         ca,
         tlsca,

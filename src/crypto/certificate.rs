@@ -2,7 +2,9 @@
 
 use super::armor;
 use super::signature::{Signature, Signed};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
 use std::ops::Deref;
@@ -54,6 +56,8 @@ pub struct Fields {
     /// The OUs of the subject, in order.
     pub units: Vec<String>,
     pub key_kind: KeyKind,
+    /// For attribute-based access control.
+    pub attributes: BTreeMap<String, String>,
     /// `None` means that it may be used for anything.
     pub(super) extended_usage: Option<ExtendedUsage>,
     /// Whether its key usage, if it has one, allows it to sign certificates.
@@ -63,6 +67,16 @@ pub struct Fields {
     /// The public key's bits: the point, for an elliptic curve.
     pub(super) public_key: Vec<u8>,
     pub(super) signature: Signature,
+}
+
+/// The JSON of the extension in which a Fabric CA keeps attributes (fabric-ca `lib/attrmgr/attrmgr.go`).
+#[derive(Serialize, Deserialize)]
+pub(super) struct Attributes {
+    pub attrs: BTreeMap<String, String>,
+}
+
+impl Attributes {
+    pub const OID: [u64; 9] = [1, 2, 3, 4, 5, 6, 7, 8, 1];
 }
 
 /// The type of a certificate's key.
@@ -169,6 +183,7 @@ impl Certificate {
                 .filter_map(|a| Some(a.as_str().ok()?.to_owned()))
                 .collect(),
             key_kind: key_kind(read.public_key()),
+            attributes: BTreeMap::new(),
             extended_usage: None,
             signs_certificates: true,
             serial: without_zeros(read.raw_serial()).to_vec(),
@@ -210,6 +225,14 @@ impl Certificate {
                 }
                 ParsedExtension::KeyUsage(usage) => {
                     facts.signs_certificates = usage.key_cert_sign()
+                }
+                _ if extension
+                    .oid
+                    .iter()
+                    .is_some_and(|it| it.eq(Attributes::OID)) =>
+                {
+                    let read = serde_json::from_slice(extension.value);
+                    facts.attributes = read.map(|it: Attributes| it.attrs).unwrap_or_default();
                 }
                 _ => {}
             }
@@ -297,6 +320,11 @@ impl Certificate {
             == (&other.serial, &other.key_fingerprint, &other.issuer)
             && (self.not_before, self.not_after, &self.subject)
                 == (other.not_before, other.not_after, &other.subject)
+    }
+
+    /// Whether its key has signed one of Fabric's messages, which are hashed with SHA-256 for every curve.
+    pub fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
+        Signature::of_message(message, &self.key_kind, signature).made_by(self) == Signed::Yes
     }
 
     /// Whether the key of that certificate signed it; names are not compared.

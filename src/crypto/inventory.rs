@@ -3,6 +3,7 @@
 use super::certificate::Certificate;
 use super::found::{self, FoundOrg, FoundPair};
 use super::plan::{Member, Usage};
+use super::revocations::Revocations;
 use crate::diag::{Problems, Stop};
 use crate::network::{Network, Org};
 use crate::store::Store;
@@ -21,6 +22,8 @@ pub struct Entry {
     pub path: PathBuf,
     pub certificate: Option<Certificate>,
     pub has_key: bool,
+    /// Whether its holder's identity is revoked.
+    pub is_revoked: bool,
 }
 
 /// Who holds a certificate.
@@ -74,7 +77,9 @@ pub(super) fn entries(org: &Org, found: &FoundOrg, store: &Store) -> Vec<Entry> 
         path: store.path(&pair.path),
         certificate: pair.certificate().cloned(),
         has_key: pair.key().is_some(),
+        is_revoked: false,
     };
+    let revocations = Revocations::of(&found.msp);
     let authorities = Usage::BOTH.map(|usage| {
         entry(
             EntryRole::Ca,
@@ -86,8 +91,13 @@ pub(super) fn entries(org: &Org, found: &FoundOrg, store: &Store) -> Vec<Entry> 
     let members = Member::all(org)
         .zip(&found.members)
         .flat_map(|(member, found)| {
-            member.pairs().iter().map(move |&usage| {
-                entry(
+            let is_revoked = found
+                .identity
+                .certificate()
+                .is_some_and(|it| revocations.has(it));
+            member.pairs().iter().map(move |&usage| Entry {
+                is_revoked,
+                ..entry(
                     role(member),
                     usage,
                     member.common_name().to_owned(),
@@ -105,7 +115,7 @@ fn role(member: Member<'_>) -> EntryRole {
             Role::Orderer => EntryRole::Orderer,
             Role::Peer => EntryRole::Peer,
         },
-        Member::User(user) if user.admin => EntryRole::Admin,
+        Member::User(user) if user.administers() => EntryRole::Admin,
         Member::User(_) => EntryRole::Client,
         Member::FabricCa(_) => EntryRole::FabricCa,
         Member::Chaincode(_) => EntryRole::Chaincode,

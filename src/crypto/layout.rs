@@ -8,10 +8,13 @@ use std::path::{Path, PathBuf};
 pub(super) const ORDERER_ORGS: &str = "ordererOrganizations";
 
 /// The folders of an org that contain its members' folders.
-pub(super) const MEMBER_SECTIONS: [&str; 5] = [ORDERERS, "peers", "users", FABRIC_CA, CHAINCODES];
+pub(super) const MEMBER_SECTIONS: [&str; 5] = [ORDERERS, "peers", USERS, FABRIC_CA, CHAINCODES];
 
 /// The folder of an org's orderers.
 pub(super) const ORDERERS: &str = "orderers";
+
+/// The folder of its users.
+pub(super) const USERS: &str = "users";
 
 /// The folder for the TLS pair of an org's Fabric CA. cryptogen does not have it, and other tools ignore it.
 const FABRIC_CA: &str = "fabric-ca";
@@ -56,7 +59,7 @@ pub(super) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
             Role::Orderer => ORDERERS,
             Role::Peer => "peers",
         },
-        Member::User(_) => "users",
+        Member::User(_) => USERS,
         Member::FabricCa(_) => FABRIC_CA,
         Member::Chaincode(_) => CHAINCODES,
     };

@@ -4,6 +4,8 @@ use super::certificate::Certificate;
 use super::chains::upwards;
 use super::msp::MspFolder;
 use super::plan::Usage;
+use super::reissue::with_name_of_issuer;
+use super::revocations::Revocations;
 use super::secret::Secret;
 use crate::lock::{self, Lock};
 use crate::network::{Network, NodeId, Org, OrgId};
@@ -29,6 +31,8 @@ pub struct PublicMaterial {
 pub struct OrgPublic {
     /// Its verifying MSP.
     pub msp: MspFolder,
+    /// Those in its MSP.
+    pub revocations: Revocations,
     pub ca: Certificate,
     pub tlsca: Certificate,
     /// In the order of `Org::nodes`.
@@ -148,6 +152,26 @@ impl OrgPublic {
             .collect()
     }
 
+    /// What the admin port of its orderers trusts, as PEM: the TLS certificates of its administrators. TLS ignores revocations, so
+    /// with the org's TLS CA, any leaked key could remove channels.
+    pub fn administrators_for_tls(&self, org: &Org) -> Vec<u8> {
+        let users = org.users.iter().zip(&self.users);
+        let admins = users.filter(|(user, it)| {
+            user.admin || user.administers() && !self.revocations.has(&it.certificate)
+        });
+        let blocks = admins.flat_map(|(_, it)| {
+            // Servers announce the names of what they trust, and clients in Go present a certificate only if its issuer is among them.
+            let hint = with_name_of_issuer(&it.tls.certificate).map(|it| it.block());
+            [it.tls.certificate.block()].into_iter().chain(hint)
+        });
+        String::from_iter(blocks).into_bytes()
+    }
+
+    /// The public material of its `Admin`.
+    pub fn admin(&self, org: &Org) -> Option<&IdentityPublic> {
+        self.users.get(org.users.iter().position(|it| it.admin)?)
+    }
+
     /// The org's CA and the CAs above it.
     pub fn ca_chain(&self) -> Vec<String> {
         chain(&self.ca, &self.authorities[0])
@@ -229,7 +253,7 @@ impl Material {
         &self.made
     }
 
-    /// Records fingerprints of CAs and consenters in the lock file. An orderer that is no longer a consenter stays there as long as it is
+    /// Records fingerprints of CAs, administrators and consenters in the lock file. An orderer that is no longer a consenter stays there as long as it is
     /// a node of the network, because blocks may still name it.
     pub fn remember(&self, network: &Network, lock: &mut Lock) {
         for (org, public) in network.orgs.iter().zip(&self.public.orgs) {
@@ -239,6 +263,9 @@ impl Material {
                 (Usage::Tls, &mut known.tlsca),
             ] {
                 *pinned = public.pin(authority, pinned);
+            }
+            if let Some(admin) = public.admin(org) {
+                known.admin.clone_from(&admin.certificate.key_fingerprint);
             }
             for keys in [&mut known.consenters, &mut known.signers] {
                 keys.retain(|name, _| org.nodes.iter().any(|node| &node.common_name == name));

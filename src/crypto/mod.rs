@@ -1,5 +1,5 @@
-//! A network's certificates and private keys: reads and checks them in cryptogen's layout, generates missing ones and renews existing
-//! ones. Never deletes any.
+//! A network's certificates and private keys: reads and checks them in cryptogen's layout, generates missing ones, and renews and
+//! revokes existing ones. Never deletes any without keeping a copy.
 
 mod armor;
 mod assemble;
@@ -22,6 +22,7 @@ mod plan;
 mod recorded;
 mod reissue;
 mod renew;
+mod revocations;
 mod secret;
 mod shape;
 mod signature;
@@ -30,6 +31,7 @@ mod signing_identity;
 #[cfg(test)]
 mod tests;
 mod trace;
+mod trust;
 mod unnamed;
 mod verify;
 mod wallet;
@@ -46,10 +48,15 @@ pub use msp::{MspFolder, PemFile};
 pub use ou_config::{NodeOus, OuConfig, OuIdentifier};
 pub use plan::Usage;
 pub use reissue::OldNames;
-pub use renew::{Choice, Holder, Renewed, later, renew, retire_admincerts, take_renewed};
+pub use renew::{
+    Choice, Holder, NewKeys, Renewed, Revoked, later, newer, renew, retire_admincerts, revoke,
+    take_renewed,
+};
+pub use revocations::Revocations;
 pub use secret::Secret;
-pub use signing_identity::{SigningIdentity, administrators};
+pub use signing_identity::{SigningIdentity, administrators, former_administrators};
 pub use trace::{issued, names_hosts_alone};
+pub use trust::{Trusted, is_administrator};
 pub use unnamed::note_unnamed;
 pub use verify::{Row, Subject, Verified, verify};
 pub use wallet::{Credentials, Wallet, wallets};

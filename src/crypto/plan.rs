@@ -1,7 +1,10 @@
 //! Defines which certificates a network has, and their contents, as in cryptogen 2.5.
 
-use crate::network::{ChaincodeTls, FabricCa, KeyAlgorithm, Node, NodeOus, Org, Role, User};
+use crate::network::{
+    ChaincodeTls, FabricCa, KeyAlgorithm, NamedUser, Node, NodeOus, Org, Role, User,
+};
 use rcgen::DnType;
+use std::collections::BTreeMap;
 
 /// The purpose of a certificate: signing messages, or TLS connections. An org has a CA for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,6 +91,27 @@ impl<'a> Member<'a> {
         }
     }
 
+    /// What values.yaml says about it, if it is a named user.
+    pub fn named(self) -> Option<&'a NamedUser> {
+        match self {
+            Member::User(user) => user.named.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Whether the network cannot do without it: it is a node, or the administrator as whom fabkube acts.
+    pub fn is_essential(self) -> bool {
+        matches!(
+            self,
+            Member::Node(_) | Member::User(User { admin: true, .. })
+        )
+    }
+
+    /// Whether a name on the command line means it.
+    pub fn is_called(self, name: &str) -> bool {
+        self.common_name() == name || self.object_name() == Some(name)
+    }
+
     /// The name of its Kubernetes objects, if it has any.
     pub fn object_name(self) -> Option<&'a str> {
         match self {
@@ -127,7 +151,7 @@ impl<'a> Member<'a> {
     pub fn role(self, node_ous: NodeOus) -> &'static str {
         match self {
             Member::Node(node) => node.role.as_str(),
-            Member::User(user) if user.admin && !node_ous.lists_admins() => "admin",
+            Member::User(user) if user.administers() && !node_ous.lists_admins() => "admin",
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => "client",
         }
     }
@@ -148,6 +172,7 @@ pub(super) struct Profile {
     pub subject: Vec<(DnType, String)>,
     pub purpose: Purpose,
     pub sans: Vec<String>,
+    pub attributes: BTreeMap<String, String>,
 }
 
 impl Profile {
@@ -165,6 +190,7 @@ impl Profile {
             subject: subject(org, own),
             purpose: Purpose::Authority,
             sans: Vec::new(),
+            attributes: BTreeMap::new(),
         }
     }
 
@@ -193,10 +219,12 @@ impl Profile {
             (Usage::Tls, Member::FabricCa(ca)) => (Purpose::Tls, ca.sans.clone()),
             (Usage::Tls, Member::Chaincode(server)) => (Purpose::Tls, server.sans.clone()),
         };
+        let named = member.named().filter(|_| usage == Usage::Identity);
         Self {
             subject: subject(org, own),
             purpose,
             sans,
+            attributes: named.map(|it| it.attributes.clone()).unwrap_or_default(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::found::{FoundOrg, Pair};
 use super::layout;
-use super::plan::Usage;
+use super::plan::{Member, Usage};
 use super::{PinnedKey, Request, Rooted};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::lock;
@@ -141,9 +141,28 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
                     format!("the {} of the consenter `{name}` {what}", key.as_str()),
                 )
                 .at(&place(&pair.path))
-                .help("restore the certificate and its key from a backup, because the channel identifies the orderer by its original key"),
+                .help(format!("restore the certificate and its key from a backup, because the channel identifies the orderer by them; \
+                if they are lost or have leaked, run `fabkube crypto renew --new-key --node {name}`")),
             );
         }
+    }
+    let mut members = Member::all(org).zip(&found.members);
+    if let Some((admin, found)) =
+        members.find(|it| matches!(it.0, Member::User(user) if user.admin))
+        && !known.admin.is_empty()
+        && !found.identity.is_broken()
+        && found.identity.fingerprint().as_ref() != Some(&known.admin)
+    {
+        let message = format!(
+            "the key of `{}` in `fabkube.lock` was not found, but can still be used",
+            admin.common_name()
+        );
+        let help = "if somebody else may have the old key, revoke its certificate: `fabkube crypto revoke FILE`";
+        problems.push(
+            Problem::new(Code::FK0372, message)
+                .at(&place(&found.identity.path))
+                .help(help),
+        );
     }
     true
 }
@@ -163,16 +182,23 @@ fn check_pinned(
     {
         return Ok(());
     }
+    let is_reported = problems.iter().any(|it| it.code == Code::FK0304);
+    let replaced = request
+        .lock
+        .orgs
+        .values()
+        .flat_map(|it| it.replaced.iter().cloned());
     let here: BTreeSet<String> = orderers
         .flat_map(|(_, member)| [member.tls.fingerprint(), member.identity.fingerprint()])
         .flatten()
+        .chain(replaced)
         .collect();
     let gone: Vec<_> = request
         .pinned
         .iter()
         .filter(|pinned| !here.contains(&pinned.fingerprint))
         .collect();
-    if gone.is_empty() {
+    if gone.is_empty() || is_reported {
         return Ok(());
     }
     let strays = strays(request.store)?;

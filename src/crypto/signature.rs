@@ -43,6 +43,20 @@ impl Signature {
         }
     }
 
+    /// The signature of one of Fabric's messages, by a key of this type.
+    pub fn of_message(message: &[u8], key: &KeyKind, bytes: &[u8]) -> Self {
+        let algorithm = match key {
+            KeyKind::Ed25519 => ED25519_KEY,
+            _ => "1.2.840.10045.4.3.2",
+        };
+        Self {
+            message: message.to_vec(),
+            algorithm: algorithm.to_owned(),
+            bytes: bytes.to_vec(),
+            signer: OnceLock::new(),
+        }
+    }
+
     /// Whether an ECDSA key made it.
     pub fn is_ecdsa(&self) -> bool {
         self.algorithm.starts_with(ECDSA)

@@ -4,6 +4,7 @@ use super::certificate::Certificate;
 use super::key::{Fit, PrivateKey};
 use super::layout;
 use super::plan::Member;
+use super::renew::is_kept;
 use super::signer::MessageSigner;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs;
@@ -128,6 +129,28 @@ pub fn administrators(
                 &org.msp_id,
                 problems,
             )?);
+        }
+    }
+    Ok(found)
+}
+
+/// The replaced keys of administrators whom channels know by their certificates. Only these can sign the update with the new ones.
+pub fn former_administrators(
+    network: &Network,
+    store: &Path,
+) -> Result<Vec<SigningIdentity>, Stop> {
+    let mut found = Vec::new();
+    for org in network.orgs.iter().filter(|it| it.node_ous.lists_admins()) {
+        let Some(admin) = org.admin() else { continue };
+        let dir = store.join(layout::member_dir(org, Member::User(admin)));
+        for name in fs::list_text(&dir)?.into_iter().filter(|it| is_kept(it)) {
+            // A renewal keeps no key.
+            let former = SigningIdentity::read(
+                &dir.join(name).join("msp"),
+                &org.msp_id,
+                &mut Problems::new(),
+            );
+            found.extend(former.into_iter().flatten());
         }
     }
     Ok(found)

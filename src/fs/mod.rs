@@ -322,6 +322,14 @@ pub fn remove_dir(dir: &Path) -> Result<()> {
     }
 }
 
+/// Removes a file, if it exists.
+pub fn remove_file(path: &Path) -> Result<()> {
+    match fs::remove_file(path) {
+        Err(e) if e.kind() != io::ErrorKind::NotFound => Err(failed("remove", path)(e)),
+        _ => Ok(()),
+    }
+}
+
 /// Removes a folder if it exists and is empty.
 pub fn remove_empty_dir(dir: &Path) {
     let _ = fs::remove_dir(dir);

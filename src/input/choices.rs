@@ -40,6 +40,12 @@ choices! {
         Domain = "domain",
     }
 
+    /// The role of a named user.
+    enum UserRole {
+        Client = "client",
+        Admin = "admin",
+    }
+
     /// Whether orgs share a namespace.
     enum NamespaceMode {
         Single = "single",

@@ -181,6 +181,11 @@ fn of_orgs(path: &str) -> Option<&'static str> {
             "The prefix for the names of the org's objects. Empty: its Name in crypto-config.yaml, adapted to the rules of Kubernetes.",
         ),
         "orgs.nodes" => Some("Settings for single nodes, by hostname."),
+        "orgs.users" => Some("Named users: `alice` gets keys as `alice@<Domain>`."),
+        "orgs.users.role" => Some("`client` (the default), or `admin` for another administrator."),
+        "orgs.users.attributes" => {
+            Some("Texts in the user's certificate, for access control in chaincodes.")
+        }
         _ => None,
     }
 }

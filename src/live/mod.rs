@@ -14,6 +14,7 @@ mod transactions;
 pub use agent::{Agent, Entry, Loaded, Log, load};
 pub use converge::{Consent, Ending, Event, Run};
 pub use destroy::{Teardown, Volumes};
+pub use execute::Proposals;
 pub use ledger::{Caller, Failure};
 pub use observe::observe;
 pub use transactions::Outcome;

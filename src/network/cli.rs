@@ -42,6 +42,11 @@ impl CliPaths {
             ("CORE_PEER_LOCALMSPID", msp_id.to_owned()),
             ("CORE_PEER_MSPCONFIGPATH", (*msp).to_owned()),
             ("CORE_PEER_TLS_ENABLED", (tls == Tls::On).to_string()),
+            // Nodes without mutual TLS ignore the certificate.
+            (
+                "CORE_PEER_TLS_CLIENTAUTHREQUIRED",
+                (tls == Tls::On).to_string(),
+            ),
             ("CORE_PEER_TLS_ROOTCERT_FILE", format!("{pair}/ca.crt")),
             ("CORE_PEER_TLS_CLIENTCERT_FILE", format!("{pair}/tls.crt")),
             ("CORE_PEER_TLS_CLIENTKEY_FILE", format!("{pair}/tls.key")),

@@ -74,8 +74,8 @@ pub use node::{
 pub use node_changes::NodeChanges;
 pub use operations::{Metrics, Operations, OperationsTls};
 pub use org::{
-    AdminSecrets, Budget, CertificateAuthority, KeyAlgorithm, Org, OrgId, OrgKind, OrgSecrets,
-    Service, SessionAffinity, Subject, User,
+    AdminSecrets, Budget, CertificateAuthority, KeyAlgorithm, NamedUser, Org, OrgId, OrgKind,
+    OrgSecrets, Service, SessionAffinity, Subject, User,
 };
 pub use overrides::Overrides;
 pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
@@ -95,6 +95,9 @@ pub struct Network {
     pub name: String,
     pub fabric_version: FabricVersion,
     pub tls: Tls,
+    /// Whether nodes require client certificates.
+    #[serde(skip)]
+    pub has_mutual_tls: bool,
     pub addressing: Addressing,
     /// `cluster.local` in most clusters.
     pub cluster_domain: String,

@@ -5,7 +5,9 @@ use super::{
     Node, NodeId, NodeOus, OrgMonitoring, ServicePort, Workload,
 };
 use crate::diag::Place;
+use crate::input::choices::UserRole;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// The ID of an org. Only the model creates it, so its org always exists.
@@ -55,7 +57,7 @@ pub struct Org {
     pub msp_id: String,
     pub node_ous: NodeOus,
     pub ca: CertificateAuthority,
-    /// `User1@<domain>` …, and always `Admin@<domain>` as the last, as in cryptogen.
+    /// `User1@<domain>` …, the named users, and always `Admin@<domain>` as the last, as in cryptogen.
     pub users: Vec<User>,
     /// Templates get each node separately.
     #[serde(skip)]
@@ -203,8 +205,32 @@ pub struct Subject {
 pub struct User {
     /// `User1@org1.example.com`: the common name and the folder.
     pub common_name: String,
+    /// Whether it is `Admin`, as whom fabkube acts.
     pub admin: bool,
     pub key_algorithm: KeyAlgorithm,
+    /// What values.yaml says, if it defines the user.
+    #[serde(skip)]
+    pub named: Option<NamedUser>,
+}
+
+impl User {
+    /// Whether it is `Admin`, or a named user with the same rights.
+    pub fn administers(&self) -> bool {
+        self.admin
+            || self
+                .named
+                .as_ref()
+                .is_some_and(|it| it.role == UserRole::Admin)
+    }
+}
+
+/// A user in values.yaml.
+#[derive(Clone, Debug)]
+pub struct NamedUser {
+    pub role: UserRole,
+    /// Chaincodes read them from its certificate.
+    pub attributes: BTreeMap<String, String>,
+    pub place: Place,
 }
 
 /// How many pods of a kind may be evicted at once.

@@ -1,16 +1,12 @@
 //! Checks genesis blocks from other parties: they must belong to the named channel, and agree with this party about organizations.
 
-use super::PartyChannel;
+use super::import::LocalState;
 use super::organization::Organization;
+use super::{PartyChannel, trust};
 use crate::channel::{self, FirstBlock};
-use crate::crypto::MspFolder;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::lock;
-use crate::network::populate::elsewhere;
-use crate::network::{Network, OrgKind};
-use crate::store::{Generate, Store};
 use crate::yaml::Spanned;
-use std::path::Path;
 
 /// Reads a genesis block, and checks that it belongs to the named channel.
 pub(super) fn check(
@@ -62,47 +58,24 @@ pub(super) fn other_than_locked(first: &FirstBlock, place: &Place) -> Problem {
 
 /// Reports blocks that contain other CAs for an organization than this party knows.
 pub(super) fn check_roots(
-    begun: &[(FirstBlock, Place)],
-    network: &Network,
-    others: &[Spanned<Organization>],
-    keys: &Store,
-    problems: &mut Problems,
-) -> Result<(), Stop> {
-    let mut folders: Vec<(&str, MspFolder)> = others
-        .iter()
-        .map(|other| (other.msp_id.as_str(), other.msp()))
-        .collect();
-    for org in &network.orgs {
-        folders.push((
-            &org.msp_id,
-            MspFolder::read(keys, &org.dir().join("msp"), problems)?,
-        ));
-    }
-    // External organizations that this party knows already.
-    for (member, dir) in [OrgKind::Orderer, OrgKind::Peer]
-        .into_iter()
-        .flat_map(|kind| elsewhere::orgs(network, kind))
-    {
-        folders.push((
-            &member.msp_id,
-            MspFolder::read(&Store::open(dir, Generate::Never), Path::new(""), problems)?,
-        ));
-    }
-    for (first, place) in begun {
-        for org in &first.orgs {
-            let known = folders
-                .iter()
-                .filter(|(id, folder)| *id == org.msp_id && !folder.cacerts.is_empty());
-            for kind in known.flat_map(|(_, folder)| org.others_than(folder)) {
-                let message = format!(
-                    "the genesis block of channel `{}` contains another {kind} for `{}` than your files",
-                    first.channel, org.msp_id
-                );
-                problems.push(Problem::new(Code::FK0407, message).at(place).help(
-                    "the block belongs to another network, or somebody has changed it: ask the company that created the channel, for example by phone",
-                ));
-            }
+    first: &FirstBlock,
+    local: LocalState<'_>,
+    imported: &[Spanned<Organization>],
+) -> Result<Vec<Problem>, Stop> {
+    let mut found = Vec::new();
+    for org in &first.orgs {
+        for kind in trust::known(&org.msp_id, local, imported)?
+            .iter()
+            .flat_map(|it| org.others_than(it))
+        {
+            let message = format!(
+                "the genesis block of channel `{}` contains another {kind} for `{}` than your files",
+                first.channel, org.msp_id
+            );
+            found.push(Problem::new(Code::FK0407, message).help(
+                "the block belongs to another network, or somebody has changed it: ask the company that created the channel, for example by phone",
+            ));
         }
     }
-    Ok(())
+    Ok(found)
 }

@@ -1,7 +1,9 @@
 //! Saves the certificates and genesis blocks from the files of other parties. Existing files are never overwritten; conflicts are errors.
 
 use super::organization::{self, Organization, PartyNode};
-use super::{ImportedFile, KIND, PartyChannel, VERSION, configtx, first_blocks, other_nodes};
+use super::{
+    ImportedFile, KIND, PartyChannel, VERSION, configtx, first_blocks, other_nodes, trust,
+};
 use crate::channel::{self, FirstBlock};
 use crate::crypto;
 use crate::diag::{Code, Place, Problem, Problems, Stop, count};
@@ -157,6 +159,8 @@ pub struct LocalState<'a> {
     pub lock: &'a Lock,
     pub keys: &'a Store,
     pub blocks: &'a Store,
+    /// The fingerprints of keys and blocks that the user accepts.
+    pub trusted: &'a [String],
 }
 
 /// Reads files of other parties, and compares them with each other and with the local state.
@@ -171,17 +175,18 @@ pub fn read(
         let Some(read) = read_file(given, problems) else {
             continue;
         };
-        let organizations = read.organizations.iter();
-        let names: Vec<&str> = organizations.map(|known| known.msp_id.as_str()).collect();
-        let file = given.file.display();
-        let message = format!("`{file}` describes {}", names.join(", "));
-        import.messages.push(message);
+        import
+            .messages
+            .push(format!("`{}` makes you trust:", given.file.display()));
         for organization in read.organizations {
             import.add_organization(organization, local, problems)?;
         }
         // `export` always writes them, and writes them last.
         let Some(channels) = read.channels else {
-            let message = format!("`{file}` is incomplete: `channels` is missing");
+            let message = format!(
+                "`{}` is incomplete: `channels` is missing",
+                given.file.display()
+            );
             problems.push(
                 Problem::new(Code::FK0914, message)
                     .at(&Place::file(&given.file))
@@ -196,7 +201,21 @@ pub fn read(
     }
     let organizations = &import.organizations;
     other_nodes::check(organizations, local.network, local.lock, problems);
-    first_blocks::check_roots(&begun, local.network, organizations, local.keys, problems)?;
+    for (first, place) in &begun {
+        let mut found = first_blocks::check_roots(first, local, organizations)?;
+        if let Some(new) = import.begun.get(&first.channel).filter(|it| {
+            it.unchecked
+                && found.is_empty()
+                && local
+                    .lock
+                    .channels
+                    .get(&first.channel)
+                    .is_none_or(|known| known.block != it.block)
+        }) {
+            found.extend(trust::check_block(first, &new.block, local, organizations)?);
+        }
+        problems.extend(found.into_iter().map(|it| it.at(place)));
+    }
     problems.stop_on_errors()?;
     Ok(import)
 }
@@ -212,15 +231,36 @@ impl Import {
             return Ok(());
         }
         organization::check_together(&organization, local.network, local.keys, problems)?;
+        trust::check_organization(&organization, local, &self.organizations, problems)?;
+        self.messages.extend(trust::describe(&organization));
         let dir = organization.dir();
         for (path, text) in &organization.files {
+            // Revocations add up, so a list never replaces another one.
+            let is_other_list = path.starts_with("msp/crls/")
+                && local
+                    .keys
+                    .read(&dir.join(path))?
+                    .is_some_and(|it| it != text.as_bytes());
+            let renamed = is_other_list.then(|| {
+                path.replacen(
+                    "crls/",
+                    &format!("crls/{}-", &channel::sha256(text.as_bytes())[7..15]),
+                    1,
+                )
+            });
+            let has_holder = path.starts_with("orderers/") || path.starts_with("msp/admincerts/");
+            let later = if has_holder {
+                crypto::newer
+            } else {
+                crypto::later
+            };
             let file = Received {
                 dir: &dir,
-                path,
+                path: renamed.as_ref().unwrap_or(path),
                 bytes: text.as_bytes(),
                 place: &organization.place,
             };
-            add(&mut self.keys, file, crypto::later, local.keys, problems)?;
+            add(&mut self.keys, file, later, local.keys, problems)?;
         }
         let same = self.organizations.iter().find(|other| other.dir() == dir);
         if same.is_some_and(|other| other.nodes != organization.nodes) {
@@ -265,11 +305,14 @@ impl Import {
             local.blocks,
             problems,
         )?;
+        let (hash, locked) = (channel::sha256(&bytes), local.lock.channels.get(name));
+        self.messages.push(trust::describe_block(name, &hash));
         let block = ChannelLock {
-            block: channel::sha256(&bytes),
+            unchecked: !local.trusted.contains(&hash)
+                && locked.is_none_or(|it| it.unchecked || it.block != hash),
+            block: hash,
         };
-        let locked = local.lock.channels.get(name);
-        if locked.is_some_and(|locked| *locked != block)
+        if locked.is_some_and(|locked| locked.block != block.block)
             && local.blocks.read(Path::new(&file))?.is_none()
         {
             problems.push(first_blocks::other_than_locked(&first, &channel.place));

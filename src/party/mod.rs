@@ -7,6 +7,7 @@ mod first_blocks;
 mod import;
 mod organization;
 mod other_nodes;
+mod trust;
 
 pub use external_access::{ExternalAccess, Machines, Services};
 pub use import::{Import, LocalState, PartyFile, read};
@@ -75,14 +76,22 @@ pub struct ExportOptions<'a> {
     pub readers: &'a Readers,
 }
 
-/// The file for other parties, as YAML.
+/// The file for other parties.
+#[derive(Debug)]
+pub struct Export {
+    pub yaml: String,
+    /// Lines with the fingerprints that `import` shows too.
+    pub fingerprints: Vec<String>,
+}
+
+/// Describes the project's organizations and channels.
 pub fn export(
     network: &Network,
     public: &PublicMaterial,
     blocks: &[ChannelBlock],
     asked: ExportOptions<'_>,
     problems: &mut Problems,
-) -> Result<String, Stop> {
+) -> Result<Export, Stop> {
     let ExportOptions {
         org,
         channel,
@@ -113,11 +122,13 @@ pub fn export(
     let organizations: Vec<Organization> = orgs
         .map(|org| organization(network, public, org, readers, problems))
         .collect();
+    let mut fingerprints = Vec::from_iter(organizations.iter().flat_map(trust::describe));
     let mut channels = Vec::new();
     for block in blocks.iter().filter(is_asked) {
         if let Readers::Elsewhere(outside) = readers {
             check_addresses(network, block, outside, problems)?;
         }
+        fingerprints.push(trust::describe_block(&block.channel, &block.sha256));
         channels.push(PartyChannel {
             name: block.channel.clone(),
             block: BASE64_STANDARD.encode(&block.bytes),
@@ -130,9 +141,8 @@ pub fn export(
         organizations,
         channels,
     };
-    Ok(yaml::to_text(
-        &yaml::value_of(&written).map_err(Stop::Internal)?,
-    ))
+    let yaml = yaml::to_text(&yaml::value_of(&written).map_err(Stop::Internal)?);
+    Ok(Export { yaml, fingerprints })
 }
 
 fn organization(

@@ -20,8 +20,23 @@ pub(super) fn bundle(
     let network = &generated.network;
     let mut desired = Desired::new(network, wallets);
     for (node, wanted) in network.nodes().zip(&mut desired.nodes) {
-        let certificate = &generated.material.public().node(node.id).tls.certificate;
-        wanted.tls_key = Some(certificate.key_fingerprint.clone());
+        let public = generated.material.public().node(node.id);
+        wanted.tls_key = Some(public.tls.certificate.key_fingerprint.clone());
+        wanted.secrets = [
+            (node.secrets.msp.clone(), digest(&public.certificate.pem)),
+            (
+                node.secrets.tls.clone(),
+                digest(&public.tls.certificate.pem),
+            ),
+        ]
+        .into();
+    }
+    for (org, wanted) in network.orgs.iter().zip(&mut desired.orgs) {
+        let public = generated.material.public().org(org.id);
+        wanted.revoked = public.revocations.names().collect();
+        wanted.is_locked_out = public
+            .admin(org)
+            .is_some_and(|it| public.revocations.has(&it.certificate));
     }
     let system_channel = Some(&generated.previous.system_channel);
     let former = system_channel.filter(|it| !it.is_empty() && network.channel(it).is_none());
@@ -49,32 +64,20 @@ pub(super) fn text(
     let (network, public) = (&generated.network, generated.material.public());
     let wallets = Vec::from_iter(public.orgs.iter().map(Wallet::public));
     let mut bundle = bundle(generated, &wallets, problems)?;
-    add_checksums(generated, manifests, &mut bundle.desired);
+    add_checksums(manifests, &mut bundle.desired);
     for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
         wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
-        let mut users = org.users.iter().zip(&public.org(org.id).users);
-        let admin = users.find(|it| it.0.admin).map(|it| &it.1.certificate.pem);
+        let admin = public.org(org.id).admin(org).map(|it| &it.certificate.pem);
         wanted.admin_certificate = admin.map(|it| digest(it)).unwrap_or_default();
     }
     Ok(bundle.into_text())
 }
 
 /// Adds what shows whether others have applied the manifests.
-pub(super) fn add_checksums(generated: &Generated, manifests: &Manifests, desired: &mut Desired) {
+pub(super) fn add_checksums(manifests: &Manifests, desired: &mut Desired) {
     // Their own manifests contain the checksum of the bundle.
     for workload in desired.workloads.iter_mut().filter(|it| !it.is_operator()) {
         workload.settings = manifests.settings(&workload.key);
-    }
-    for (node, wanted) in generated.network.nodes().zip(&mut desired.nodes) {
-        let public = generated.material.public().node(node.id);
-        wanted.secrets = [
-            (node.secrets.msp.clone(), digest(&public.certificate.pem)),
-            (
-                node.secrets.tls.clone(),
-                digest(&public.tls.certificate.pem),
-            ),
-        ]
-        .into();
     }
 }
 

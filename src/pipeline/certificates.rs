@@ -1,4 +1,4 @@
-//! Lists, checks and renews the certificates of a network.
+//! Lists, checks, renews and revokes the certificates of a network.
 
 use super::network;
 use crate::channel;
@@ -80,12 +80,47 @@ pub fn renew(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Renewed>, Stop> {
+    changing(project, problems, progress, |request, problems| {
+        crypto::renew(request, choice, problems, progress)
+    })
+}
+
+/// Replaces keys, revokes the old ones, and updates the lock file.
+pub fn replace_keys(
+    project: &Project,
+    choice: crypto::NewKeys<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Revoked>, Stop> {
+    let save = |lock: &Lock| lock.save(&project.lock_file());
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
+}
+
+/// See [`crypto::revoke`].
+pub fn revoke(
+    project: &Project,
+    names: &[String],
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Revoked>, Stop> {
+    changing(project, problems, progress, |request, problems| {
+        crypto::revoke(request, names, problems)
+    })
+}
+
+/// Prevents other runs from writing keys at the same time.
+fn changing<T>(
+    project: &Project,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Missing);
-    // Prevents other runs from writing at the same time.
     let _claim = store.claim(problems, progress)?;
     store.clean()?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
-    let request = crypto::Request::new(&network, &store, &lock);
-    crypto::renew(&request, choice, problems, progress)
+    change(&crypto::Request::new(&network, &store, &lock), problems)
 }

@@ -71,6 +71,7 @@ pub fn channel_updates(
         .next()
         .ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))?;
     let target = target.target(current, problems)?;
+    current.check_revocations(&target, problems);
     let updates = current.updates_to(target, form, problems)?;
     Ok(ChannelUpdates { updates, material })
 }

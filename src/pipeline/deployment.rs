@@ -42,6 +42,7 @@ pub struct DeploymentOptions<'a> {
     pub generate: Generate,
     pub templates: &'a Templates,
     pub applied_by: AppliedBy,
+    pub founding: Founding,
     /// The only org that may change, by any of its names.
     pub org: Option<&'a str>,
     pub progress: &'a dyn Progress,
@@ -68,7 +69,7 @@ pub fn deployment(
             generate: options.generate,
             keys,
         },
-        founding: Founding::Own,
+        founding: options.founding,
         progress: options.progress,
         ..RunOptions::new(project, options.generate)
     };
@@ -131,15 +132,18 @@ fn prepare(
     });
     match options.applied_by {
         AppliedBy::Fabkube => desired.objects = Some(manifests.keys()),
-        AppliedBy::Others => bundle::add_checksums(&generated, &manifests, &mut desired),
+        AppliedBy::Others => bundle::add_checksums(&manifests, &mut desired),
     }
     desired.checksum = Manifests::bundle_checksum(&all);
     if options.generate.writes() && only.is_none() {
         remember_revisions(options.project, &generated, revisions(&generated, &all))?;
     }
 
+    let keys = options.project.crypto_store();
+    let mut administrators = crypto::administrators(network, &keys, problems)?;
+    administrators.extend(crypto::former_administrators(network, &keys)?);
     let deployment = Deployment {
-        administrators: crypto::administrators(network, &options.project.crypto_store(), problems)?,
+        administrators,
         manifests,
         payload,
     };

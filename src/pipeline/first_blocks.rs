@@ -164,8 +164,13 @@ pub fn replace_block(options: RunOptions<'_>, problems: &mut Problems) -> Result
     store.keep()?;
     remember(options, &without, |lock| {
         let block = channel::sha256(&block);
-        lock.channels
-            .insert(channel.name.clone(), ChannelLock { block });
+        lock.channels.insert(
+            channel.name.clone(),
+            ChannelLock {
+                block,
+                unchecked: false,
+            },
+        );
     })?;
     Ok(store.path(&file).display().to_string())
 }

@@ -36,7 +36,7 @@ pub struct SelectedCaller {
 }
 
 impl WantedCaller<'_> {
-    /// Fills in the defaults: the only possible channel, and its first user whose key exists.
+    /// Fills in the defaults: the only possible channel, and its first user who has a key and is not revoked.
     pub fn select(
         self,
         network: &Network,
@@ -57,7 +57,11 @@ impl WantedCaller<'_> {
             })
         };
 
-        let users = Vec::from_iter(all().filter(|(_, user)| is_meant(user)));
+        let mut users = Vec::from_iter(all().filter(|(_, user)| is_meant(user)));
+        users.sort_by_cached_key(|(org, user)| {
+            let mut entries = wallets[org.index()].certificates.iter();
+            entries.any(|it| it.is_revoked && it.name == user.common_name)
+        });
         let Some((_, first)) = users.first() else {
             let name = self.user.unwrap_or_default();
             let known = all().map(|(_, user)| &user.common_name);

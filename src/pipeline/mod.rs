@@ -16,7 +16,9 @@ mod revisions;
 mod transactions;
 
 pub use agents::flow;
-pub use certificates::{administrators, certificates, note_unnamed, renew, verify};
+pub use certificates::{
+    administrators, certificates, note_unnamed, renew, replace_keys, revoke, verify,
+};
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization};
 pub use deployment::{
     AppliedBy, DeploymentOptions, Prepared, deployment, save_block, unsaved_blocks,

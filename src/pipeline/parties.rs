@@ -3,33 +3,53 @@
 use super::lock_file::{check_ports, lock, remember_ports};
 use super::{KeyedNetwork, RunOptions, keys};
 use crate::channel;
+use crate::crypto::Names;
 use crate::diag::{Problems, Progress, Stop};
 use crate::input;
 use crate::lock::{Lock, LockPolicy};
 use crate::network::{self, Network, Purpose};
-use crate::party::{self, ExportOptions, Import, LocalState, PartyFile};
+use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
 use crate::project::Project;
 use crate::store::{Generate, Store};
 use std::collections::BTreeMap;
 
-/// The file that other members need about the project's orgs, or about one org. Uses only existing keys and blocks.
+/// The file that other members need about the project's orgs, or about one org. Generates missing keys, but no blocks.
 pub fn export(
     project: &Project,
     asked: ExportOptions<'_>,
     problems: &mut Problems,
-) -> Result<String, Stop> {
-    // Other members may not have sent their certificates yet, so channels are not checked.
-    let options = RunOptions {
-        purpose: Purpose::Keys,
-        ..RunOptions::of_existing(project)
+) -> Result<Export, Stop> {
+    let attempt = |generate, problems: &mut Problems| {
+        // Other members may not have sent their certificates yet, so channels are not checked.
+        let options = RunOptions {
+            purpose: Purpose::Keys,
+            names: Names::Unchecked,
+            ..RunOptions::new(project, generate)
+        };
+        let keyed = keys(options, problems)?;
+        let blocks = channel::blocks(
+            &keyed.network,
+            &Store::open(&project.artifacts_store(), Generate::Never),
+        )?;
+        let export = party::export(
+            &keyed.network,
+            keyed.material.public(),
+            &blocks,
+            asked,
+            problems,
+        )?;
+        Ok::<_, Stop>((keyed, export))
     };
-    let KeyedNetwork { network, material } = keys(options, problems)?;
+    // In memory first, so that a failure writes nothing.
+    let (KeyedNetwork { network, material }, export) = attempt(Generate::InMemory, problems)?;
     allot_ports(project, &network, problems)?;
-    let blocks = channel::blocks(
-        &network,
-        &Store::open(&project.artifacts_store(), Generate::Never),
-    )?;
-    party::export(&network, material.public(), &blocks, asked, problems)
+    match material.made() {
+        [] => Ok(export),
+        _ => {
+            problems.clear();
+            Ok(attempt(Generate::Missing, problems)?.1)
+        }
+    }
 }
 
 /// Allots permanent node ports before the deployment, because the exported file contains them.
@@ -49,10 +69,11 @@ pub struct Imported {
     pub generated: Vec<String>,
 }
 
-/// Imports the files of other members. Imports nothing if there is an error.
+/// Imports the files of other members. Imports nothing if there is an error. See [`LocalState::trusted`].
 pub fn import(
     project: &Project,
     files: &[PartyFile],
+    trusted: &[String],
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Imported, Stop> {
@@ -80,6 +101,7 @@ pub fn import(
             lock: &known,
             keys: &keys,
             blocks: &blocks,
+            trusted,
         },
         problems,
     )?;

@@ -212,6 +212,8 @@ pub struct Node {
     pub packages: Option<Fact<Packages>>,
     /// Why no administrator could ask it. Its ledgers are then those in its metrics.
     pub anonymous: Option<String>,
+    /// Why the admin port of an orderer did not answer. Its ledgers are then those that it delivers.
+    pub admin_error: Option<fabric_client::Error>,
     /// Failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
 }

@@ -35,6 +35,10 @@ pub struct Record {
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
+    /// The digest of the TLS key with which each node was last seen to run, by its name.
+    pub keys: BTreeMap<String, String>,
+    /// The certificates that each org has revoked, by its MSP ID. Older files may not even be able to read the channel.
+    pub revoked: BTreeMap<String, BTreeSet<String>>,
     /// For each follower, the height of the channel when it had joined. In a busy channel, followers
     /// never have the newest block.
     pub goals: BTreeMap<String, u64>,

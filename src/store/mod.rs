@@ -1,4 +1,4 @@
-//! A folder where files are added, but never overwritten or deleted. Only renewals and `channel genesis --replace` replace files.
+//! A folder where files are added, but never overwritten or deleted. Only renewals, revocations and `channel genesis --replace` replace files.
 //! `crypto` and `channel` decide what is in it.
 
 mod policy;
@@ -148,6 +148,15 @@ impl Store {
         {
             Some(_) => Ok(()),
             None => fs::write_by(&self.scratch(), &self.dir.join(below), bytes, Mode::Public),
+        }
+    }
+
+    /// Removes a file or a folder from the disk, if it exists. The caller must keep a copy first.
+    pub fn remove(&self, below: &Path) -> Result<(), fs::Error> {
+        let path = self.dir.join(below);
+        match fs::is_dir(&path)? {
+            true => fs::remove_dir(&path),
+            false => fs::remove_file(&path),
         }
     }
 

@@ -5,6 +5,8 @@ set -Eeuo pipefail
 [ -n "${KUBECONFIG:-}" ] || { echo "skipped: KUBECONFIG does not name a cluster"; exit 0; }
 [ $# -gt 0 ] || { sed -n '2,/^[^#]/s/^# \?//p' "$0"; exit 2; }
 
+# The options of `peer` for an orderer, in a CLI pod.
+orderer_tls='--tls --cafile $ORDERER_CA --clientauth --certfile $CORE_PEER_TLS_CLIENTCERT_FILE --keyfile $CORE_PEER_TLS_CLIENTKEY_FILE'
 here=$(cd "$(dirname "$0")" && pwd)
 work=${WORK:-$(mktemp -d)}
 [ -n "${WORK:-}" ] || trap 'rm -rf "$work"' EXIT

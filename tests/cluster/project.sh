@@ -3,6 +3,9 @@
 #     NAME            the name of the network and its namespace (default: test-apply)
 #     PER_ORG=yes     gives each organization its own namespace
 #     OPERATOR=yes    deploys with `render | kubectl apply -f -` and the operator; needs the image `fabkube:dev`
+#     BFT=yes         has four BFT orderers of Fabric 3.1; needs the image `hyperledger/fabric-tools:3.1.5`, which you must build
+#     MUTUAL_TLS=yes  sets `mutualTls`
+#     NODE_OUS=false  lists the administrators in each MSP
 #     WORK=FOLDER     keeps the project, fabkube's output (`log`) and the network; the next run continues with them
 #
 # The cluster needs the image `assets:1.0` of samples/app/chaincode. fabkube, kubectl, jq and Go must be in PATH.
@@ -33,10 +36,11 @@ start() {
     mkdir -p "$project"
     orderers=(0 1 2) peers=([1]=2 [2]=2) channels=(mychannel) anchors=yes batch=500
     version=1.0 image=assets:1.0 collection="'Org1MSP.member', 'Org2MSP.member'" settings='' storage='' database=leveldb values='' chaincodes=''
+    [ -z "${BFT:-}" ] || orderers+=(3)
 }
 
 write() {
-    local n tls file=$here/../../samples/configtx.yaml
+    local n tls folder file=$here/../../samples/configtx.yaml
     local namespaces="name: $network"
     [ -z "${PER_ORG:-}" ] || namespaces="mode: per-org, of: {Orderer: $(ns orderer)$(for n in "${!peers[@]}"; do printf ', Org%s: %s' "$n" "$(ns "org$n")"; done)}"
     declare -p orderers peers channels anchors batch version image collection settings storage database values chaincodes | sed 's/^declare/& -g/' >"$work/state"
@@ -45,7 +49,9 @@ network: {name: $network}
 namespaces: {$namespaces}
 fabkube: {image: {repository: fabkube, tag: dev}}
 operator: {enabled: $([ -n "${OPERATOR:-}" ] && echo true || echo false), allow: [${allow:-}]}
-cli: {enabled: true}
+cli: {enabled: true, image: {repository: hyperledger/fabric-tools}}
+${BFT:+fabric: {version: 3.1.5\}}
+${MUTUAL_TLS:+mutualTls: true}
 peer: {stateDatabase: $database, $settings}
 $values
 orgs: {org2.example.com: {peer: {storage: {$storage}}}}
@@ -62,10 +68,10 @@ network:
 ${chaincodes:-}
 END
     {
-        echo "OrdererOrgs: [{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [$(printf '{Hostname: orderer%s}, ' "${orderers[@]}")]}]"
+        echo "OrdererOrgs: [{Name: Orderer, Domain: example.com, EnableNodeOUs: ${NODE_OUS:-true}, Specs: [$(printf '{Hostname: orderer%s}, ' "${orderers[@]}")]}]"
         echo PeerOrgs:
         for n in "${!peers[@]}"; do
-            echo "  - {Name: Org$n, Domain: org$n.example.com, EnableNodeOUs: true, Template: {Count: ${peers[n]}}, Users: {Count: 1}}"
+            echo "  - {Name: Org$n, Domain: org$n.example.com, EnableNodeOUs: ${NODE_OUS:-true}, Template: {Count: ${peers[n]}}, Users: {Count: 1}}"
         done
     } >"$project/crypto-config.yaml"
     # The sample's configtx.yaml, with other orderers and organizations.
@@ -77,12 +83,15 @@ END
         done
         sed -n "/^Application:/,/Consenters:/{s/Count: 500/Count: $batch/;s/Timeout: 2s/Timeout: 500ms/;p}" "$file"
         for n in "${orderers[@]}"; do
-            tls=crypto-config/ordererOrganizations/example.com/orderers/orderer$n.example.com/tls/server.crt
-            echo "      - {Host: orderer$n.example.com, Port: 7050, ClientTLSCert: $tls, ServerTLSCert: $tls}"
+            folder=crypto-config/ordererOrganizations/example.com/orderers/orderer$n.example.com tls=$folder/tls/server.crt
+            echo "      - {Host: orderer$n.example.com, Port: 7050, ClientTLSCert: $tls, ServerTLSCert: $tls${BFT:+,
+                ID: $((n + 1)), MSPID: OrdererMSP, Identity: $folder/msp/signcerts/orderer$n.example.com-cert.pem}}"
         done
         sed -n '1,/Consenters:/d; /- \*Org[12]/d; /^  Organizations:/,$p' "$file"
         printf '        - *Org%s\n' "${!peers[@]}"
     } >"$project/configtx.yaml"
+    [ -z "${BFT:-}" ] || sed -i 's/etcdraft/BFT/; /EtcdRaft:/d; s/^    Consenters:/  ConsenterMapping:/; /^Channel:/,$s/V2_0/V3_0/' "$project/configtx.yaml"
+    [ "${NODE_OUS:-true}" = true ] || sed -i -E "s/MSP\.(peer|client)'/MSP.member'/g" "$project/configtx.yaml"
 }
 
 # fabkube and Fabric
@@ -201,7 +210,7 @@ is() {
 
 # Reads a value from the configuration of `mychannel`, which the peer has, or the orderer with this number.
 config() {
-    local from=${2:+-o $(address "orderer-orderer$2"):7050 --tls --cafile \$ORDERER_CA}
+    local from=${2:+-o $(address "orderer-orderer$2"):7050 $orderer_tls}
     timeout 60 kubectl exec -n "$namespace" deploy/org1-cli -- sh -c "
         FABRIC_LOGGING_SPEC=error peer channel fetch config block -c mychannel $from && configtxlator proto_decode --type common.Block --input block" |
         jq -r ".data.data[0].payload.data.config.channel_group.groups | $1"

@@ -147,7 +147,7 @@ fn the_inputs_choose_the_version_of_a_bft_network() {
     project.remove(folder);
     let refused = project.run(&["channel", "genesis"]).wrong();
     assert!(
-        refused.stderr.contains("FK0305") && refused.stderr.contains("by a signing key"),
+        refused.stderr.contains("FK0304") && refused.stderr.contains("the signing key"),
         "{}",
         refused.stderr
     );

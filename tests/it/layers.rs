@@ -360,11 +360,13 @@ const CHANNEL: &[&str] = &[
     "update::compute",
     "update::settings",
     "update::signing",
+    "update::proposal",
     "stored::genesis",
     "stored::brokers",
     "stored::history",
     "stored::founding",
     "stored::drift",
+    "stored::imported",
     "stored::artifacts",
 ];
 

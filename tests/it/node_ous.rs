@@ -184,7 +184,16 @@ fn other_companies_import_the_new_msp() {
     harbor.write("crypto-config.yaml", &with);
     harbor.run(&["crypto", "renew", "--node-ous"]).ok();
     mill.write("new.yaml", &harbor.run(&["export"]).ok().stdout);
-    mill.run(&["import", "new.yaml"]).ok();
+    // The new `config.yaml` of each organization decides who is an administrator.
+    let said = mill.run(&["import", "new.yaml"]).wrong().stderr;
+    let trust = said
+        .split("--trust ")
+        .skip(1)
+        .flat_map(|it| ["--trust", &it[..71]]);
+    mill.run(&Vec::from_iter(
+        ["import", "new.yaml"].into_iter().chain(trust),
+    ))
+    .ok();
     let msp =
         |project: &Project| project.tree("crypto-config/peerOrganizations/harbor.example.com/msp");
     assert_eq!(msp(&mill), msp(&harbor));

@@ -39,6 +39,7 @@ pages! {
     guides "docs/README.md"
     growth "docs/growth.md"
     keys "docs/keys.md"
+    leak "docs/leak.md"
     monitoring "docs/monitoring.md"
     namespaces "docs/namespaces.md"
     operator "docs/operator.md"

@@ -187,7 +187,7 @@ fn a_later_fabric_begins_with_the_same_block() {
         + - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
         + value: "true"
         + - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-        + value: "[/etc/hyperledger/tls/ca.crt]"
+        + value: "[/etc/hyperledger/tls/admins.crt]"
         + - name: admin
         + containerPort: 7053
         + protocol: TCP

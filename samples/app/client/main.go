@@ -2,6 +2,7 @@
 package main
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"flag"
 	"fmt"
@@ -47,7 +48,7 @@ func main() {
 	}
 
 	connection, err := grpc.NewClient(*peer,
-		grpc.WithTransportCredentials(credentials.NewClientTLSFromCert(roots(), "")),
+		grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: roots(), GetClientCertificate: certificate})),
 		// gRPC accepts 4 MB by default, but a transaction can be as large as a block.
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(100<<20)),
 		grpc.WithDefaultServiceConfig(retries))
@@ -79,6 +80,12 @@ func roots() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(read(*org, "msp/tlscacerts/*"))
 	return pool
+}
+
+// certificate returns the user's TLS certificate, which peers need with mutual TLS.
+func certificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	pair, err := tls.X509KeyPair(read(*org, "users", *user, "tls/client.crt"), read(*org, "users", *user, "tls/client.key"))
+	return &pair, err
 }
 
 // signer returns the user's identity and a function that signs with the private key.

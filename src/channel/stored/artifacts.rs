@@ -3,6 +3,7 @@
 use super::drift;
 use super::genesis::sha256;
 use super::history::History;
+use super::imported;
 use crate::channel::config::block;
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{Encoding, Hosts};
@@ -27,8 +28,13 @@ impl Artifacts {
     pub fn remember(&self, lock: &mut Lock) {
         for known in &self.blocks {
             let block = known.sha256.clone();
-            lock.channels
-                .insert(known.channel.clone(), ChannelLock { block });
+            lock.channels.insert(
+                known.channel.clone(),
+                ChannelLock {
+                    block,
+                    unchecked: false,
+                },
+            );
         }
     }
 
@@ -77,7 +83,10 @@ pub fn encode(
     for (channel, stored) in network.channels_with_block().zip(&history.blocks) {
         let group = groups::new_channel_group(channel, encoding, problems)?;
         match stored {
-            Some(stored) => drift::check(stored, channel, encoding, problems),
+            Some(stored) => {
+                drift::check(stored, channel, encoding, problems);
+                problems.extend(imported::check(stored, channel, group));
+            }
             None => missing.push((channel, group)),
         }
     }

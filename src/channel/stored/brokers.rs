@@ -116,6 +116,7 @@ mod tests {
         let mut group = ConfigGroup::default();
         group.groups.insert("Orderer".to_owned(), orderer);
         Stored {
+            is_unchecked: false,
             path: "mychannel.block".into(),
             bytes: Vec::new(),
             group,

@@ -12,6 +12,8 @@ pub(super) struct Stored {
     pub path: PathBuf,
     pub bytes: Vec<u8>,
     pub group: ConfigGroup,
+    /// See [`crate::lock::ChannelLock::unchecked`].
+    pub is_unchecked: bool,
 }
 
 /// The content of a genesis block, for members that did not create it.
@@ -19,6 +21,7 @@ pub struct FirstBlock {
     pub channel: String,
     pub addresses: Vec<HostPort>,
     pub orgs: Vec<KnownRoots>,
+    pub(super) group: ConfigGroup,
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.
@@ -31,6 +34,7 @@ pub fn first_block(bytes: &[u8]) -> Result<FirstBlock, String> {
         channel: channel_id,
         addresses: addresses::addresses(&group),
         orgs: orgs::known_roots(&group),
+        group,
     })
 }
 

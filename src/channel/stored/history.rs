@@ -55,6 +55,7 @@ impl<'a> History<'a> {
                     channel.name.clone(),
                     ChannelLock {
                         block: sha256(&stored.bytes),
+                        unchecked: stored.is_unchecked,
                     },
                 );
             }
@@ -83,10 +84,7 @@ pub fn history<'a>(
         history.former_system = stored_system_channel(store)?.or(known.cloned());
     }
     for channel in network.channels_with_block() {
-        let known = lock
-            .channels
-            .get(&channel.name)
-            .map(|known| known.block.as_str());
+        let known = lock.channels.get(&channel.name);
         let file = channel.file();
         let path = store.path(Path::new(&file));
         let stored = match store.read(Path::new(&file))? {
@@ -122,7 +120,7 @@ pub fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
 fn missing(
     channel: &Channel,
     path: &Path,
-    known: Option<&str>,
+    known: Option<&ChannelLock>,
     generate: Generate,
 ) -> Option<Problem> {
     let (name, path) = (&channel.name, path.display());
@@ -150,12 +148,12 @@ fn stored(
     channel: &Channel,
     path: PathBuf,
     bytes: Vec<u8>,
-    known: Option<&str>,
+    known: Option<&ChannelLock>,
     problems: &mut Problems,
 ) -> Option<Stored> {
     let at = Place::file(&path);
     let hash = sha256(&bytes);
-    if let Some(known) = known.filter(|known| *known != hash) {
+    if let Some(known) = known.map(|it| &it.block).filter(|known| **known != hash) {
         let message = format!(
             "the genesis block of channel `{}` has changed: its hash is not the one in `fabkube.lock`",
             channel.name
@@ -174,6 +172,7 @@ fn stored(
             path,
             bytes,
             group: block.group,
+            is_unchecked: known.is_some_and(|it| it.unchecked),
         }),
         Ok(other) => {
             let message = format!(

@@ -5,6 +5,7 @@ pub mod artifacts;
 pub mod founding;
 pub mod genesis;
 pub mod history;
+mod imported;
 mod brokers;
 mod drift;
 

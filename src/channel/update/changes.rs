@@ -82,7 +82,7 @@ impl fmt::Display for Change {
 }
 
 /// The changes, ordered by path. Versions are ignored.
-pub(super) fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<Change> {
+pub(in crate::channel) fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<Change> {
     of_group(&[], Some(original), Some(updated))
 }
 

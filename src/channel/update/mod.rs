@@ -4,6 +4,7 @@ pub mod changes;
 pub mod compute;
 pub mod current;
 pub mod normalize;
+pub mod proposal;
 pub mod settings;
 pub mod signing;
 pub mod wanted;

@@ -7,11 +7,11 @@ use super::{changes, checks};
 use crate::channel::config::consensus::{self, BFT, consenters, replace_consenters};
 use crate::channel::config::delta;
 use crate::channel::config::membership::Membership;
-use crate::channel::config::orgs::{msp_id_of, msp_of, sections};
+use crate::channel::config::orgs::msp_of;
 use crate::channel::config::policy::required;
-use crate::channel::inspect::summary::{Facts, digest};
-use crate::crypto::key_fingerprint;
-use crate::diag::{Problem, Problems, Stop};
+use crate::channel::inspect::summary::{Facts, digest, is_revocation};
+use crate::crypto::{Trusted, key_fingerprint};
+use crate::diag::{Code, Problem, Problems, Stop};
 use crate::network::Rule;
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::smartbft::Consenter;
@@ -64,6 +64,9 @@ pub struct Comparison {
     pub wanted: Settings,
     /// Of the running configuration.
     pub membership: Membership,
+    /// The new TLS keys of consenters that still have an old one. [`Self::running`] and
+    /// [`Self::membership`] list these consenters by their new keys.
+    pub replaced: BTreeSet<String>,
     pub state: ConsensusState,
     /// Whose peers must endorse the commit of a chaincode definition.
     pub commit_policy: Rule,
@@ -135,6 +138,46 @@ impl Setting {
         }
     }
 
+    /// Why a change from `old` to `new` needs consent, whoever makes it.
+    pub fn hazard(key: &SettingKey, old: Option<&Self>, new: Option<&Self>) -> Option<String> {
+        let name = key.group.last().map_or("", String::as_str);
+        match (&key.part, old, new) {
+            (Part::Group, Some(_), None) => Some(format!("removes the member `{name}`")),
+            (Part::Consenter(_), Some(_), None) => Some("removes a consenter".to_owned()),
+            (_, Some(old), Some(new)) if key.is_value("MSP") => {
+                let hazards = [
+                    new.lacks_revocations_of(old)
+                        .then(|| format!("undoes a revocation of `{name}`")),
+                    (!new.roots.is_subset(&old.roots))
+                        .then(|| format!("adds a root CA to `{name}`")),
+                ];
+                Some(Vec::from_iter(hazards.into_iter().flatten()).join("; "))
+                    .filter(|it| !it.is_empty())
+            }
+            _ if key.is_value("Capabilities") => {
+                Some("a change of capabilities cannot be undone".to_owned())
+            }
+            _ => None,
+        }
+    }
+
+    /// For an MSP: whether another version of it has revoked more.
+    pub fn lacks_revocations_of(&self, old: &Self) -> bool {
+        old.facts
+            .keys()
+            .any(|it| is_revocation(it) && !self.facts.contains_key(it))
+    }
+
+    /// For an MSP: whether it differs from another version only in revocations and administrators.
+    pub fn only_revokes(&self, old: &Self) -> bool {
+        let is_other =
+            |it: &(&String, &String)| !is_revocation(it.0) && !it.0.starts_with("admincerts ");
+        self.facts
+            .iter()
+            .filter(is_other)
+            .eq(old.facts.iter().filter(is_other))
+    }
+
     /// The fact with this name; empty if there is none.
     pub fn fact(&self, name: &str) -> &str {
         self.facts.get(name).map_or("", String::as_str)
@@ -145,7 +188,7 @@ impl Current {
     /// Compares it with the files. Fails with the reasons why no update can lead to them.
     pub fn compare(&self, wanted: &Wanted) -> Result<Comparison, Vec<Problem>> {
         let mut problems = Problems::new();
-        let target = self.own_target(wanted, &mut problems);
+        let target = wanted.clone().target(self, &mut problems);
         if let Ok(target) = &target {
             checks::report_refused_structure(self, target, &mut problems);
         }
@@ -154,13 +197,46 @@ impl Current {
         };
 
         let state = consensus::of_channel(&self.group).unwrap_or_default().state;
+        let (mut running, mut membership) =
+            (settings(&self.group), Membership::of_group(&self.group));
+        let replaced = replaced_keys(&self.group, &target.group);
+        for (new, old) in &replaced {
+            let key = |it: &String| SettingKey::new(&["Orderer"], Part::Consenter(it.clone()));
+            let setting = running.remove(&key(old));
+            running.extend(setting.map(|it| (key(new), it)));
+            let listed = membership.consenters.iter_mut().filter(|it| *it == old);
+            listed.for_each(|it| it.clone_from(new));
+        }
         Ok(Comparison {
-            running: settings(&self.group),
+            running,
             wanted: settings(&target.group),
-            membership: Membership::of_group(&self.group),
+            membership,
+            replaced: replaced.into_keys().collect(),
             state: state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.group),
         })
+    }
+
+    /// Reports MSPs that would lose a revocation.
+    pub fn check_revocations(&self, target: &Target, problems: &mut Problems) {
+        let wanted = settings(&target.group);
+        for (key, old) in settings(&self.group)
+            .iter()
+            .filter(|it| it.0.is_value("MSP"))
+        {
+            if wanted
+                .get(key)
+                .is_some_and(|it| it.lacks_revocations_of(old))
+            {
+                let message = format!("the update would undo a revocation of `{}`", old.fact("ID"));
+                let help = "get the newest files of its folder `msp/crls`; to undo the revocation, run `fabkube apply`";
+                problems.push(
+                    Problem::new(Code::FK0437, message)
+                        .at(&self.place)
+                        .help(help),
+                );
+            }
+        }
     }
 
     /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing.
@@ -173,37 +249,38 @@ impl Current {
         let group = match edit {
             Edit::State(state) => self.target_of_state(*state, problems)?.group,
             Edit::RemoveConsenter(key) => {
+                let replaced =
+                    replaced_keys(&self.group, &wanted.clone().target(self, problems)?.group);
                 let (mut group, mut list) = (self.group.clone(), consenters(&self.group));
-                list.retain(|it| tls_key(it) != *key);
+                list.retain(|it| tls_key(it) != *replaced.get(key).unwrap_or(key));
                 replace_consenters(&mut group, list);
                 group
             }
-            Edit::Settings(keys) => {
-                edited(&self.group, &self.own_target(wanted, problems)?.group, keys)
-            }
+            Edit::Settings(keys) => edited(
+                &self.group,
+                &wanted.clone().target(self, problems)?.group,
+                keys,
+            ),
         };
         let update = delta::config_update(&self.channel, &self.group, &group);
         Ok(update.map(|it| it.encode_to_vec()))
     }
+}
 
-    /// Other companies update their organizations themselves, and their exports may be old.
-    fn own_target(&self, wanted: &Wanted, problems: &mut Problems) -> Result<Target, Stop> {
-        let mut target = wanted.clone().target(self, problems)?;
-        for path in sections(&self.group) {
-            let both = self.group.at(&path).zip(target.group.at_mut(&path));
-            let Some((known, section)) = both else {
-                continue;
-            };
-            for (name, org) in &mut section.groups {
-                if let Some(known) = known.groups.get(name)
-                    && msp_id_of(org).is_some_and(|id| !wanted.is_own(&id))
-                {
-                    org.clone_from(known);
-                }
-            }
-        }
-        Ok(target)
-    }
+/// The old TLS key of each consenter that has a new one at the same address, by the new one.
+fn replaced_keys(current: &ConfigGroup, target: &ConfigGroup) -> BTreeMap<String, String> {
+    let [old, new] = [current, target].map(|group| {
+        let entry = |it: Consenter| (tls_key(&it), (it.host, it.port));
+        BTreeMap::from_iter(consenters(group).into_iter().map(entry))
+    });
+    let added = new.iter().filter(|it| !old.contains_key(it.0));
+    let pairs = added.filter_map(|(key, address)| {
+        let (former, _) = old
+            .iter()
+            .find(|it| it.1 == address && !new.contains_key(it.0))?;
+        Some((key.clone(), former.clone()))
+    });
+    pairs.collect()
 }
 
 /// The default is a majority (fabric `core/chaincode/lifecycle/lifecycle.go`,
@@ -221,7 +298,7 @@ fn commit_policy(root: &ConfigGroup) -> Rule {
     }
 }
 
-fn settings(root: &ConfigGroup) -> Settings {
+pub(super) fn settings(root: &ConfigGroup) -> Settings {
     let mut all = Settings::new();
     add_group(root, &[], &mut all);
 
@@ -263,7 +340,10 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
         let mut setting = setting(facts, &value.mod_policy);
         if let Some(msp) = (key == "MSP").then(|| msp_of(group)).flatten() {
             let roots = msp.root_certs.iter().chain(&msp.tls_root_certs);
-            setting.roots = roots.filter_map(|it| key_fingerprint(it)).collect();
+            setting.roots = roots
+                .flat_map(|it| Trusted::all("", it))
+                .map(|it| it.fingerprint)
+                .collect();
         }
         add(Part::Value(key.clone()), setting);
     }
@@ -315,7 +395,10 @@ fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> C
             Part::Policy(name) => copy(name, &from.policies, &mut to.policies),
             Part::Consenter(key) => {
                 let is_it = |it: &Consenter| tls_key(it) == *key;
-                let place = list.iter().position(is_it);
+                let old = replaced_keys(current, target).remove(key);
+                let place = list
+                    .iter()
+                    .position(|it| tls_key(it) == *old.as_ref().unwrap_or(key));
                 let place = place.map_or(list.len()..list.len(), |index| index..index + 1);
                 list.splice(place, consenters(target).into_iter().filter(is_it));
                 has_new_list = true;

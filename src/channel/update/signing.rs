@@ -11,6 +11,8 @@ use fabric_client::proto::common::{Envelope, SignatureHeader};
 use fabric_client::proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
 use fabric_client::proto::msp::SerializedIdentity;
 use prost::Message;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// A config update to sign.
@@ -53,6 +55,54 @@ impl Signable {
         signers
     }
 
+    /// The update itself. [`Signable::from_bytes`] has checked that it can be decoded.
+    pub(super) fn config_update(&self) -> ConfigUpdate {
+        ConfigUpdate::decode(self.update.config_update.as_slice()).unwrap_or_default()
+    }
+
+    /// The encoded `ConfigUpdate` and its signatures.
+    pub fn content(&self) -> &ConfigUpdateEnvelope {
+        &self.update
+    }
+
+    /// Where it was read.
+    pub fn place(&self) -> &Place {
+        &self.place
+    }
+
+    /// `trade-1a2b3c4d.pb`, which is the same for all copies of an update.
+    pub fn file_name(&self) -> String {
+        let digest = Sha256::digest(&self.update.config_update);
+        format!("{}-{}.pb", self.channel, hex::encode(&digest[..4]))
+    }
+
+    /// Takes the signatures of another copy. Returns false if that is another update.
+    pub fn merge(&mut self, other: &Self) -> bool {
+        let is_same = self.update.config_update == other.update.config_update;
+        for signature in other.update.signatures.iter().filter(|_| is_same) {
+            if !self.update.signatures.contains(signature) {
+                self.update.signatures.push(signature.clone());
+            }
+        }
+        is_same
+    }
+
+    /// The MSP IDs of the signers whose signatures are right, and whom `accepts` accepts.
+    pub(super) fn valid_signers(
+        &self,
+        accepts: impl Fn(&str, &Certificate) -> bool,
+    ) -> BTreeSet<String> {
+        let valid = self.update.signatures.iter().filter_map(|it| {
+            let signer = creator(it)?;
+            let certificate = Certificate::parse(&signer.id_bytes).ok()?;
+            let message = [it.signature_header.as_slice(), &self.update.config_update].concat();
+            (accepts(&signer.mspid, &certificate)
+                && certificate.has_signed(&message, &it.signature))
+            .then_some(signer.mspid)
+        });
+        valid.collect()
+    }
+
     /// Whether an identity has already signed.
     pub fn is_signed_by(&self, identity: &SigningIdentity) -> bool {
         let is_its = |known: SerializedIdentity| {
@@ -73,10 +123,7 @@ impl Signable {
         identities: &[SigningIdentity],
         problems: &mut Problems,
     ) -> Result<(), Stop> {
-        let update = ConfigUpdate::decode(self.update.config_update.as_slice()).ok();
-        let group = update
-            .and_then(|update| update.write_set)
-            .unwrap_or_default();
+        let group = self.config_update().write_set.unwrap_or_default();
         let sections = sections(&group);
         let sections = sections.iter().filter_map(|section| group.at(section));
         for org in sections.flat_map(|section| section.groups.values()) {
@@ -122,6 +169,11 @@ impl Signable {
             ));
             return Err(Stop::Reported);
         }
+        self.add_signature(identity)
+    }
+
+    /// Like [`Signable::sign`], even if the file claims that this identity has signed.
+    pub fn add_signature(&mut self, identity: &SigningIdentity) -> Result<(), Stop> {
         let signature = ConfigSignature::new(&self.update.config_update, identity);
         let signature = signature.map_err(|it| Stop::Internal(it.to_string()))?;
         self.update.signatures.push(signature);

@@ -5,9 +5,11 @@
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
 use super::normalize;
-use crate::channel::config::orgs::{msp_id_of, sections};
+use crate::channel::config::consensus::{consenters, of_channel, replace_consenters};
+use crate::channel::config::orgs::{msp_id_of, msp_of, sections};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
+use crate::crypto::{Certificate, MspFolder, Usage};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::{Beginning, Channel, Network};
 use fabric_client::proto::configtx::ConfigGroup;
@@ -152,11 +154,6 @@ impl Wanted {
         }
     }
 
-    /// Whether an MSP is one of the project's own.
-    pub(super) fn is_own(&self, msp_id: &str) -> bool {
-        self.content.own.iter().any(|it| it == msp_id)
-    }
-
     /// The configuration that the running channel should get. Unchanged parts keep the channel's encoding.
     pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
         let Self { content, place } = self;
@@ -184,6 +181,7 @@ impl Wanted {
             let sections = std::mem::replace(&mut group, current.group.clone()).groups;
             group.groups.extend(sections);
         }
+        keep_other_companies(&current.group, &mut group, &own);
         normalize::normalize(&current.group, &mut group, &own);
         let target = Target { group, place };
         Ok(if is_only_orgs {
@@ -191,6 +189,48 @@ impl Wanted {
         } else {
             target
         })
+    }
+}
+
+/// Other companies update their organizations and consenters themselves, and their exports may be old.
+fn keep_other_companies(current: &ConfigGroup, fresh: &mut ConfigGroup, own: &[String]) {
+    let mut others = Vec::new();
+    for path in sections(current) {
+        let Some((known, section)) = current.at(&path).zip(fresh.at_mut(&path)) else {
+            continue;
+        };
+        for (name, org) in &mut section.groups {
+            if let Some(known) = known.groups.get(name)
+                && msp_id_of(org)
+                    .is_some_and(|id| !own.contains(&id) && msp_id_of(known) == Some(id))
+            {
+                org.clone_from(known);
+                others.extend(msp_of(known).filter(|_| path == ["Orderer"]));
+            }
+        }
+    }
+
+    let consensus = |group| of_channel(group).map(|it| it.r#type);
+    if others.is_empty() || consensus(current) != consensus(fresh) {
+        return;
+    }
+    let others = Vec::from_iter(others.iter().map(MspFolder::of_channel));
+    let mut list = consenters(fresh);
+    for known in consenters(current) {
+        let certificate = Certificate::parse(&known.server_tls_cert);
+        if certificate.is_ok_and(|certificate| {
+            others
+                .iter()
+                .any(|it| it.has_issued(&certificate, Usage::Tls))
+        }) && let Some(same) = list
+            .iter_mut()
+            .find(|it| (&it.host, it.port) == (&known.host, known.port))
+        {
+            *same = known;
+        }
+    }
+    if !list.is_empty() {
+        replace_consenters(fresh, list);
     }
 }
 
@@ -208,7 +248,7 @@ fn keep_anchor_peers(current: &ConfigGroup, fresh: &mut ConfigGroup) {
 }
 
 /// Gives orgs the names that the channel uses for their MSP IDs.
-fn use_names_of_channel(current: &ConfigGroup, fresh: &mut ConfigGroup) {
+pub(in crate::channel) fn use_names_of_channel(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     for section in sections(fresh) {
         let Some(group) = fresh.at_mut(&section) else {
             continue;

@@ -3,6 +3,7 @@
 pub mod destroy;
 pub mod plan;
 mod progress;
+mod proposals;
 pub(super) mod text;
 
 use super::live_args::ClusterArgs;
@@ -11,22 +12,24 @@ use super::project_args::ProjectArgs;
 use super::table::printable;
 use super::template_args::TemplateArgs;
 use super::{Exit, duration, print_styled, report, status};
+use crate::channel::Signable;
 use crate::cluster::Cluster;
 use crate::diag::{Code, Problem, Problems, Severity, Stop, count, first};
-use crate::live::{Consent, Deployment, Ending, Live, Run};
+use crate::live::{Consent, Deployment, Ending, Live, Proposals, Run};
 use crate::lock::LockFile;
 use crate::network::Network;
-use crate::pipeline::{self, AppliedBy, DeploymentOptions, Prepared};
+use crate::pipeline::{self, AppliedBy, DeploymentOptions, Founding, Prepared};
 use crate::project::Project;
-use crate::reconcile::action::{Action, Wait};
+use crate::reconcile::action::{Action, Step, Wait};
 use crate::reconcile::status::Commands;
-use crate::reconcile::{self, Plan};
+use crate::reconcile::{self, Observed, Plan};
 use crate::store::Generate;
 use anyhow::anyhow;
 use progress::Printer;
+use proposals::Waiting;
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -42,6 +45,12 @@ pub struct Scope {
     /// Generate nothing, and fail if a key, a block or a node port is missing; for CI
     #[arg(long)]
     frozen: bool,
+    /// Create the genesis blocks of channels that you share with other companies; only one of you may do this
+    #[arg(long, conflicts_with = "frozen")]
+    found: bool,
+    /// First review an update from another company, which `apply` signs; repeat it to join the signatures of several copies
+    #[arg(long, value_name = "FILE")]
+    proposal: Vec<PathBuf>,
     #[command(flatten)]
     templates: TemplateArgs,
     #[command(flatten)]
@@ -93,6 +102,11 @@ impl Scope {
             } else {
                 AppliedBy::Fabkube
             },
+            founding: if self.found {
+                Founding::All
+            } else {
+                Founding::Own
+            },
             org: self.org.as_deref(),
             progress: &Bar::new(),
         };
@@ -123,6 +137,13 @@ impl Target {
         Ok(reconcile::plan(&self.live.desired, &observed))
     }
 
+    /// Fails if the cluster has another network.
+    async fn survey_own(&self, args: &ProjectArgs) -> anyhow::Result<Observed> {
+        let observed = self.live.survey(&self.deployment).await?;
+        let refusal = reconcile::other_network(&self.live.desired, &observed);
+        refusal.map_or(Ok(observed), |it| Err(refuse(args, &[it])))
+    }
+
     fn heading(&self) -> String {
         text::heading(&self.live.desired, &self.live.cluster.context)
     }
@@ -134,8 +155,10 @@ impl Args {
         // Nothing is written before the plan is accepted.
         let prepared =
             args.reported(|problems| self.scope.prepare(project, Generate::InMemory, problems))?;
+        let given = proposals::read(&self.scope.proposal, args)?;
         self.scope.cluster.run(args, async |cluster| {
             let mut target = Target::new(prepared, cluster.clone());
+            let mut waiting = self.sign(&target, given, args).await?;
             let mut plan = target.plan().await?;
             let mut consent = self.confirm(&target, &plan, args)?;
             if !plan.is_empty() || target.is_rehearsed {
@@ -158,6 +181,10 @@ impl Args {
                 plan = match ending? {
                     Ending::Done => break,
                     Ending::Unconfirmed(plan) => plan,
+                    Ending::Others(plan) => {
+                        proposals::write(&target, &plan, &mut waiting, args).await?;
+                        return Err(wait_for_others(&plan, &waiting));
+                    }
                     ending => return Err(explain(ending, args, commands, self.timeout)),
                 };
                 consent = self.confirm(&target, &plan, args)?;
@@ -167,6 +194,9 @@ impl Args {
                 if let Some(block) = target.live.genesis_block(&channel).await {
                     pipeline::save_block(project, &channel, &block)?;
                 }
+            }
+            if !waiting.is_empty() {
+                return Err(wait_for_others(&Plan::default(), &waiting));
             }
             let part = self
                 .scope
@@ -180,6 +210,26 @@ impl Args {
             ));
             Ok(())
         })
+    }
+
+    /// Shows the proposals of others, and signs them with consent. Returns those that still lack signatures.
+    async fn sign(
+        &self,
+        target: &Target,
+        given: Vec<Signable>,
+        args: &ProjectArgs,
+    ) -> anyhow::Result<Vec<Waiting>> {
+        let mut waiting = Vec::new();
+        for proposal in given {
+            let observed = target.survey_own(args).await?;
+            let proposals = Proposals::new(&target.live, &target.deployment, &observed);
+            if let Some(review) = proposals::review(&proposals, &proposal, args).await? {
+                let _ = print_styled(&proposals::text(&proposal, &review));
+                self.ask(Question::Proposal, review.hazards.len(), args)?;
+                waiting.extend(proposals::sign(&proposals, proposal, args).await?);
+            }
+        }
+        Ok(waiting)
     }
 
     /// Writes new keys, blocks and the lock file.
@@ -217,43 +267,96 @@ impl Args {
         // A closed pipe must not end the run with exit code 0.
         let _ = print_styled(&text::text(plan, &target.heading()));
 
+        let hazards = plan.hazards();
+        if hazards.is_empty() && !self.yes && plan.changes().next().is_none() {
+            return Ok(Consent::Nothing);
+        }
+        self.ask(Question::Plan, hazards.len(), args)?;
+        Ok(match self.allow_destructive {
+            true => Consent::All,
+            false => Consent::Only(hazards),
+        })
+    }
+
+    /// Fails unless the options or the user accept what was printed.
+    fn ask(&self, question: Question, hazards: usize, args: &ProjectArgs) -> anyhow::Result<()> {
+        let (verb, what, step) = match question {
+            Question::Plan => ("apply", "plan", "destructive step"),
+            Question::Proposal => ("sign", "proposal", "destructive effect"),
+        };
         let refuse = |message: String, help: String| {
             Err(refuse(
                 args,
                 &[Problem::new(Code::FK0928, message).help(help)],
             ))
         };
-        let hazards = plan.hazards();
         let is_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
-        let is_accepted = if !hazards.is_empty() && !self.allow_destructive {
+        let is_accepted = if hazards > 0 && !self.allow_destructive {
             if self.yes || !is_terminal {
                 let yes = if self.yes { "" } else { " --yes" };
                 return refuse(
-                    format!("the plan has {}", count(hazards.len(), "destructive step")),
+                    format!("the {what} has {}", count(hazards, step)),
                     format!(
                         "if your files are up to date, and you want what is marked above, add `--allow-destructive{yes}`"
                     ),
                 );
             }
-            ask("This plan is destructive. Type `yes` to apply it: ")? == "yes"
+            ask(&format!(
+                "This {what} is destructive. Type `yes` to {verb} it: "
+            ))? == "yes"
         } else if self.yes {
             true
-        } else if plan.changes().next().is_none() {
-            return Ok(Consent::Nothing);
         } else if is_terminal {
-            ["y", "yes"].contains(&&*ask("Apply this plan? [y/N] ")?.to_lowercase())
+            let question = format!(
+                "{}{} this {what}? [y/N] ",
+                verb[..1].to_uppercase(),
+                &verb[1..]
+            );
+            ["y", "yes"].contains(&&*ask(&question)?.to_lowercase())
         } else {
             return refuse(
                 "cannot ask without a terminal".to_owned(),
-                "add `--yes` to apply this plan".to_owned(),
+                format!("add `--yes` to {verb} this {what}"),
             );
         };
-        match (is_accepted, self.allow_destructive) {
-            (false, _) => Err(cancelled()),
-            (true, true) => Ok(Consent::All),
-            (true, false) => Ok(Consent::Only(hazards)),
-        }
+        is_accepted.then_some(()).ok_or_else(cancelled)
     }
+}
+
+/// What needs consent.
+#[derive(Clone, Copy)]
+enum Question {
+    Plan,
+    Proposal,
+}
+
+/// Names the companies that the rest depends on, and returns the error for exit code 3.
+fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
+    let steps = Vec::from_iter(plan.steps.iter().filter(|it| !it.others.is_empty()));
+    let is_update = |it: &&Step| matches!(it.action, Action::Update { .. });
+    // A proposal knows who has signed it.
+    let of_steps = steps
+        .iter()
+        .filter(|it| waiting.is_empty() || !is_update(it))
+        .flat_map(|it| &it.others);
+    let others = BTreeSet::from_iter(of_steps.chain(waiting.iter().flat_map(|it| &it.missing)));
+    let help = match waiting {
+        [] if steps.iter().any(is_update) => {
+            "`fabkube apply` writes a proposal for them to sign (`fabkube explain parties`)"
+                .to_owned()
+        }
+        [] => "apply again when they have applied their files".to_owned(),
+        _ => proposals::help(waiting),
+    };
+    let shown = Vec::from_iter(
+        steps
+            .iter()
+            .copied()
+            .filter(|it| waiting.is_empty() || !is_update(it)),
+    );
+    let (others, steps) = (printable(&first(10, others.iter())), text::steps(&shown));
+    report::error(&format!("waiting for {others}:\n{steps}  help: {help}"));
+    Exit(3).into()
 }
 
 /// Prints why the network does not equal the files, and returns the error for the exit code.
@@ -281,22 +384,7 @@ pub(super) fn explain(
             printable(&reason),
             commands.status()
         ),
-        Ending::Others(plan) => {
-            let steps = Vec::from_iter(plan.steps.iter().filter(|it| !it.others.is_empty()));
-            let others = BTreeSet::from_iter(steps.iter().flat_map(|it| &it.others));
-            let help = match steps
-                .iter()
-                .any(|it| matches!(it.action, Action::Update { .. }))
-            {
-                true => {
-                    "create the update with `fabkube channel update`, and pass it around for `fabkube channel sign` (`fabkube explain channels`); then apply again"
-                }
-                false => "apply again when they have applied their files",
-            };
-            let (others, steps) = (printable(&first(10, others.iter())), text::steps(&steps));
-            report::error(&format!("waiting for {others}:\n{steps}  help: {help}"));
-            Exit(3).into()
-        }
+        Ending::Others(plan) => wait_for_others(&plan, &[]),
         Ending::TimedOut(plan, findings) => {
             findings
                 .iter()

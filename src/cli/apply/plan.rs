@@ -1,9 +1,10 @@
 //! `fabkube plan`: what `apply` would change, and why.
 
-use super::{Scope, Target, refuse, text};
+use super::{Scope, Target, proposals, refuse, text};
 use crate::cli::print_styled;
 use crate::cli::project_args::ProjectArgs;
 use crate::diag::{Problem, Stop};
+use crate::live::Proposals;
 use crate::reconcile::Plan;
 use crate::reconcile::action::Effect;
 use crate::store::Generate;
@@ -16,7 +17,7 @@ pub struct Args {
     #[arg(long)]
     check: bool,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    #[arg(short, long, value_enum, default_value_t = Format::Text, conflicts_with = "proposal")]
     output: Format,
     #[command(flatten)]
     scope: Scope,
@@ -35,8 +36,16 @@ impl Args {
         let project = &args.project(None);
         let prepared =
             args.reported(|problems| self.scope.prepare(project, Generate::InMemory, problems))?;
+        let given = proposals::read(&self.scope.proposal, args)?;
         self.scope.cluster.run(args, async |cluster| {
             let target = Target::new(prepared, cluster);
+            for proposal in &given {
+                let observed = target.survey_own(args).await?;
+                let proposals = Proposals::new(&target.live, &target.deployment, &observed);
+                if let Some(review) = proposals::review(&proposals, proposal, args).await? {
+                    print_styled(&proposals::text(proposal, &review))?;
+                }
+            }
             let plan = target.plan().await?;
             let printed = print_styled(&match self.output {
                 Format::Text => text::text(&plan, &target.heading()),

@@ -59,7 +59,8 @@ pub enum Command {
     Update(update::Update),
     /// Sign a config update as an administrator
     ///
-    /// Signs with the keys of all administrators in the project, or only with the identity in `--msp-dir`.
+    /// Signs with the keys of all administrators in the project, or only with the identity in `--msp-dir`. It needs no cluster. With
+    /// one, use `fabkube apply --proposal`, which first shows what the update does to the running channel.
     #[command(
         after_help = "Examples:\n  fabkube channel sign update.pb\n  fabkube channel sign update.pb --msp-dir msp --msp-id Org1MSP"
     )]

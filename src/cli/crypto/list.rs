@@ -27,7 +27,7 @@ pub struct Args {
 enum Format {
     /// A table
     Table,
-    /// A table with subjects and host names
+    /// A table with the fingerprints of keys, subjects and host names
     Wide,
     /// JSON, for programs
     Json,
@@ -113,7 +113,9 @@ impl<'a> Line<'a> {
     }
 
     fn expires_within(&self, span: Option<Span>, now: OffsetDateTime) -> bool {
-        span.is_none_or(|Span(span)| self.certificate.not_after - now <= span)
+        span.is_none_or(|Span(span)| {
+            self.certificate.not_after - now <= span && !self.entry.is_revoked
+        })
     }
 
     fn json(&self) -> Value {
@@ -125,6 +127,7 @@ impl<'a> Line<'a> {
             path,
             certificate: _,
             has_key,
+            is_revoked,
         } = self.entry;
         json!({
             "org": org,
@@ -137,6 +140,7 @@ impl<'a> Line<'a> {
             "keyFingerprint": self.certificate.key_fingerprint,
             "notAfter": self.not_after,
             "daysLeft": self.days_left,
+            "revoked": is_revoked,
             "privateKeyHere": has_key,
             "path": slashed(path),
         })
@@ -155,7 +159,7 @@ fn table(lines: &[Line<'_>], width: Width) -> String {
         "PATH",
     ];
     if width == Width::Wide {
-        heading.extend(["SUBJECT", "SANS"]);
+        heading.extend(["FINGERPRINT", "SUBJECT", "SANS"]);
     }
     let mut table = Table::new(&heading);
     for Line {
@@ -172,11 +176,16 @@ fn table(lines: &[Line<'_>], width: Width) -> String {
             certificate.common_name.clone(),
             certificate.key_kind.to_string(),
             not_after.clone(),
-            days_left.to_string(),
+            if entry.is_revoked {
+                "revoked".to_owned()
+            } else {
+                days_left.to_string()
+            },
             slashed(&entry.path),
         ];
         if width == Width::Wide {
             row.extend([
+                certificate.key_fingerprint.clone(),
                 certificate.subject_text.clone(),
                 certificate.sans().join(","),
             ]);

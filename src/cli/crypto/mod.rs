@@ -2,6 +2,7 @@
 
 mod list;
 mod renew;
+mod revoke;
 mod verify;
 
 use super::progress::Bar;
@@ -32,13 +33,18 @@ pub enum Command {
         after_help = "Examples:\n  fabkube crypto verify\n  fabkube crypto verify --without-keys"
     )]
     Verify(verify::Args),
-    /// Renew certificates but keep their keys, so that channels still accept them
+    /// Renew certificates, with their existing keys or with new ones
     ///
     /// The old certificates are kept in folders named `renewed-<date>`.
     #[command(
-        after_help = "Examples:\n  fabkube crypto renew --expiring 90d\n  fabkube crypto renew --node org1-peer0\n  fabkube crypto renew --ca ca.org1.example.com"
+        after_help = "Examples:\n  fabkube crypto renew --expiring 90d\n  fabkube crypto renew --ca ca.org1.example.com\n  fabkube crypto renew --new-key --node org1-peer0"
     )]
     Renew(renew::Args),
+    /// Revoke all certificates of a user, or of a node that you have removed
+    ///
+    /// `fabkube apply` then takes the revocation to all channels and nodes.
+    #[command(after_help = "Examples:\n  fabkube crypto revoke User1@org1.example.com")]
+    Revoke(revoke::Args),
 }
 
 #[derive(Debug, clap::Args)]
@@ -55,6 +61,7 @@ impl Command {
             Self::List(args) => args.run(project),
             Self::Verify(args) => args.run(project),
             Self::Renew(args) => args.run(project),
+            Self::Revoke(args) => args.run(project),
         }
     }
 }

@@ -1,16 +1,20 @@
-//! `fabkube crypto renew`: new certificates for the same keys.
+//! `fabkube crypto renew`: new certificates, and new keys.
 
+use super::revoke;
 use crate::cli::duration::Span;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{deploy, report};
-use crate::crypto::{Choice, Holder, OldNames, Renewed};
+use crate::crypto::{Choice, Holder, NewKeys, OldNames, Renewed};
 use crate::pipeline;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
     #[command(flatten)]
     chosen: Chosen,
+    /// Also replace the keys, and revoke the old ones; for `--node` and `--org`
+    #[arg(long, conflicts_with_all = ["expiring", "missing_sans", "node_ous", "ca"])]
+    new_key: bool,
     /// Remove outdated host names from the renewed certificates (default: keep them)
     #[arg(long)]
     drop_names: bool,
@@ -32,6 +36,9 @@ struct Chosen {
     /// Renew the identity and TLS certificates of this node or user; repeatable
     #[arg(long, value_name = "NAME")]
     node: Vec<String>,
+    /// With `--new-key`: all nodes and the administrator of this organization; repeatable
+    #[arg(long, value_name = "ORG", requires = "new_key")]
+    org: Vec<String>,
     /// Renew the certificate of this CA; repeatable. Then run `fabkube apply`
     #[arg(long, value_name = "NAME")]
     ca: Vec<String>,
@@ -44,19 +51,32 @@ impl Args {
             missing_sans,
             node_ous,
             node,
+            org,
             ca,
         } = &self.chosen;
+        let old_names = if self.drop_names {
+            OldNames::Dropped
+        } else {
+            OldNames::Kept
+        };
+        if self.new_key {
+            return replace_keys(
+                project,
+                NewKeys {
+                    names: node,
+                    orgs: org,
+                    old_names,
+                },
+            );
+        }
+
         let choice = Choice {
             expiring: expiring.map(|Span(span)| span),
             missing_sans: *missing_sans,
             missing_roles: *node_ous,
             names: node,
             authorities: ca,
-            old_names: if self.drop_names {
-                OldNames::Dropped
-            } else {
-                OldNames::Kept
-            },
+            old_names,
         };
         let renewed = project.reported(|problems| {
             pipeline::renew(&project.project(None), &choice, problems, &Bar::new())
@@ -83,6 +103,18 @@ impl Args {
         report::next(&next(&renewed, &project.repeated()));
         Ok(())
     }
+}
+
+fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()> {
+    let all = project.reported(|problems| {
+        pipeline::replace_keys(&project.project(None), choice, problems, &Bar::new())
+    })?;
+    for it in &all {
+        report::line(&format!("generated new keys for `{}`", it.holder));
+        revoke::line(it).iter().for_each(|it| report::line(it));
+    }
+    revoke::next(project);
+    Ok(())
 }
 
 fn line(renewed: &Renewed) -> String {

@@ -48,7 +48,10 @@ impl Args {
         print(&table(&verified))?;
         report::reported(&problems, Ok(()))?;
         let here = verified.rows.iter().filter(|row| !is_missing(&row.subject));
-        let right = here.clone().filter(|row| row.problems.is_empty()).count();
+        let right = here
+            .clone()
+            .filter(|row| row.problems.is_empty() && !is_revoked(&row.subject))
+            .count();
         report::line(&format!(
             "{right} of {} certificates and MSP folders are valid",
             here.count()
@@ -77,6 +80,10 @@ fn is_missing(subject: &Subject) -> bool {
     }
 }
 
+fn is_revoked(subject: &Subject) -> bool {
+    matches!(subject, Subject::Certificate(entry) if entry.is_revoked)
+}
+
 fn table(verified: &Verified) -> String {
     let mut table = Table::new(&["ORG", "ROLE", "USAGE", "NAME", "VERDICT", "PATH"]);
     for Row { subject, problems } in &verified.rows {
@@ -88,6 +95,7 @@ fn table(verified: &Verified) -> String {
         let verdict = match codes.is_empty() {
             false => codes.join(", "),
             true if is_missing(subject) => "missing".to_owned(),
+            true if is_revoked(subject) => "revoked".to_owned(),
             true => "ok".to_owned(),
         };
         let mut row: Vec<String> = words(subject).map(str::to_owned).to_vec();
@@ -102,6 +110,7 @@ fn json(verified: &Verified) -> Value {
         let Row { subject, problems } = row;
         let [org, role, usage, name] = words(subject);
         let verdict = match problems.iter().map(|problem| problem.severity).min() {
+            _ if is_revoked(subject) => "revoked",
             Some(Severity::Error) => "error",
             Some(Severity::Warning) => "warning",
             _ if is_missing(subject) => "missing",

@@ -5,6 +5,7 @@ use crate::crypto::chains::Authorities;
 use crate::crypto::msp::{MspFolder, PemFile};
 use crate::crypto::ou_config::{OuConfig, OuRole};
 use crate::crypto::plan::Usage;
+use crate::crypto::revocations::List;
 use crate::crypto::signature::Signed;
 use crate::diag::Code;
 use crate::network::FabricVersion;
@@ -63,7 +64,34 @@ impl Folder<'_> {
         }
         findings.extend(self.ou_certificates());
         findings.extend(self.administrators());
+        findings.extend(
+            self.msp
+                .crls
+                .iter()
+                .filter_map(|it| self.revocation_list(it)),
+        );
         findings
+    }
+
+    fn revocation_list(&self, file: &PemFile) -> Option<Finding> {
+        let mut issuers = Usage::BOTH.into_iter().flat_map(|it| self.msp.issuers(it));
+        let (code, what) = match List::parse(&file.bytes) {
+            Ok(list) if issuers.any(|it| list.is_from(it) != Signed::No) => return None,
+            Ok(_) => (
+                Code::FK0316,
+                "was not issued by a CA of the MSP, so Fabric ignores it".to_owned(),
+            ),
+            Err(reason) => (
+                Code::FK0371,
+                format!("{reason}, so Fabric would refuse all members"),
+            ),
+        };
+        Some(Finding {
+            code,
+            message: format!("the revocation list `{}` {what}", file.name),
+            file: Path::new("crls").join(&file.name),
+            help: "move it out of the folder, and revoke its certificates with `fabkube crypto revoke` or with your Fabric CA",
+        })
     }
 
     /// The reason why Fabric, or Go's TLS, rejects a certificate as a CA.

@@ -164,7 +164,7 @@ impl Check<'_> {
                 Role::Orderer => OuRole::Orderer,
                 Role::Peer => OuRole::Peer,
             },
-            Member::User(user) if user.admin => OuRole::Admin,
+            Member::User(user) if user.administers() => OuRole::Admin,
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => OuRole::Client,
         };
         // `admincerts` may list an administrator by its certificate.
@@ -173,7 +173,8 @@ impl Check<'_> {
                 file.certificate()
                     .is_ok_and(|admin| admin.is_same_as(certificate))
             });
-        if role == wanted || named {
+        // `Check::named_user` reports the others.
+        if role == wanted || named || member.named().is_some() {
             return None;
         }
         let message = format!(

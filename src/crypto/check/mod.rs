@@ -6,6 +6,7 @@ mod identity;
 mod names;
 mod others;
 mod pair;
+mod revoked;
 
 use super::certificate::Certificate;
 use super::chains::Authorities;
@@ -16,6 +17,7 @@ use super::missing::{Content, Missing, PublicFile};
 use super::msp::{MspFolder, PemFile};
 use super::ou_config::OuConfig;
 use super::plan::{Member, Usage};
+use super::revocations::Revocations;
 use super::{Names, Request};
 use crate::diag::{Code, Place, Problem, Problems, Severity, more};
 use crate::network::{FabricVersion, NodeOus, Org};
@@ -50,6 +52,7 @@ pub(super) struct Check<'a> {
     config_problems: Problems,
     /// The problems of the org's own MSP, of which members have copies.
     findings: Vec<Finding>,
+    revocations: Revocations,
 }
 
 impl<'a> Check<'a> {
@@ -82,6 +85,7 @@ impl<'a> Check<'a> {
             missing,
             fabric_version,
             now: issue::now(),
+            revocations: Revocations::of(&planned),
             planned,
             authorities,
             config,
@@ -107,6 +111,7 @@ impl<'a> Check<'a> {
             problems.extend(self.validity(pair, code, &help));
             problems.extend(self.other_key(pair, Severity::Warning));
         }
+        problems.extend(self.revoked_administrators());
         problems.extend(self.fabric_ca());
         let members: Vec<_> = Member::all(self.org)
             .zip(&self.found.members)
@@ -263,7 +268,11 @@ impl<'a> Check<'a> {
             .iter()
             .find(|missing| missing.index == index)
             .map_or(&[][..], |missing| &missing.files);
+        if let Some(problems) = self.revoked(member, found) {
+            return problems;
+        }
         let mut problems = self.member_folder(member, found, to_come);
+        problems.extend(self.named_user(member, &found.identity));
         for &usage in member.pairs() {
             let pair = found.pair(usage);
             let code = if member.is_server() {

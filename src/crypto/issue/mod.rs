@@ -1,7 +1,7 @@
 //! Issues certificates, with rcgen. Only this module of `crypto` reads the clock.
 
 use super::armor;
-use super::certificate::Certificate;
+use super::certificate::{Attributes, Certificate};
 use super::der;
 use super::key::{PrivateKey, PublicKey};
 use super::plan::{Profile, Purpose};
@@ -9,8 +9,9 @@ use super::signer::{Signer, random};
 use crate::diag::Stop;
 use rcgen::string::{Ia5String, PrintableString};
 use rcgen::{
-    BasicConstraints, CertificateParams, CustomExtension, DistinguishedName, DnValue,
-    ExtendedKeyUsagePurpose, IsCa, KeyIdMethod, KeyUsagePurpose, SanType, SerialNumber,
+    BasicConstraints, CertificateParams, CertificateRevocationListParams, CustomExtension,
+    DistinguishedName, DnValue, ExtendedKeyUsagePurpose, IsCa, KeyIdMethod, KeyUsagePurpose,
+    RevokedCertParams, SanType, SerialNumber,
 };
 use sha2::{Digest, Sha256};
 use std::net::IpAddr;
@@ -94,6 +95,41 @@ impl Issuer {
         let made = params.signed_by(key, &self.inner).map_err(failed)?;
         pem(&self.signer, made.der(), Some(&ca.subject))
     }
+
+    /// A revocation list with these certificates, as PEM.
+    pub fn revoke(
+        &self,
+        certificates: &[&Certificate],
+        now: OffsetDateTime,
+    ) -> Result<String, Stop> {
+        let ca = &self.certificate;
+        let revoked = |it: &&Certificate| RevokedCertParams {
+            serial_number: SerialNumber::from_slice(&it.serial),
+            revocation_time: now,
+            reason_code: None,
+            invalidity_date: None,
+        };
+        let params = CertificateRevocationListParams {
+            this_update: now,
+            // Fabric ignores the dates of a list.
+            next_update: now + LIFETIME,
+            crl_number: now.unix_timestamp().unsigned_abs().into(),
+            issuing_distribution_point: None,
+            revoked_certs: certificates.iter().map(revoked).collect(),
+            key_identifier_method: KeyIdMethod::PreSpecified(
+                ca.subject_key_id.clone().unwrap_or_default(),
+            ),
+        };
+        let blank = params.signed_by(&self.inner).map_err(failed)?;
+        let damaged = || Stop::Internal("a new revocation list cannot be parsed".to_owned());
+        let [content, algorithm, _] = der::children(blank.der())
+            .and_then(der::exactly)
+            .ok_or_else(damaged)?;
+        // Version, algorithm, issuer.
+        let mut fields = der::children(content).ok_or_else(damaged)?;
+        *fields.get_mut(2).ok_or_else(damaged)? = &ca.subject;
+        signed("X509 CRL", &self.signer, &der::sequence(&fields), algorithm)
+    }
 }
 
 /// Leaves the signature empty while rcgen writes a certificate. The real one follows later, because rcgen cannot copy every issuer's
@@ -119,18 +155,19 @@ fn pem(signer: &Signer, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, S
             der::sequence(&fields)
         }
     };
-    signed(signer, &to_be_signed, algorithm)
+    signed("CERTIFICATE", signer, &to_be_signed, algorithm)
 }
 
-/// The certificate with these contents, signed, as PEM.
+/// The certificate or revocation list with these contents, signed, as PEM.
 pub(super) fn signed(
+    label: &str,
     signer: &Signer,
     to_be_signed: &[u8],
     algorithm: &[u8],
 ) -> Result<String, Stop> {
     let signature = der::bit_string(&signer.sign(to_be_signed)?);
     Ok(armor::write(
-        "CERTIFICATE",
+        label,
         &der::sequence(&[to_be_signed, algorithm, &signature]),
     ))
 }
@@ -181,6 +218,12 @@ fn params(
         let mut no_ca = CustomExtension::from_oid_content(BASIC_CONSTRAINTS, vec![0x30, 0x00]);
         no_ca.set_criticality(true);
         params.custom_extensions.push(no_ca);
+    }
+    if !profile.attributes.is_empty() {
+        let attrs = profile.attributes.clone();
+        let json = serde_json::to_vec(&Attributes { attrs }).map_err(|it| it.to_string())?;
+        let extension = CustomExtension::from_oid_content(&Attributes::OID, json);
+        params.custom_extensions.push(extension);
     }
     Ok(params)
 }

@@ -1,5 +1,6 @@
 //! Reissues a certificate for the same key, with the extensions that Fabric CA added.
 
+use super::armor;
 use super::certificate::Certificate;
 use super::der;
 use super::issue::{self, Issuer};
@@ -139,6 +140,25 @@ pub(super) fn authority(
     if same { Ok(made) } else { Err(damaged()) }
 }
 
+/// A certificate with the public key of another one. Its signature no longer fits, so it is only an input for [`Issuer::reissue`].
+pub(super) fn with_key_of(old: &Certificate, other: &Certificate) -> Option<Certificate> {
+    let key = *parts(other)?.0.get(PUBLIC_KEY)?;
+    with_field(old, PUBLIC_KEY, key)
+}
+
+/// A certificate with the name of its issuer as its subject, and a signature that no longer fits. It verifies nothing.
+pub(super) fn with_name_of_issuer(certificate: &Certificate) -> Option<Certificate> {
+    with_field(certificate, SUBJECT, &certificate.issuer)
+}
+
+fn with_field(certificate: &Certificate, index: usize, value: &[u8]) -> Option<Certificate> {
+    let [body, algorithm, signature] = der::children(&certificate.der).and_then(der::exactly)?;
+    let mut fields = der::children(body)?;
+    *fields.get_mut(index)? = value;
+    let der = der::sequence(&[&der::sequence(&fields), algorithm, signature]);
+    Certificate::parse(armor::write("CERTIFICATE", &der).as_bytes()).ok()
+}
+
 /// The fields of a certificate's TBSCertificate, and the signature algorithm.
 fn parts(certificate: &Certificate) -> Option<(Vec<&[u8]>, &[u8])> {
     let [body, algorithm, _] = der::children(&certificate.der).and_then(der::exactly)?;
@@ -166,7 +186,7 @@ fn validity<'d>(fields: &[&'d [u8]]) -> Option<[&'d [u8]; 2]> {
 
 /// Signs these fields.
 fn signed(fields: &[&[u8]], algorithm: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
-    let pem = issue::signed(signer, &der::sequence(fields), algorithm)?;
+    let pem = issue::signed("CERTIFICATE", signer, &der::sequence(fields), algorithm)?;
     Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)
 }
 

@@ -1,6 +1,6 @@
 //! Finds what stands in the way of a renewal, before anything is written.
 
-use super::{Job, Renewal, authority, is_called};
+use super::{Job, Renewal, authority};
 use crate::crypto::found::FoundOrg;
 use crate::crypto::issue;
 use crate::crypto::layout;
@@ -8,6 +8,12 @@ use crate::crypto::plan::{Member, Profile, Usage};
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::lock;
 use crate::network::{NodeOus, Org};
+
+/// The problem of a name on the command line.
+pub(super) fn unknown(name: &str) -> Problem {
+    Problem::new(Code::FK0601, format!("unknown node or user `{name}`"))
+        .help("use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name that `fabkube show` prints")
+}
 
 impl Renewal<'_> {
     /// Reports names that belong to no certificate.
@@ -46,18 +52,20 @@ impl Renewal<'_> {
                 continue;
             }
             let mut members = orgs().flat_map(|(org, found)| Member::all(org).zip(&found.members));
-            match members.find(|(member, _)| is_called(*member, name)) {
-                Some((_, found)) if Usage::BOTH.iter().any(|usage| found.pair(*usage).certificate().is_some()) => {}
+            match members.find(|(member, _)| member.is_called(name)) {
+                Some((_, found))
+                    if Usage::BOTH
+                        .iter()
+                        .any(|usage| found.pair(*usage).certificate().is_some()) => {}
                 Some((_, found)) => problems.push(
-                    Problem::new(Code::FK0601, format!("`{name}` has no certificate to renew"))
-                        .at(&Place::file(&self.request.store.path(&found.identity.path)))
-                        .help("run `fabkube crypto generate` to generate missing certificates"),
+                    Problem::new(
+                        Code::FK0601,
+                        format!("`{name}` has no certificate to renew"),
+                    )
+                    .at(&Place::file(&self.request.store.path(&found.identity.path)))
+                    .help("run `fabkube crypto generate` to generate missing certificates"),
                 ),
-                None => problems.push(
-                    Problem::new(Code::FK0601, format!("unknown node or user `{name}`"))
-                        .at(&Place::option(&format!("--node {name}")))
-                        .help("use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name that `fabkube show` prints"),
-                ),
+                None => problems.push(unknown(name).at(&Place::option(&format!("--node {name}")))),
             }
         }
     }

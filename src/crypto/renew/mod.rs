@@ -1,8 +1,10 @@
-//! Renews certificates for existing keys. `reissue` builds the new certificates, and only `replace` replaces files of the store.
+//! Renews certificates for existing keys; `new_keys` replaces keys, and `revoke` revokes them. Only these replace files of the store.
 
 mod authority;
 mod checks;
+mod new_keys;
 mod replace;
+mod revoke;
 
 use super::bundle;
 use super::certificate::Certificate;
@@ -17,10 +19,14 @@ use super::reissue::OldNames;
 use super::{Request, recorded};
 use crate::diag::{Code, Place, Problem, Problems, Progress, Stop, more};
 use crate::network::{NodeOus, Org, OrgKind, Role};
+pub use new_keys::NewKeys;
 use rayon::prelude::*;
 use replace::Replacement;
 pub(super) use replace::is_kept;
-pub use replace::{later, retire_admincerts, take_renewed};
+pub use replace::{later, newer, retire_admincerts, take_renewed};
+use revoke::Issued;
+pub use revoke::{Revoked, revoke};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
@@ -94,10 +100,11 @@ pub fn renew(
         .filter(|(index, _)| !without_ca.contains(index))
         .map(|(_, (org, found))| (org, found, renewal.authorities(org, found, problems)))
         .collect();
-    let jobs: Vec<Job<'_>> = here
-        .iter()
-        .flat_map(|(org, found, authorities)| renewal.jobs(org, found, authorities, problems))
-        .collect();
+    let mut jobs = Vec::new();
+    for (org, found, authorities) in &here {
+        let revoked = Issued::revoked_keys(store, org, found)?;
+        jobs.extend(renewal.jobs(org, found, authorities, &revoked, problems));
+    }
     problems.stop_on_errors()?;
     let mut replacements: Vec<Replacement> = Vec::new();
     for (org, found, authorities) in &here {
@@ -168,16 +175,47 @@ impl<'a> Renewal<'a> {
         org: &'a Org,
         found: &'a FoundOrg,
         authorities: &'a [Option<Certificate>; 2],
+        revoked: &BTreeSet<String>,
         problems: &mut Problems,
     ) -> Vec<Job<'a>> {
+        let is_revoked = |it: &FoundMember| {
+            it.identity
+                .fingerprint()
+                .is_some_and(|it| revoked.contains(&it))
+        };
+        for (member, of_member) in Member::all(org)
+            .zip(&found.members)
+            .filter(|it| is_revoked(it.1))
+        {
+            let is_chosen = || {
+                Usage::BOTH
+                    .iter()
+                    .any(|it| self.is_chosen(member, of_member, *it))
+            };
+            if self.is_named(member) || member.is_essential() && is_chosen() {
+                let name = member.common_name();
+                let problem = Problem::new(
+                    Code::FK0370,
+                    format!("the key of `{name}` is revoked, so it gets no new certificate"),
+                );
+                let help = format!("run `fabkube crypto renew --new-key --node {name}`");
+                problems.push(
+                    problem
+                        .at(&Place::file(
+                            &self.request.store.path(&of_member.identity.path),
+                        ))
+                        .help(help),
+                );
+            }
+        }
+
         let mut jobs = Vec::new();
         let gets_roles = self.gets_roles(org, found);
         if gets_roles {
             self.check_roles(org, found, problems);
         }
         for (authority, renewed) in Usage::BOTH.into_iter().zip(authorities) {
-            let pair = found.authority(authority);
-            let place = Place::file(&self.request.store.path(&pair.path));
+            let place = Place::file(&self.request.store.path(&found.authority(authority).path));
             let lacks_role = |member: &FoundMember| {
                 let old = member.identity.certificate();
                 gets_roles
@@ -188,6 +226,7 @@ impl<'a> Renewal<'a> {
                 .zip(&found.members)
                 .filter(|(member, of_member)| {
                     member.pairs().contains(&authority)
+                        && !is_revoked(of_member)
                         && (lacks_role(of_member) || self.is_chosen(*member, of_member, authority))
                 })
                 .collect();
@@ -197,23 +236,7 @@ impl<'a> Renewal<'a> {
             let others = more(chosen.len(), 1);
             let remedy = "run this command on the machine that has the CA's key; or have the CA reissue the certificate without changing its key \
             (`fabric-ca-client reenroll --csr.keyrequest.reusekey`), and copy it into the `crypto-config` folder";
-            let issuer = match &pair.pair {
-                Pair::Whole(certificate, key) => match renewed.as_ref().unwrap_or(certificate) {
-                    ended if ended.not_after <= self.now => Err(Obstacle::new(
-                        format!("the CA expired on {}", ended.not_after.date()),
-                        format!("also renew the CA: add `--ca {}`", authority.ca_name(org)),
-                    )),
-                    certificate => Issuer::open(certificate, key)
-                        .map_err(|reason| Obstacle::new(reason, remedy)),
-                },
-                Pair::Missing | Pair::Key(_) => {
-                    Err(Obstacle::new("the CA's certificate was not found", remedy))
-                }
-                Pair::Certificate(_) | Pair::Broken => {
-                    Err(Obstacle::new("the CA's private key was not found", remedy))
-                }
-            };
-            match issuer {
+            match issuer(org, found, authority, renewed.as_ref(), remedy) {
                 Ok(issuer) => {
                     let issuer = Arc::new(issuer);
                     for (member, of_member) in chosen {
@@ -270,7 +293,11 @@ impl<'a> Renewal<'a> {
             .expiring
             .is_some_and(|span| certificate.not_after - self.now <= span)
             || (choice.missing_sans && lacks_names())
-            || choice.names.iter().any(|name| is_called(member, name))
+            || self.is_named(member)
+    }
+
+    fn is_named(&self, member: Member<'_>) -> bool {
+        self.choice.names.iter().any(|it| member.is_called(it))
     }
 
     fn issue(&self, job: &Job<'_>) -> Result<Replacement, Stop> {
@@ -326,6 +353,32 @@ fn issued_by_another(old: &Certificate, path: &Path) -> Problem {
         for NodeOUs with the OU of its role: `admin`, `client`, `orderer` or `peer`")
 }
 
-fn is_called(member: Member<'_>, name: &str) -> bool {
-    member.common_name() == name || member.object_name() == Some(name)
+/// Opens a CA of an org, with its `renewed` certificate if this run gives it one. `remedy` is for a CA whose key is elsewhere.
+fn issuer(
+    org: &Org,
+    found: &FoundOrg,
+    usage: Usage,
+    renewed: Option<&Certificate>,
+    remedy: &str,
+) -> Result<Issuer, Obstacle> {
+    match &found.authority(usage).pair {
+        Pair::Whole(certificate, key) => match renewed.unwrap_or(certificate) {
+            ended if ended.not_after <= issue::now() => Err(Obstacle::new(
+                format!("the CA expired on {}", ended.not_after.date()),
+                format!(
+                    "also renew the CA: `fabkube crypto renew --ca {}`",
+                    usage.ca_name(org)
+                ),
+            )),
+            certificate => {
+                Issuer::open(certificate, key).map_err(|reason| Obstacle::new(reason, remedy))
+            }
+        },
+        Pair::Missing | Pair::Key(_) => {
+            Err(Obstacle::new("the CA's certificate was not found", remedy))
+        }
+        Pair::Certificate(_) | Pair::Broken => {
+            Err(Obstacle::new("the CA's private key was not found", remedy))
+        }
+    }
 }

@@ -61,6 +61,20 @@ pub fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     )
 }
 
+/// Like [`later`], for two certificates of the same holder, which may have got a new key.
+pub fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
+    let (of_one, of_other) = (
+        Certificate::parse(one).ok()?,
+        Certificate::parse(other).ok()?,
+    );
+    let newer = if of_other.not_before < of_one.not_before {
+        one
+    } else {
+        other
+    };
+    later(one, other).or((of_one.subject == of_other.subject).then_some(newer))
+}
+
 /// Replaces certificates in a folder with those that another party renewed. Returns the folder with the old ones.
 pub fn take_renewed(
     store: &Store,
@@ -96,7 +110,7 @@ pub(super) fn keep(
 }
 
 /// Copies these files to the first dated folder without others of the same names. A killed run may have copied some already.
-fn keep_in(
+pub(super) fn keep_in(
     store: &Store,
     dir: &Path,
     files: &[(PathBuf, impl AsRef<[u8]>)],

@@ -33,7 +33,7 @@ pub use placement::PlacementSettings;
 use crate::diag::Problems;
 use crate::input::choices::{
     Addressing, CouchDbLogLevel, DatabaseKind, JoinBy, NamespaceMode, PodAntiAffinity, PullPolicy,
-    Rollout, SecretStoreKind,
+    Rollout, SecretStoreKind, UserRole,
 };
 use crate::yaml::{self, Choice, FreeMap, Node, Ordered, Spanned};
 use placement::pod_section;
@@ -76,6 +76,7 @@ pub struct Settings {
     pub fabric: FabricSettings,
     pub addressing: Spanned<Choice<Addressing>>,
     pub cluster_domain: Spanned<String>,
+    pub mutual_tls: Spanned<bool>,
     pub namespaces: NamespaceSettings,
     pub network_policies: NetworkPolicySettings,
     pub node_ports: NodePortSettings,
@@ -335,4 +336,13 @@ pub struct OrgSettings {
     pub chaincode: ChaincodeSettings,
     pub cli: CliSettings,
     pub nodes: Ordered<Spanned<NodeSettings>>,
+    /// By the part of their names before the `@`.
+    pub users: Ordered<Spanned<UserSettings>>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct UserSettings {
+    pub role: Spanned<Choice<UserRole>>,
+    pub attributes: Ordered<Spanned<String>>,
 }

@@ -3,8 +3,11 @@
 
 mod chaincodes;
 mod channels;
+mod proposals;
 mod snapshots;
 mod updates;
+
+pub use proposals::Proposals;
 
 use super::ledger::{Failure, at};
 use super::{Deployment, Live};

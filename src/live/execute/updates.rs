@@ -8,7 +8,7 @@ use crate::live::ledger::{Failure, at};
 use crate::network::{Beginning, Role};
 use crate::reconcile::desired::Node;
 use crate::reconcile::record::Signature;
-use fabric_client::proto::configtx::{Config, ConfigSignature};
+use fabric_client::proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
 use fabric_client::{Position, Signer, Transaction};
 use std::time::{Duration, Instant};
 
@@ -26,12 +26,10 @@ pub(super) struct Update<'a> {
     pub signers: &'a [String],
 }
 
-impl Update<'_> {
-    fn failure(&self, error: fabric_client::Error) -> Failure {
-        Failure {
-            node: self.channel.to_owned(),
-            error,
-        }
+fn failure_of(channel: &str, error: fabric_client::Error) -> Failure {
+    Failure {
+        node: channel.to_owned(),
+        error,
     }
 }
 
@@ -109,8 +107,8 @@ impl Executor<'_> {
             .filter(|it| desired.signers.contains(&it.msp_id));
         let mut own = Vec::from_iter(own.cloned());
         for signer in self.signers(update.signers) {
-            let signed =
-                ConfigSignature::new(&update.bytes, signer).map_err(|it| update.failure(it))?;
+            let signed = ConfigSignature::new(&update.bytes, signer)
+                .map_err(|it| failure_of(update.channel, it))?;
             own.push(Signature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
@@ -128,12 +126,9 @@ impl Executor<'_> {
     }
 
     pub(super) async fn update(&self, update: &Update<'_>) -> Result<(), Error> {
-        let Update {
-            channel, sequence, ..
-        } = *update;
         let signers = self.signers(update.signers);
         let mut signatures =
-            signatures(&update.bytes, &signers).map_err(|it| update.failure(it))?;
+            signatures(&update.bytes, &signers).map_err(|it| failure_of(update.channel, it))?;
         let of_others = self.published(update);
         let of_others =
             of_others.filter(|it| it.edit == *update.edit && !update.signers.contains(&it.msp_id));
@@ -142,13 +137,33 @@ impl Executor<'_> {
             signature: hex::decode(&it.signature).unwrap_or_default(),
         }));
 
+        let signed = ConfigUpdateEnvelope {
+            config_update: update.bytes.clone(),
+            signatures,
+        };
+        self.send(update.channel, update.sequence, &signed, update.signers)
+            .await
+    }
+
+    /// Submits an update with these signatures, and waits until the channel has it.
+    pub(super) async fn send(
+        &self,
+        channel: &str,
+        sequence: u64,
+        update: &ConfigUpdateEnvelope,
+        senders: &[String],
+    ) -> Result<(), Error> {
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
         let all = Vec::from_iter(self.live.desired.signers.iter().cloned());
         let mut failure = Error::Outdated("no administrator can send the update".to_owned());
-        for sender in signers.iter().copied().chain(self.signers(&all)) {
-            let transaction =
-                Transaction::config_update(channel, &update.bytes, signatures.clone(), sender);
-            let transaction = transaction.map_err(|it| update.failure(it))?;
+        for sender in self.signers(senders).into_iter().chain(self.signers(&all)) {
+            let transaction = Transaction::config_update(
+                channel,
+                &update.config_update,
+                update.signatures.clone(),
+                sender,
+            );
+            let transaction = transaction.map_err(|it| failure_of(channel, it))?;
             match self.submit(&transaction).await {
                 Ok(node) => {
                     return self
@@ -192,7 +207,7 @@ impl Executor<'_> {
         )))
     }
 
-    async fn config(&self, node: &Node, channel: &str) -> Result<Config, Failure> {
+    pub(super) async fn config(&self, node: &Node, channel: &str) -> Result<Config, Failure> {
         let config = match node.role {
             Role::Peer => {
                 self.live

@@ -83,6 +83,22 @@ impl<'a> Probe<'a> {
             ledgers = old.ledgers(&node.channels).await;
             client = Ok(old);
         }
+        // Until it restarts, its admin port knows only the administrator's old certificate.
+        let mut admin_error = None;
+        if let (Ok(Client::Orderer(orderer, Some(_))), Err(error)) = (&client, &ledgers)
+            && pod.state == PodState::Ready
+            && !matches!(error, Error::Timeout(_))
+        {
+            let mut plain = Client::Orderer(orderer.clone(), None);
+            if let Ok(mut found) = plain.ledgers(&node.channels).await {
+                // A follower delivers no blocks either.
+                for channel in &node.channels {
+                    found.entry(channel.clone()).or_insert(Err(error.clone()));
+                }
+                admin_error = Some(error.clone());
+                (ledgers, client) = (Ok(found), Ok(plain));
+            }
+        }
         if let (Ok(ledgers), Ok(client)) = (&mut ledgers, &client) {
             add_consensus(ledgers, client, metrics.as_ref()).await;
         }
@@ -96,6 +112,7 @@ impl<'a> Probe<'a> {
                 ledgers,
                 packages: None,
                 anonymous,
+                admin_error,
                 details,
             },
         }
@@ -126,6 +143,7 @@ impl<'a> Probe<'a> {
             ledgers: Ok(ledgers),
             packages: None,
             anonymous: None,
+            admin_error: None,
             details: Vec::new(),
         };
         Self {

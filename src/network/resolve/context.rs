@@ -64,6 +64,11 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// Whether nodes require client certificates.
+    pub fn has_mutual_tls(&self) -> bool {
+        self.tls == Tls::On && self.inputs.values.settings.mutual_tls.value
+    }
+
     /// Adds a problem to those of this run.
     pub fn report(&self, problem: Problem) {
         self.problems.borrow_mut().push(problem);

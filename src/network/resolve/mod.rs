@@ -70,6 +70,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         name: cx.network.clone(),
         fabric_version: cx.version,
         tls: cx.tls,
+        has_mutual_tls: cx.has_mutual_tls(),
         addressing: cx.addressing,
         cluster_domain: cx.cluster_domain.clone(),
         external_secrets: external_secrets::external_secrets(cx),

@@ -73,7 +73,7 @@ impl Planner<'_> {
             .iter()
             .filter(|it| desired.manages(&it.org));
         let unapplied = managed.filter(|it| match self.observed.workloads.get(&it.key) {
-            Some(found) => !it.settings.is_subset(&found.settings),
+            Some(_) => self.unapplied.contains(&it.key),
             None => desired.nodes.iter().any(|node| node.key == it.key),
         });
         let unapplied = Vec::from_iter(unapplied.map(|it| &it.key));

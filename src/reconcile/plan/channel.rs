@@ -149,6 +149,7 @@ impl<'a> Planner<'a> {
 
             let first = self.plan.steps.len();
             view.record = self.next_record(view);
+            self.record_keys(view);
             self.check_genesis(view);
             let lost = self.lost_orderers(view);
             self.create(view, earlier([is_system_changing]));
@@ -199,7 +200,8 @@ impl<'a> Planner<'a> {
 
     /// Writes the record before the changes that it announces. `first` is the channel's first step.
     fn record(&mut self, view: &View<'a>, first: usize) {
-        if view.comparison.is_none() || view.recorded == Some(&view.record) {
+        let undoing = self.undo_revocations(view);
+        if undoing.is_none() && (view.comparison.is_none() || view.recorded == Some(&view.record)) {
             return;
         }
 
@@ -215,7 +217,7 @@ impl<'a> Planner<'a> {
             revision: view.record.revision.saturating_add(1),
             ..view.record.clone()
         });
-        self.add(Step::new(record, Effect::None, "record", &view.name()));
+        self.add(undoing.unwrap_or(Step::new(record, Effect::None, "record", &view.name())));
     }
 
     /// An orderer's ledger, if it orders the channel, has all blocks, and others can reach it.

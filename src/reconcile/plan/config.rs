@@ -53,27 +53,16 @@ impl Difference<'_> {
         names.into_iter().filter_map(line).collect()
     }
 
+    /// The MSP ID, if only revocations and administrators of an MSP differ.
+    fn revoking(&self) -> Option<&str> {
+        let (old, new) = self.running.zip(self.wanted)?;
+        (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
+    }
+
     /// Why its change needs consent.
     fn hazard(&self) -> Option<String> {
-        let (key, name) = (self.key, self.key.group.last());
-        match (&key.part, self.running, self.wanted) {
-            (Part::Group, Some(_), None) => return Some(format!("removes the member `{}`", name?)),
-            (Part::Consenter(_), Some(_), None) => {
-                return Some("removes a consenter".to_owned());
-            }
-            (_, Some(old), Some(new)) if key.is_value("MSP") => {
-                let mut lists = old.facts.keys().filter(|it| it.starts_with("crls "));
-                if lists.any(|it| !new.facts.contains_key(it)) {
-                    return Some(format!("removes a revocation list of `{}`", name?));
-                }
-                if !new.roots.is_subset(&old.roots) {
-                    return Some(format!("adds a root CA to `{}`", name?));
-                }
-            }
-            _ if key.is_value("Capabilities") => {
-                return Some("a change of capabilities cannot be undone".to_owned());
-            }
-            _ => {}
+        if let Some(hazard) = Setting::hazard(self.key, self.running, self.wanted) {
+            return Some(hazard);
         }
         // A longer list overwrites nothing.
         let is_extended = self.running.zip(self.wanted).is_some_and(|(old, new)| {
@@ -110,6 +99,14 @@ impl<'a> Planner<'a> {
         let (mut of_consensus, settings): (Vec<_>, Vec<_>) = own.into_iter().partition(|it| {
             matches!(it.key.part, Part::Consenter(_)) || is_migrating && migration::is_part(it.key)
         });
+        // Only who restarts a consenter knows when its key can change.
+        let mut of_others = view.orderers.clone();
+        of_others.retain(|it| view.has_old_key(it) && !self.desired.manages(&it.org));
+        of_consensus.retain(|it| {
+            !of_others.iter().any(|node| {
+                Some(&it.key.part) == node.tls_key.clone().map(Part::Consenter).as_ref()
+            })
+        });
         of_consensus.sort_by_key(|it| it.running.or(it.wanted).map(|it| it.fact("address")));
         // An ordering org stays until its consenters have left.
         let (last, settings): (Vec<_>, Vec<_>) = settings.into_iter().partition(|it| {
@@ -129,9 +126,31 @@ impl<'a> Planner<'a> {
         let (alone, shared): (Vec<_>, Vec<_>) =
             settings.into_iter().partition(|it| self.can_sign(it.guard));
 
+        // Companies sign once for a member with its consenter.
+        let (mut shared, mut last) = (shared, last);
+        let is_shared = |it: &&Difference<'a>| !self.can_sign(it.guard);
+        if let [only] = of_consensus[..]
+            && is_shared(&only)
+            && only.running.zip(only.wanted).is_none()
+            && !view.desired.others.is_empty()
+            && !is_migrating
+            && lost.is_empty()
+            && shared.iter().chain(&last).any(is_shared)
+        {
+            shared.append(&mut of_consensus);
+            shared.extend(last.extract_if(.., |it| is_shared(it)));
+        }
+
         view.is_changing = !alone.is_empty();
+        // A revocation waits for nothing else.
+        let (urgent, alone): (Vec<_>, Vec<_>) = alone.into_iter().partition(|it| {
+            it.revoking().is_some() && self.wait_for_restarts(view, &[it]).is_none()
+        });
         let mut steps = Vec::new();
-        for group in [&alone, &shared].into_iter().filter(|it| !it.is_empty()) {
+        for group in [&urgent, &alone, &shared]
+            .into_iter()
+            .filter(|it| !it.is_empty())
+        {
             steps.push(
                 self.update(view, group)
                     .after(self.wait_for_restarts(view, group)),
@@ -168,7 +187,7 @@ impl<'a> Planner<'a> {
         // A new BFT consenter that misses exactly one block does not notice it.
         let is_joining = self.quorum(view).own.iter().any(|it| {
             let ledger = self.observed.ledger(it, view.name());
-            !is_migrating && ledger.is_some_and(|it| it.is_passive)
+            !is_migrating && !view.has_old_key(it) && ledger.is_some_and(|it| it.is_passive)
         });
         for step in steps {
             let wait = earlier([is_joining && step.effect != Effect::Remove]);
@@ -203,11 +222,14 @@ impl<'a> Planner<'a> {
             };
             // A partner removes its lost consenter, and adds it again.
             let is_replaced = wanted.is_some() && self.partner_consenter(view, key).is_some();
-            let origin = if view.is_new || is_lost(key) || is_replaced && running.is_none() {
-                Origin::Files
-            } else {
-                origin
-            };
+            let has_new_key =
+                matches!(&key.part, Part::Consenter(key) if comparison.replaced.contains(key));
+            let origin =
+                if view.is_new || is_lost(key) || has_new_key || is_replaced && running.is_none() {
+                    Origin::Files
+                } else {
+                    origin
+                };
             if origin == Origin::Files {
                 view.record.announce(key.to_string(), old, new);
             }
@@ -262,11 +284,20 @@ impl<'a> Planner<'a> {
         view: &View<'a>,
         differences: &[&Difference<'a>],
     ) -> Option<Wait> {
-        let mut keys = differences.iter().map(|it| it.key);
-        keys.find(|it| it.is_value("Capabilities") || it.is_value("MSP"))?;
         let nodes = view.orderers.iter().chain(&view.peers);
         let nodes = nodes.filter(|it| self.desired.manages(&it.org));
-        earlier(nodes.map(|it| self.is_outdated(it)))
+        let is_early = |difference: &&Difference<'a>| match difference.revoking() {
+            Some(id) => nodes
+                .clone()
+                .any(|it| it.msp_id == id && self.may_use_old_key(it, view)),
+            None if difference.key.is_value("Capabilities") || difference.key.is_value("MSP") => {
+                nodes
+                    .clone()
+                    .any(|it| self.is_outdated(it) || self.may_use_old_key(it, view))
+            }
+            None => false,
+        };
+        earlier(differences.iter().map(is_early))
     }
 
     /// One update with all these differences.

@@ -167,6 +167,14 @@ impl<'a> Planner<'a> {
                     step = step.after(self.wait_to_remove(node, view, &quorum));
                     "remove"
                 }
+                _ if node.is_some_and(|it| view.has_old_key(it)) => {
+                    step.interrupts = leads;
+                    // Others sign it only when it is due.
+                    step.wait = node
+                        .and_then(|it| self.wait_to_replace(it, view))
+                        .or(step.wait);
+                    "replace the key of"
+                }
                 _ => {
                     step.details = difference.lines();
                     step = step.after(earlier([quorum.up < quorum.size]));

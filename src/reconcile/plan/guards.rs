@@ -109,6 +109,22 @@ impl Planner<'_> {
 
     /// Without an administrator, a node's state is unknown, and stays so.
     pub(super) fn check_keys(&mut self) {
+        let desired = self.desired;
+        for org in desired
+            .orgs
+            .iter()
+            .filter(|it| it.is_locked_out && desired.manages(&it.name))
+        {
+            let message = format!(
+                "your files revoke `{}`, which would lock you out",
+                org.admin
+            );
+            let help = format!("run `fabkube crypto renew --new-key --node {}`", org.admin);
+            self.plan
+                .refusals
+                .push(Problem::new(Code::FK0370, message).help(help));
+        }
+
         let found = self
             .managed_nodes()
             .filter_map(|it| self.observed.nodes.get(&it.key));

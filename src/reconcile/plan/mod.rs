@@ -11,6 +11,7 @@ mod definitions;
 mod gateways;
 mod guards;
 mod joins;
+mod keys;
 mod migration;
 mod objects;
 mod packages;
@@ -28,6 +29,7 @@ use super::{Desired, Observed};
 use crate::diag::Problem;
 use crate::network::Role;
 use channel::View;
+use keys::Rotation;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What has to happen, and what cannot.
@@ -72,12 +74,15 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
         observed,
         plan: Plan::default(),
         changing: BTreeSet::new(),
+        unapplied: unapplied(desired, observed),
         has_object_changes: false,
         starting: BTreeMap::new(),
         has_snapshot: false,
         busy: BTreeSet::new(),
         stale_gateways: BTreeMap::new(),
         unjoins: BTreeMap::new(),
+        rotation: Rotation::default(),
+        undoes_revocations: false,
     };
     if planner.is_own_network() && planner.agrees_with_agents() {
         planner.run();
@@ -86,6 +91,21 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
     let mut plan = planner.plan;
     plan.steps.sort_by_key(|it| rank(&it.action));
     plan
+}
+
+fn unapplied<'a>(desired: &'a Desired, observed: &Observed) -> BTreeSet<&'a Key> {
+    let differs = |it: &&Workload| {
+        observed
+            .workloads
+            .get(&it.key)
+            .is_some_and(|found| !it.settings.is_subset(&found.settings))
+    };
+    desired
+        .workloads
+        .iter()
+        .filter(differs)
+        .map(|it| &it.key)
+        .collect()
 }
 
 fn rank(action: &Action) -> u8 {
@@ -108,6 +128,8 @@ struct Planner<'a> {
     plan: Plan,
     /// Workloads whose pod template is about to change.
     changing: BTreeSet<&'a Key>,
+    /// Workloads whose manifests others have not applied yet.
+    unapplied: BTreeSet<&'a Key>,
     has_object_changes: bool,
     /// The workloads that do not run as the files say yet, by org.
     starting: BTreeMap<&'a str, Vec<&'a Key>>,
@@ -119,6 +141,9 @@ struct Planner<'a> {
     stale_gateways: BTreeMap<&'a Key, Option<Wait>>,
     /// The channels that each peer has to leave.
     unjoins: BTreeMap<&'a Key, Vec<String>>,
+    rotation: Rotation<'a>,
+    /// Whether the files lack a revocation that the record has.
+    undoes_revocations: bool,
 }
 
 /// Whether a node has a channel.
@@ -133,8 +158,17 @@ enum Presence<'a> {
 
 impl<'a> Planner<'a> {
     fn run(&mut self) {
+        // An agent cannot see the channels that only its partners have.
+        let desired = self.desired;
+        let channels = desired.channels.iter().filter(|it| {
+            desired.scope.agent.is_none() || desired.members(it).any(|it| desired.manages(&it.org))
+        });
+        let mut views = Vec::from_iter(channels.map(|it| self.view(it)));
+
         self.check_keys();
-        self.objects();
+        let objects = self.objects();
+        self.rotation = self.rotation(&views);
+        self.apply(objects);
         self.check_version();
         for workload in &self.desired.workloads {
             if self.changing.contains(&workload.key) || self.fault(workload).is_some() {
@@ -146,12 +180,6 @@ impl<'a> Planner<'a> {
         }
         self.packages();
 
-        // An agent cannot see the channels that only its partners have.
-        let desired = self.desired;
-        let channels = desired.channels.iter().filter(|it| {
-            desired.scope.agent.is_none() || desired.members(it).any(|it| desired.manages(&it.org))
-        });
-        let mut views = Vec::from_iter(channels.map(|it| self.view(it)));
         self.channels(&mut views);
         self.departures(&views);
         self.restarts(&views);
@@ -188,6 +216,11 @@ impl<'a> Planner<'a> {
         let is_changing = || self.observed.workloads[&node.key].is_changing;
         self.pod(node)
             .is_some_and(|it| it.is_outdated || self.changing.contains(&node.key) || is_changing())
+    }
+
+    /// Whether a node has a pod with the settings and the keys in the files.
+    fn is_current(&self, node: &Node) -> bool {
+        self.pod(node).is_some() && !self.is_outdated(node) && !self.unapplied.contains(&node.key)
     }
 
     fn is_new(&self, node: &Node) -> bool {
@@ -227,7 +260,8 @@ impl<'a> Planner<'a> {
         let (desired, observed) = (self.desired, self.observed);
         for node in self.managed_nodes() {
             let found = self.observed.nodes.get(&node.key);
-            if let Some(Err(error)) = found.map(|it| &it.ledgers)
+            if let Some(error) =
+                found.and_then(|it| it.ledgers.as_ref().err().or(it.admin_error.as_ref()))
                 && !self.busy.contains(&node.key)
             {
                 self.add_for(node, Step::waiting(&node.key, error.to_string()));
@@ -255,7 +289,7 @@ impl<'a> Planner<'a> {
     fn fault(&self, workload: &Workload) -> Option<&'static str> {
         match self.observed.workloads.get(&workload.key) {
             None => Some("not deployed"),
-            Some(found) if !workload.settings.is_subset(&found.settings) => {
+            Some(_) if self.unapplied.contains(&workload.key) => {
                 Some("its manifest has not been applied yet")
             }
             // It becomes ready only after this run.

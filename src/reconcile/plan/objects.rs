@@ -4,7 +4,7 @@ use super::{Planner, View, earlier};
 use crate::channel::Part;
 use crate::diag::{Code, Problem};
 use crate::network::{Role, names, quantity};
-use crate::reconcile::action::{Action, Effect, Step};
+use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::desired::{Key, ObjectKey, Volume};
 use crate::reconcile::observed::{Changed, Object, PackageUse};
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,16 +13,29 @@ use std::collections::{BTreeMap, BTreeSet};
 const POD_TEMPLATE: &str = "spec.template.";
 
 impl<'a> Planner<'a> {
-    /// Applies namespaces first, and workloads after everything that their pods mount.
-    pub(super) fn objects(&mut self) {
+    /// The steps for objects that differ from their manifests.
+    pub(super) fn objects(&mut self) -> Vec<(&'a ObjectKey, Step)> {
         let Some(objects) = &self.desired.objects else {
-            return;
+            return Vec::new();
         };
         self.volumes();
         self.check_templates();
+        objects
+            .iter()
+            .filter_map(|it| Some((it, self.object(it)?)))
+            .collect()
+    }
+
+    /// Applies namespaces first, and workloads after everything that their pods mount.
+    pub(super) fn apply(&mut self, steps: Vec<(&'a ObjectKey, Step)>) {
+        let (held, steps): (Vec<_>, Vec<_>) = steps
+            .into_iter()
+            .partition(|it| self.rotation.holds_object(it.0));
+        for (_, step) in held {
+            self.add(step.after(Some(Wait::Earlier)));
+        }
 
         let stage = |it: &ObjectKey| (it.kind != "Namespace", it.is_workload());
-        let steps = Vec::from_iter(objects.iter().filter_map(|it| Some((it, self.object(it)?))));
         let first = steps.iter().map(|(it, _)| stage(it)).min();
         for (object, step) in steps {
             self.has_object_changes = true;

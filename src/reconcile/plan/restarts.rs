@@ -21,7 +21,19 @@ impl<'a> Planner<'a> {
                 || self.stale_gateways.contains_key(&it.key))
                 && !restarting.contains(&it.key)
         });
-        let (mut orderers, peers): (Vec<_>, Vec<_>) = todo.partition(|it| it.role == Role::Orderer);
+        let (held, todo): (Vec<_>, Vec<_>) = todo.partition(|it| self.rotation.holds(it));
+        let (mut orderers, peers): (Vec<_>, Vec<_>) =
+            todo.into_iter().partition(|it| it.role == Role::Orderer);
+        for node in held {
+            let step = self.restart(node).because("it gets a new key");
+            self.add_for(
+                node,
+                Step {
+                    wait: Some(Wait::Earlier),
+                    ..step
+                },
+            );
+        }
 
         // A restart and a change of consenters could each keep the quorum, but not together. And an
         // orderer has to leave the system channel before it starts without one.
@@ -32,7 +44,7 @@ impl<'a> Planner<'a> {
                     Action::Update { .. } | Action::Join { .. } | Action::Leave { .. }
                 )
             });
-        let leads = |node: &Node| self.ledgers(node).any(|(_, it)| it.is_leader == Some(true));
+        let leads = |node: &Node| self.leads(node);
         let works = |node: &Node| {
             views
                 .iter()
@@ -157,9 +169,14 @@ impl<'a> Planner<'a> {
                 "{it}: its Secrets have other certificates than your files"
             ))
         });
-        step.after(earlier([self.has_object_changes]))
+        step.after(earlier([self.has_object_changes, self.undoes_revocations]))
             .after(other_secrets)
             .after((is_changing || is_stopping).then_some(wait))
+    }
+
+    /// Whether an orderer leads any channel.
+    pub(super) fn leads(&self, node: &Node) -> bool {
+        self.ledgers(node).any(|(_, it)| it.is_leader == Some(true))
     }
 
     fn ledgers(&self, node: &Node) -> impl Iterator<Item = (&'a String, &'a Ledger)> + use<'a> {

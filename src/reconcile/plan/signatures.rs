@@ -4,22 +4,15 @@
 use super::config::Difference;
 use super::{Planner, View, joins};
 use crate::channel::{Edit, Part, SettingKey};
-use crate::network::{PrincipalRole, Rule};
+use crate::network::Rule;
 use crate::reconcile::action::{Action, Delivery, Effect, Step, Wait};
 use crate::reconcile::desired::Node;
 use crate::reconcile::record::{Origin, Signature};
 use std::collections::BTreeSet;
 
-/// Whether the administrators of some MSPs satisfy a rule.
-fn is_met(rule: &Rule, signs: impl Fn(&String) -> bool) -> bool {
-    rule.holds(&|it| {
-        matches!(it.role, PrincipalRole::Admin | PrincipalRole::Member) && signs(&it.msp_id)
-    })
-}
-
 impl<'a> Planner<'a> {
     pub(super) fn can_sign(&self, rule: &Rule) -> bool {
-        is_met(rule, |it| self.desired.signers.contains(it))
+        rule.is_signed_by(|it| self.desired.signers.contains(it))
     }
 
     /// An update with the signatures that its `guards` need.
@@ -35,7 +28,7 @@ impl<'a> Planner<'a> {
         let published = BTreeSet::from_iter(published.map(|it| &*it.msp_id));
         let lacking = guards.iter().copied();
         let lacking =
-            lacking.filter(|rule| !is_met(rule, |it| is_own(it) || published.contains(&**it)));
+            lacking.filter(|rule| !rule.is_signed_by(|it| is_own(it) || published.contains(&**it)));
         let lacking = Vec::from_iter(lacking);
 
         let members = view.comparison.map(joins::members).unwrap_or_default();
@@ -49,7 +42,7 @@ impl<'a> Planner<'a> {
         let asks_partners = !lacking.is_empty()
             && lacking
                 .iter()
-                .all(|rule| is_met(rule, |it| is_own(it) || is_partner(it)))
+                .all(|rule| rule.is_signed_by(|it| is_own(it) || is_partner(it)))
             && signers.iter().any(|it| !published.contains(&**it));
         let action = Action::Update {
             channel: view.name().to_owned(),

@@ -125,6 +125,7 @@ fn healthy() -> Case {
             ledgers,
             packages: None,
             anonymous: None,
+            admin_error: None,
             details: Vec::new(),
         };
         observed.nodes.insert(node.key.clone(), found);

@@ -175,6 +175,7 @@ pub(super) fn shared(network: &Network) -> Variable {
         name,
         fabric_version,
         tls,
+        has_mutual_tls: _,
         addressing,
         cluster_domain,
         openshift,
@@ -306,6 +307,20 @@ impl<'a> View<'a> {
                 ("password", self.secret(&password)),
             ]);
             variables.push(("couchdb", variable(json!({ "data": data }))));
+        }
+        if node.role == Role::Orderer
+            && self.network.fabric_version.features().channel_participation
+        {
+            let admins = self
+                .material
+                .public()
+                .org(org.id)
+                .administrators_for_tls(org);
+            identity.checksum = self.checksum([identity.checksum.as_bytes(), &admins]);
+            identity
+                .tls
+                .data
+                .insert("admins.crt".to_owned(), self.public(&admins));
         }
         variables.push(("identity", variable(identity)));
         variables

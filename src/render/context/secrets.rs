@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Files {
     /// Base64 by key: a Secret's `data`.
-    data: BTreeMap<String, String>,
+    pub data: BTreeMap<String, String>,
     /// The path of each key below the mount.
     pub items: Vec<Item>,
 }
@@ -27,7 +27,7 @@ pub(super) struct Item {
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Identity {
     msp: Files,
-    tls: Files,
+    pub tls: Files,
     /// Changes with the content. Computed only from public parts.
     pub checksum: String,
 }
@@ -84,17 +84,12 @@ impl View<'_> {
             content.data.insert(name, value);
         };
         for (folder, pem_files) in msp.folders() {
-            if folder == "signcerts" && keys.is_none() {
+            if folder == "signcerts" && keys.is_none() || folder == "crls" {
                 continue;
             }
             for (i, PemFile { name, bytes, .. }) in pem_files.iter().enumerate() {
-                let number = if i == 0 {
-                    String::new()
-                } else {
-                    format!("-{i}")
-                };
                 add(
-                    format!("{}{number}.pem", key_prefix(folder)),
+                    key_name(folder, i),
                     format!("{folder}/{name}"),
                     self.public(bytes),
                 );
@@ -112,6 +107,15 @@ impl View<'_> {
                 "key.pem".to_owned(),
                 "keystore/key.pem".to_owned(),
                 self.secret(key),
+            );
+        }
+        // Last and by number, so that a revocation only adds an item.
+        for (i, file) in msp.crls.iter().enumerate() {
+            let name = key_name("crls", i);
+            add(
+                name.clone(),
+                format!("crls/{name}"),
+                self.public(&file.bytes),
             );
         }
         content
@@ -143,11 +147,15 @@ impl View<'_> {
     }
 }
 
-/// The prefix of a Secret's keys for files of an MSP folder: `cacert` for `cacerts`.
-fn key_prefix(folder: &str) -> &str {
-    match folder {
+/// The key of a Secret for a file of an MSP folder: `cacert.pem`, then `cacert-1.pem`.
+fn key_name(folder: &str, index: usize) -> String {
+    let prefix = match folder {
         "signcerts" => "cert",
         folder => folder.trim_end_matches('s'),
+    };
+    match index {
+        0 => format!("{prefix}.pem"),
+        _ => format!("{prefix}-{index}.pem"),
     }
 }
 

@@ -3,13 +3,24 @@
 
 use super::page::bytes;
 use super::{list, members, policy, text};
-use crate::crypto::Certificate;
+use crate::crypto::{Certificate, MspFolder, Revocations, Trusted};
+use fabric_client::proto::msp::FabricMspConfig;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a value contains, by name. Items of a list are names with an empty text. A value with a single content has an empty name.
 pub type Facts = BTreeMap<String, String>;
+
+/// Begins the name of the fact for each certificate that an MSP has revoked.
+const REVOKED: &str = "revoked ";
+/// The same for a revocation list whose signature is wrong or of an unknown type.
+const UNVERIFIED: &str = "crls ";
+
+/// Whether a fact of an MSP is, or can be, a revocation.
+pub fn is_revocation(name: &str) -> bool {
+    name.starts_with(REVOKED) || name.starts_with(UNVERIFIED)
+}
 
 /// The facts of a value, by its key and its JSON.
 pub fn facts(key: &str, value: &Value) -> Facts {
@@ -92,9 +103,19 @@ fn msp(value: &Value) -> Facts {
             certificates.map(|pem| format!("{folder} {}", certificate(pem))),
         ));
     }
-    let revoked = list(&config["revocation_list"]).iter();
+    let files = |key| list(&config[key]).iter().map(bytes).collect();
+    let revocations = Revocations::of(&MspFolder::of_channel(&FabricMspConfig {
+        root_certs: files("root_certs"),
+        intermediate_certs: files("intermediate_certs"),
+        revocation_list: files("revocation_list"),
+        ..FabricMspConfig::default()
+    }));
     facts.extend(items(
-        revoked.map(|crl| format!("crls {}", digest(&bytes(crl)))),
+        revocations.names().map(|it| format!("{REVOKED}{it}")),
+    ));
+    let unverified = revocations.unverified.iter();
+    facts.extend(items(
+        unverified.map(|it| format!("{UNVERIFIED}{}", digest(it))),
     ));
     let units = list(&config["organizational_unit_identifiers"]).iter();
     facts.extend(items(units.map(|unit| format!("OU {}", self::unit(unit)))));
@@ -176,6 +197,12 @@ fn tls(consenter: &Value) -> String {
 fn certificate(value: &Value) -> String {
     let pem = bytes(value);
     match Certificate::parse(&pem) {
+        // TLS trusts all certificates in a file.
+        Ok(read) if Trusted::all("", &pem).len() > 1 => format!(
+            "{} and more certificates ({})",
+            read.common_name,
+            digest(&pem)
+        ),
         Ok(read) => format!(
             "{} (expires {}, {})",
             read.common_name,

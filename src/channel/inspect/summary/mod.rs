@@ -8,7 +8,7 @@ mod signers;
 mod tree;
 mod update;
 
-pub use facts::{Facts, digest, facts};
+pub use facts::{Facts, digest, facts, is_revocation};
 pub use policy::policy;
 
 use page::Page;

@@ -1,7 +1,8 @@
 //! Summarizes config updates: what they read, add and change (fabric `common/configtx/update.go`).
 
 use super::page::Page;
-use super::{members, policy, signers, text, tree};
+use super::{facts, is_revocation, members, policy, signers, text, tree};
+use crate::diag::count;
 use serde_json::Value;
 
 /// An update with its signatures.
@@ -84,6 +85,14 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
         if let Some(change) = change(&read["values"][key], value) {
             page.line(1, &format!("{path}/{key} {change}"));
             tree::value(key, value, page);
+            if key == "MSP" && change != "new" {
+                let number = facts(key, &value["value"])
+                    .keys()
+                    .filter(|it| is_revocation(it))
+                    .count();
+                let kept = count(number, "revocation");
+                page.line(2, &format!("keeps {kept}, and undoes all others; `fabkube plan --proposal FILE` shows which"));
+            }
         }
     }
     for (key, policy) in members(&written["policies"]) {

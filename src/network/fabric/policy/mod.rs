@@ -102,7 +102,14 @@ impl Rule {
         }
     }
 
-    /// The same as an arithmetic expression of the shell, which is 1 or 0, with `term` for each principal.
+    /// Whether the administrators of the MSPs for which `signs` is true satisfy the rule.
+    pub fn is_signed_by(&self, signs: impl Fn(&String) -> bool) -> bool {
+        self.holds(&|it| {
+            matches!(it.role, PrincipalRole::Admin | PrincipalRole::Member) && signs(&it.msp_id)
+        })
+    }
+
+    /// The same as [`Self::holds`], as an arithmetic expression of the shell, which is 1 or 0, with `term` for each principal.
     pub fn sum(&self, term: &dyn Fn(&Principal) -> String) -> String {
         match self {
             Rule::SignedBy(principal) => term(principal),

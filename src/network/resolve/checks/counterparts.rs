@@ -8,7 +8,7 @@ use crate::network::resolve::workloads::counterparts::{
     REQUIRED_PEERS, RESPONSE, STATE_TRANSFER, Timer,
 };
 use crate::network::{
-    Chaincode, Content, Network, Node, Org, OrgKind, Overrides, Role, StateDatabase, Tls,
+    Chaincode, Content, Network, Node, Org, OrgKind, Overrides, Role, StateDatabase,
 };
 
 /// Checks all nodes. Messages name settings and not nodes, so that each mistake is reported once.
@@ -21,7 +21,6 @@ pub fn check(cx: &Context<'_>, network: &Network) {
     }
     for node in network.nodes().filter(|node| !node.overrides.is_empty()) {
         let own = &node.overrides;
-        check_mutual_tls(cx, own);
         match node.role {
             Role::Orderer => check_topics(cx, network, own),
             Role::Peer => {
@@ -96,22 +95,6 @@ fn check_pair(cx: &Context<'_>, network: &Network, pair: &Pair) {
         )
     };
     warn(cx, [there, here].concat(), &message, &help);
-}
-
-fn check_mutual_tls(cx: &Context<'_>, own: &Overrides) {
-    for key in [
-        "peer.tls.clientAuthRequired",
-        "General.TLS.ClientAuthRequired",
-    ] {
-        if cx.tls == Tls::On && own.flag(key) == Some(true) {
-            let message = format!(
-                "with `{key}`, `render --populate` fails, because its Jobs present no client certificate"
-            );
-            let help =
-                "remove this setting; to limit who can connect, use `networkPolicies.clients`";
-            warn(cx, own.places(&[key]), &message, help);
-        }
-    }
 }
 
 fn check_timeouts(cx: &Context<'_>, own: &Overrides) {

@@ -1,7 +1,7 @@
 //! Checks a deployment as a whole: whether its Fabric version can run it, and which features work with limits.
 
 use super::ordering;
-use crate::diag::{Code, Problem};
+use crate::diag::{Code, Problem, Severity};
 use crate::input::given;
 use crate::network::fabric::versions;
 use crate::network::resolve::chaincodes::runtime;
@@ -44,7 +44,14 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     }
     if let Some(tls) = tls_setting(cx.inputs).filter(|tls| !tls.value) {
         let message = "TLS is disabled: anyone between clients, peers and orderers can read and change their messages";
-        let problem = Problem::new(Code::FK0283, message).at(&tls.place);
+        let mut problem = Problem::new(Code::FK0283, message).at(&tls.place);
+        let mutual = &cx.inputs.values.settings.mutual_tls;
+        if mutual.value {
+            problem = Problem::new(Code::FK0283, "`mutualTls` needs TLS, which is disabled")
+                .at(&mutual.place)
+                .at(&tls.place);
+            problem.severity = Severity::Error;
+        }
         cx.report(problem
                 .help("write `tlsEnabled: true`: fabkube generates the certificates (details: `fabkube explain ordering`)"));
     }

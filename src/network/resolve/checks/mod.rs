@@ -1,6 +1,7 @@
 //! Checks the finished network without changing it.
 
 mod collections;
+mod consortium;
 mod counterparts;
 mod deployment;
 mod hosts;
@@ -46,6 +47,7 @@ pub fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(
         sizes::check(cx, network);
         counterparts::check(cx, network);
         collections::check(cx, network);
+        consortium::check(cx, network);
         namespaces::warn_of_unlabelled(cx, namespaces);
         network_policies::warn(cx);
     }

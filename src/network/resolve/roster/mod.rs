@@ -4,6 +4,7 @@ pub mod drafts;
 mod go_template;
 mod names;
 mod nodes;
+mod users;
 pub mod orgs;
 pub mod placement;
 

@@ -1,4 +1,4 @@
-//! Expands the orgs of crypto-config.yaml as cryptogen does, with their CAs and users, in the same order (fabric
+//! Expands the orgs of crypto-config.yaml as cryptogen does, with their CAs, in the same order (fabric
 //! `cmd/cryptogen/main.go`). `nodes` expands their nodes, and `names` chooses their names.
 
 use super::drafts::OrgDraft;
@@ -10,8 +10,7 @@ use crate::input::{given, given_or, place_or};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::placement::Placement;
 use crate::network::{
-    CertificateAuthority, FabricVersion, KeyAlgorithm, MspVersion, NodeOus, OrgId, OrgKind,
-    Subject, User,
+    CertificateAuthority, FabricVersion, KeyAlgorithm, MspVersion, NodeOus, OrgId, OrgKind, Subject,
 };
 use crate::yaml::Spanned;
 
@@ -132,6 +131,7 @@ impl Expansion<'_> {
         let short_name = short_name(spec).to_owned();
         let name = self.org_name(&short_name);
         let ca = self.certificate_authority()?;
+        let node_ous = self.node_ous();
         let mut org = OrgDraft {
             msp_id: msp_id(
                 self.kind,
@@ -148,9 +148,9 @@ impl Expansion<'_> {
                 .to_owned(),
             name,
             short_name,
-            node_ous: self.node_ous(),
+            node_ous,
             ca,
-            users: self.users(),
+            users: self.users(node_ous),
             nodes: Vec::new(),
             bootstrap: None,
             place: self.place().clone(),
@@ -208,36 +208,6 @@ impl Expansion<'_> {
             subject,
             key_algorithm,
         })
-    }
-
-    fn users(&self) -> Vec<User> {
-        let (spec, domain) = (&self.spec.value, &self.spec.domain.value);
-        let users = &spec.users;
-        // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
-        let mut all = Vec::new();
-        if self.kind == OrgKind::Peer {
-            let key_algorithm = self.key_algorithm(&users.public_key_algorithm);
-            let count = self.count(&users.count, "Users.Count");
-            all.extend((1..=count).map(|i| User {
-                common_name: format!("User{i}@{domain}"),
-                admin: false,
-                key_algorithm,
-            }));
-        } else if users.count.value > 0 {
-            let why = "remove it: cryptogen generates only an Admin for an ordering org";
-            ignored(
-                self.cx,
-                "`Users` of an ordering org",
-                why,
-                &users.count.place,
-            );
-        }
-        all.push(User {
-            common_name: format!("Admin@{domain}"),
-            admin: true,
-            key_algorithm: KeyAlgorithm::Ecdsa,
-        });
-        all
     }
 
     pub(super) fn count(&self, count: &Spanned<i64>, key: &str) -> i64 {

@@ -8,7 +8,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::ordering::{ClusterPort, Ordering};
 use crate::network::resolve::roster::drafts::NodeDraft;
 use crate::network::{
-    ChaincodeRuntime, DockerHost, EnvVar, Operations, Paths, Role, StateDatabase, Tls,
+    ChaincodeRuntime, DockerHost, EnvVar, Operations, Overrides, Paths, Role, StateDatabase, Tls,
 };
 
 const PATHS: Paths = Paths::STANDARD;
@@ -213,7 +213,10 @@ pub fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
             ("ORDERER_ADMIN_TLS_CERTIFICATE", certificate),
             ("ORDERER_ADMIN_TLS_PRIVATEKEY", key),
             ("ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED", "true".to_owned()),
-            ("ORDERER_ADMIN_TLS_CLIENTROOTCAS", ca),
+            (
+                "ORDERER_ADMIN_TLS_CLIENTROOTCAS",
+                format!("[{tls}/admins.crt]"),
+            ),
         ]));
     }
     all.extend(operations::env(operations, Role::Orderer, &draft.name));
@@ -225,6 +228,33 @@ pub fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
             format!("{data}/etcdraft/snapshot"),
         ),
     ]));
+    all
+}
+
+/// The variables for mutual TLS. A node trusts the TLS CAs of its channels, but needs its own before it joins one. `own` can also
+/// ask for client certificates.
+pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> {
+    let ca = format!("{}/ca.crt", PATHS.tls);
+    let (required, roots, ca) = match role {
+        Role::Peer => (
+            "CORE_PEER_TLS_CLIENTAUTHREQUIRED",
+            "CORE_PEER_TLS_CLIENTROOTCAS_FILES",
+            ca,
+        ),
+        Role::Orderer => (
+            "ORDERER_GENERAL_TLS_CLIENTAUTHREQUIRED",
+            "ORDERER_GENERAL_TLS_CLIENTROOTCAS",
+            format!("[{ca}]"),
+        ),
+    };
+    let key = |variable: &'static str| variable.split_once('_').map_or(variable, |it| it.1);
+    let mut all = Vec::new();
+    if cx.has_mutual_tls() && own.get(key(required)).is_none() {
+        all.push(EnvVar::plain(required, "true"));
+    }
+    if own.flag(key(required)).unwrap_or(cx.has_mutual_tls()) && own.get(key(roots)).is_none() {
+        all.push(EnvVar::plain(roots, ca));
+    }
     all
 }
 

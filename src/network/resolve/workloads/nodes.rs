@@ -85,6 +85,7 @@ impl NodeBuilder<'_> {
         } = fabric_config::settings(self.cx, &settings.config, draft.role, env);
         let own_env = pod::env(self.cx, &settings.extra_env, &env);
         let written = counterparts::overrides(&settings, draft.role);
+        env.extend(environment::mutual_tls(self.cx, draft.role, &written));
         let overrides = counterparts::derive(&self.cx.version.features(), written, &mut config);
         let build_images = chaincode_runtime
             .and_then(ChaincodeRuntime::docker)

@@ -238,6 +238,7 @@ impl Config {
             running: self.settings(),
             wanted: wanted.settings(),
             membership: self.membership(),
+            replaced: BTreeSet::new(),
             state: ConsensusState::Normal,
             commit_policy: self.majority(PrincipalRole::Peer),
         }

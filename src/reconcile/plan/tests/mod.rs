@@ -4,6 +4,7 @@ mod actions;
 mod agents;
 mod files;
 mod histories;
+mod keys;
 mod lessons;
 mod world;
 

@@ -275,6 +275,7 @@ impl World {
             },
             packages: answers.then_some(Ok(packages)),
             anonymous: None,
+            admin_error: None,
             details: Vec::new(),
         }
     }

@@ -115,7 +115,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "741259f52d3e2cdff6a94e93c4be653a01817b9cf92ba68f677306fda3cd34b8"
+        checksum/material: "d0151eefcf64010970ed68e586f2707e5034f9038c827b02ad58d956bcd18255"
     spec:
       serviceAccountName: east-orderer
       automountServiceAccountToken: false
@@ -182,7 +182,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

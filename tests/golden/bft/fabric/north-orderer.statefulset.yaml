@@ -115,7 +115,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "48eab3fd844fbdad27d36a11b27d9b27598d8c55fdb4f1922e884061c61c8e57"
+        checksum/material: "c8368be002c7d51d1eb14dbb34739042ba3187c59157da000b89464b37c91a87"
     spec:
       serviceAccountName: north-orderer
       automountServiceAccountToken: false
@@ -182,7 +182,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

@@ -115,7 +115,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "2f01752d414a4cfb5a5ad4b37080ceef316e830864d78fac5e58627cd4145457"
+        checksum/material: "22c33d694e73c1d3076ff72f715b92b3cef136258bc714b55e1122419074926a"
     spec:
       serviceAccountName: south-orderer
       automountServiceAccountToken: false
@@ -182,7 +182,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

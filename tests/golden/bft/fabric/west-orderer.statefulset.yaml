@@ -115,7 +115,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "6eea792bdaca32e97d631ab2fbe48ba44c0f455c4490b44faae9afcec94e63e7"
+        checksum/material: "10f3a6dccc615b62760c9e6b666cbc6eca80815f640f5f78fc09338ded80fad6"
     spec:
       serviceAccountName: west-orderer
       automountServiceAccountToken: false
@@ -182,7 +182,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "5e4ec10a9348a26c7289b8d74363f2be280f195106fe572b8e10087bc6ecfb65"
+        checksum/material: "752110d552cba71830fce130c74036003082e600bc96fa13fdc6357a4bd81139"
     spec:
       serviceAccountName: orderer-orderer0
       automountServiceAccountToken: false
@@ -175,7 +175,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

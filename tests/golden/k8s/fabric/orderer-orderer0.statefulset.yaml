@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "116b109cd440c2843b0cf57d28a5175c2f46118ad10f050a8f22e12f41438271"
+        checksum/material: "83f01ca8293e5d3c1e1f83f55515686fffab959c5546d3963f73b3f7a2b16da3"
     spec:
       serviceAccountName: orderer-orderer0
       automountServiceAccountToken: false
@@ -175,7 +175,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "36c4b36da28e8e2b6674c469078f777011cf679036b90224bc3ea25787251817"
+        checksum/material: "9949708b4b469b72e85056b2be4be3595f11b4107a92147babafe04e377f2a30"
     spec:
       serviceAccountName: orderer-orderer0
       automountServiceAccountToken: false
@@ -176,7 +176,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

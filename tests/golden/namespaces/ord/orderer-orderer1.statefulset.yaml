@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "0f0c94224eba9283de7e6a9949ef792c2d769ec3a4f24224cecc427fc41b45dd"
+        checksum/material: "77918cba1d3751c0a376cf54ab79de8f12129b840fecbb6de8279b4a9f2977a5"
     spec:
       serviceAccountName: orderer-orderer1
       automountServiceAccountToken: false
@@ -176,7 +176,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "c2cdf00472209867935be1c7d2e826c9dc05f6fade0b2bb5d9ef857e6647bb96"
+        checksum/material: "aafb0941a94dbd19187da901d592d01ca4acb43e600a77bfcc1b7ca606d81c03"
     spec:
       serviceAccountName: orderer-orderer2
       automountServiceAccountToken: false
@@ -176,7 +176,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

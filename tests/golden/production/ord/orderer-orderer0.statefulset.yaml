@@ -109,7 +109,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "5f07e8d8dfce06a34b2ceb96a5bd070ee7706119c319f062ba30610339c99f8b"
+        checksum/material: "902fffab8eb88e62fa89a2129542af56f2ad33be329ed78ac051cd8e510a5769"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: orderer-orderer0
@@ -199,7 +199,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_OPERATIONS_TLS_ENABLED

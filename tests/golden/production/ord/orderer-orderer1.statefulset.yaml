@@ -109,7 +109,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "07ebfc31235c6be290965593cf8605646edf9025139e0e1e2b5e89fa8fb49418"
+        checksum/material: "858aef745adfbb9de4bad704406f03a1a5a11399c576298cdad5c19e1c191bf5"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: orderer-orderer1
@@ -199,7 +199,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_OPERATIONS_TLS_ENABLED

@@ -109,7 +109,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "04028faeaf3162335a60b1c367f4fb359a554097bd0d92a1fec5690a39ab3a81"
+        checksum/material: "a0b768c313b73b71028a93b119f2bdc6fe51a8a1c523c896a92cd7c670eb6f52"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: orderer-orderer2
@@ -199,7 +199,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_OPERATIONS_TLS_ENABLED

@@ -82,6 +82,8 @@ spec:
               value: /etc/hyperledger/msp
             - name: CORE_PEER_TLS_ENABLED
               value: "true"
+            - name: CORE_PEER_TLS_CLIENTAUTHREQUIRED
+              value: "true"
             - name: CORE_PEER_TLS_ROOTCERT_FILE
               value: /etc/hyperledger/tls/ca.crt
             - name: CORE_PEER_TLS_CLIENTCERT_FILE

@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "3bf1194c237d99c4162a3094a284c0e7fce256ef7d00722dd672161a0c023b73"
+        checksum/material: "fcdae362dabbbbccd21cd605e815ab5167074dec4b141a2bf84f253062b4660d"
     spec:
       serviceAccountName: orderer-orderer0
       automountServiceAccountToken: false
@@ -175,7 +175,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "d506592a45cb5df1a1d6d31caba5d902836c20d2686f5f5cbb0805c09a91a310"
+        checksum/material: "06f1e5ab9a0c0b2e5f05152ff272356fcf78b8b93138a0904a9258057144113e"
     spec:
       serviceAccountName: orderer-orderer2
       automountServiceAccountToken: false
@@ -175,7 +175,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

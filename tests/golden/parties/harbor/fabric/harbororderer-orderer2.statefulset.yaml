@@ -108,7 +108,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "7f1f244352220cd40c6dd11f4f642ced15322dc03529d04e2a0414fefc802484"
+        checksum/material: "a95968c5cae535dd6dc7ea471fd3f7edf2b44b0f26670a32fb937d768aa70ee9"
     spec:
       serviceAccountName: harbororderer-orderer2
       automountServiceAccountToken: false
@@ -175,7 +175,7 @@ spec:
             - name: ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED
               value: "true"
             - name: ORDERER_ADMIN_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/admins.crt]"
             - name: ORDERER_OPERATIONS_LISTENADDRESS
               value: "0.0.0.0:9443"
             - name: ORDERER_METRICS_PROVIDER

@@ -1,0 +1,342 @@
+//! Finds out what another company's update would do to the running channel, as orderers do (fabric `common/configtx/update.go`).
+
+use super::changes::{self, Change, ChangeKind, Element};
+use super::current::Current;
+use super::settings::{Setting, settings};
+use super::signing::Signable;
+use super::wanted::Wanted;
+use crate::channel::config::orgs::{msp_of, sections};
+use crate::channel::config::policy::required;
+use crate::crypto::{Certificate, is_administrator};
+use crate::diag::Problems;
+use crate::network::Rule;
+use fabric_client::proto::configtx::ConfigGroup;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How an update relates to the running channel.
+#[derive(Clone, Debug)]
+pub enum Standing {
+    Open(Review),
+    /// The channel has all its changes.
+    Done,
+    /// Orderers would refuse it, because it was made for another version of the element with this path.
+    Outdated(String),
+}
+
+/// What an update would do.
+#[derive(Clone, Debug)]
+pub struct Review {
+    /// From the running configuration.
+    pub changes: Vec<Change>,
+    /// From the files, in the elements that it changes.
+    pub deviations: Vec<Change>,
+    /// Why it needs consent.
+    pub hazards: BTreeSet<String>,
+    /// Each must be met by its signatures.
+    pub guards: Vec<Rule>,
+    /// The MSP IDs of the administrators whose signatures are valid.
+    pub signers: BTreeSet<String>,
+}
+
+impl Review {
+    /// The MSP IDs that can contribute a missing signature; `None` if none is missing.
+    pub fn missing(&self) -> Option<BTreeSet<&str>> {
+        let unmet = Vec::from_iter(
+            self.guards
+                .iter()
+                .filter(|rule| !rule.is_signed_by(|it| self.signers.contains(it))),
+        );
+        let named = unmet.iter().flat_map(|it| it.msp_ids());
+        (!unmet.is_empty()).then(|| named.filter(|it| !self.signers.contains(*it)).collect())
+    }
+}
+
+impl Current {
+    /// Compares an update with this configuration, and with the files if they define the channel.
+    pub fn review(&self, proposal: &Signable, wanted: Option<&Wanted>) -> Standing {
+        let update = proposal.config_update();
+        let mut walk = Walk {
+            root: &self.group,
+            guards: Vec::new(),
+            outdated: None,
+        };
+        walk.check_read(&[], update.read_set.as_ref(), Some(&self.group));
+        let after = walk.group(
+            &[],
+            update.read_set.as_ref(),
+            &update.write_set.unwrap_or_default(),
+        );
+        let changes = changes::between(&self.group, &after);
+        match walk.outdated {
+            _ if changes.is_empty() => return Standing::Done,
+            Some(path) => return Standing::Outdated(path),
+            None => {}
+        }
+
+        let (old, new) = (settings(&self.group), settings(&after));
+        let changed = old.iter().filter(|(key, it)| {
+            new.get(key)
+                .is_none_or(|new| new.digest != it.digest || new.roots != it.roots)
+        });
+        // A consenter with a new key stays.
+        let has_moved = |old: &Setting| {
+            !old.fact("address").is_empty()
+                && new
+                    .values()
+                    .any(|it| it.fact("address") == old.fact("address"))
+        };
+        let hazards = changed
+            .filter(|it| !has_moved(it.1))
+            .filter_map(|(key, it)| Setting::hazard(key, Some(it), new.get(key)));
+        let mut hazards = BTreeSet::from_iter(hazards);
+
+        let files = wanted.and_then(|it| it.clone().target(self, &mut Problems::new()).ok());
+        let mut deviations =
+            changes::between(files.as_ref().map_or(&self.group, |it| &it.group), &after);
+        deviations.retain(|it| {
+            it.kind != ChangeKind::Reencoded && changes.iter().any(|change| overlaps(change, it))
+        });
+        if !deviations.is_empty() {
+            hazards.insert("differs from your files".to_owned());
+        }
+        Standing::Open(Review {
+            signers: proposal.valid_signers(|id, it| self.accepts(id, it)),
+            guards: walk.guards,
+            changes,
+            deviations,
+            hazards,
+        })
+    }
+
+    /// Whether a certificate is that of an administrator of a member.
+    pub fn accepts(&self, msp_id: &str, certificate: &Certificate) -> bool {
+        let sections = sections(&self.group);
+        let orgs = sections
+            .iter()
+            .filter_map(|it| self.group.at(it))
+            .flat_map(|it| it.groups.values());
+        orgs.filter_map(msp_of)
+            .any(|it| it.name == msp_id && is_administrator(&it, certificate))
+    }
+}
+
+/// Whether two changes concern the same element, or one a group that contains the other.
+fn overlaps(one: &Change, other: &Change) -> bool {
+    let contains = |group: &Change, it: &Change| {
+        group.element == Element::Group && it.group.starts_with(&group.group)
+    };
+    let is_same = match (&one.element, &other.element) {
+        (Element::Value { key, .. }, Element::Value { key: other, .. }) => key == other,
+        (one, other) => one == other,
+    };
+    is_same && one.group == other.group || contains(one, other) || contains(other, one)
+}
+
+/// Applies an update. An element is written if the read set does not have it with the same version.
+struct Walk<'a> {
+    root: &'a ConfigGroup,
+    guards: Vec<Rule>,
+    outdated: Option<String>,
+}
+
+/// The version and the `mod_policy` of an element.
+type Stamp<'a> = (u64, &'a str);
+
+impl Walk<'_> {
+    fn note_outdated(&mut self, path: &[&str], key: &str) {
+        let path = [&["/Channel"], path].concat().join("/");
+        self.outdated
+            .get_or_insert(format!("{path} {key}").trim_end().to_owned());
+    }
+
+    fn check_read(
+        &mut self,
+        path: &[&str],
+        read: Option<&ConfigGroup>,
+        current: Option<&ConfigGroup>,
+    ) {
+        let Some(read) = read else { return };
+        let Some(current) = current.filter(|it| it.version == read.version) else {
+            return self.note_outdated(path, "");
+        };
+        let values = read
+            .values
+            .iter()
+            .filter(|(key, it)| current.values.get(*key).map(|it| it.version) != Some(it.version));
+        let policies = read.policies.iter().filter(|(key, it)| {
+            current.policies.get(*key).map(|it| it.version) != Some(it.version)
+        });
+        if let Some(key) = values.map(|it| it.0).chain(policies.map(|it| it.0)).next() {
+            self.note_outdated(path, key);
+        }
+        for (name, group) in &read.groups {
+            self.check_read(
+                &[path, &[name.as_str()]].concat(),
+                Some(group),
+                current.groups.get(name),
+            );
+        }
+    }
+
+    /// A new element has version 0, and the signatures for its group cover it.
+    fn write(&mut self, path: &[&str], key: &str, old: Option<Stamp<'_>>, version: u64) {
+        if old.map_or(0, |it| it.0.wrapping_add(1)) != version {
+            self.note_outdated(path, key);
+        }
+        self.guards
+            .extend(old.map(|it| required(self.root, path, it.1)));
+    }
+
+    fn group(
+        &mut self,
+        path: &[&str],
+        read: Option<&ConfigGroup>,
+        written: &ConfigGroup,
+    ) -> ConfigGroup {
+        let (current, empty) = (self.root.at(path), ConfigGroup::default());
+        let is_written = read.map(|it| it.version) != Some(written.version);
+        let (known, read) = (current.unwrap_or(&empty), read.unwrap_or(&empty));
+        let mut after = ConfigGroup {
+            values: self.elements(path, [&known.values, &read.values, &written.values], |it| {
+                (it.version, &it.mod_policy)
+            }),
+            policies: self.elements(
+                path,
+                [&known.policies, &read.policies, &written.policies],
+                |it| (it.version, &it.mod_policy),
+            ),
+            ..known.clone()
+        };
+        for (name, group) in &written.groups {
+            let group = self.group(
+                &[path, &[name.as_str()]].concat(),
+                read.groups.get(name),
+                group,
+            );
+            after.groups.insert(name.clone(), group);
+        }
+
+        // Only a written group gains and loses members.
+        let members = if is_written { written } else { known };
+        after
+            .values
+            .retain(|key, _| members.values.contains_key(key));
+        after
+            .policies
+            .retain(|key, _| members.policies.contains_key(key));
+        after
+            .groups
+            .retain(|key, _| members.groups.contains_key(key));
+        after.mod_policy.clone_from(&members.mod_policy);
+        if is_written {
+            self.write(
+                path,
+                "",
+                current.map(|it| (it.version, &*it.mod_policy)),
+                written.version,
+            );
+        }
+        after
+    }
+
+    /// `maps` are those of the channel, the read set and the write set.
+    fn elements<T: Clone>(
+        &mut self,
+        path: &[&str],
+        maps: [&BTreeMap<String, T>; 3],
+        stamp: fn(&T) -> Stamp<'_>,
+    ) -> BTreeMap<String, T> {
+        let [known, read, written] = maps;
+        let mut after = known.clone();
+        for (key, element) in written {
+            let version = stamp(element).0;
+            if read.get(key).map(|it| stamp(it).0) != Some(version) {
+                self.write(path, key, known.get(key).map(stamp), version);
+                after.insert(key.clone(), element.clone());
+            }
+        }
+        after
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::channel::Hosts;
+    use crate::channel::config::delta;
+    use crate::channel::testing::group;
+    use crate::channel::update::tests::{change, running};
+    use crate::diag::Place;
+    use crate::network::sample::raft_two_orgs;
+    use fabric_client::proto::configtx::ConfigUpdate;
+    use fabric_client::proto::orderer::BatchTimeout;
+    use prost::Message;
+
+    fn with_timeout(base: &ConfigGroup, timeout: &str) -> ConfigGroup {
+        let mut new = base.clone();
+        change(
+            new.at_mut(&["Orderer"]).unwrap(),
+            "BatchTimeout",
+            |it: &mut BatchTimeout| it.timeout = timeout.into(),
+        );
+        delta::after(base, &new)
+    }
+
+    fn without_org2(base: &ConfigGroup) -> ConfigGroup {
+        let mut new = base.clone();
+        new.at_mut(&["Application"])
+            .unwrap()
+            .groups
+            .remove("Org2MSP");
+        delta::after(base, &new)
+    }
+
+    fn standing(channel: &ConfigGroup, update: &ConfigUpdate) -> Standing {
+        let proposal = Signable::from_bytes(
+            &update.encode_to_vec(),
+            Place::default(),
+            &mut Problems::new(),
+        );
+        running(channel.clone()).review(&proposal.unwrap(), None)
+    }
+
+    #[test]
+    fn only_a_change_of_the_same_element_outdates_a_proposal() {
+        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let update = delta::config_update("mychannel", &base, &with_timeout(&base, "7s")).unwrap();
+        assert!(
+            matches!(standing(&without_org2(&base), &update), Standing::Open(it) if it.changes.len() == 1)
+        );
+        assert!(matches!(
+            standing(&with_timeout(&base, "7s"), &update),
+            Standing::Done
+        ));
+        let outdated = standing(&with_timeout(&base, "8s"), &update);
+        assert!(
+            matches!(outdated, Standing::Outdated(it) if it == "/Channel/Orderer BatchTimeout")
+        );
+    }
+
+    #[test]
+    fn content_counts_only_with_a_new_version() {
+        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let mut update = delta::config_update("mychannel", &base, &without_org2(&base)).unwrap();
+        // It looks as if it also changed a policy, which the read set has with the same version.
+        let application = update
+            .write_set
+            .as_mut()
+            .unwrap()
+            .at_mut(&["Application"])
+            .unwrap();
+        application.policies.get_mut("Admins").unwrap().mod_policy = "Readers".into();
+
+        let Standing::Open(review) = standing(&base, &update) else {
+            panic!()
+        };
+        assert_eq!(
+            Vec::from_iter(review.changes.iter().map(Change::to_string)),
+            ["- /Channel/Application/Org2MSP"]
+        );
+        assert_eq!(review.missing(), Some(["Org1MSP", "Org2MSP"].into()));
+    }
+}

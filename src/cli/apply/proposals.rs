@@ -1,0 +1,185 @@
+//! Updates that several companies must sign: `apply` writes them to files, and signs those of others.
+
+use super::{Target, refuse};
+use crate::channel::{Change, Review, Signable, Standing};
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::report;
+use crate::cli::table::printable;
+use crate::diag::{Code, Problem, Stop, first};
+use crate::fs::{self, Mode};
+use crate::live::Proposals;
+use crate::reconcile::Plan;
+use crate::reconcile::action::Wait;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// A proposal that lacks signatures.
+pub(super) struct Waiting {
+    changes: Vec<Change>,
+    /// MSP IDs.
+    pub missing: BTreeSet<String>,
+    pub file: PathBuf,
+}
+
+/// Reads the files, and joins the signatures of those with the same update.
+pub(super) fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<Signable>> {
+    args.reported(|problems| {
+        let mut all = Vec::<Signable>::new();
+        for file in files {
+            let proposal = Signable::read(file, problems)?;
+            if !all.iter_mut().any(|it| it.merge(&proposal)) {
+                all.push(proposal);
+            }
+        }
+        Ok(all)
+    })
+}
+
+/// What a proposal would do; `None` if the channel already has it.
+pub(super) async fn review(
+    proposals: &Proposals<'_>,
+    proposal: &Signable,
+    args: &ProjectArgs,
+) -> anyhow::Result<Option<Review>> {
+    open(proposals.review(proposal).await?, proposal, args)
+}
+
+fn open(
+    standing: Standing,
+    proposal: &Signable,
+    args: &ProjectArgs,
+) -> anyhow::Result<Option<Review>> {
+    let channel = &proposal.channel;
+    match standing {
+        Standing::Open(review) => Ok(Some(review)),
+        Standing::Done => {
+            report::line(&format!(
+                "`{channel}` already has the changes of `{}`",
+                proposal.place()
+            ));
+            Ok(None)
+        }
+        Standing::Outdated(path) => {
+            let message = format!(
+                "this proposal is outdated: `{path}` of `{channel}` has changed since it was written"
+            );
+            let help = "ask the company that has sent it to run `fabkube apply` again, which writes a new one";
+            Err(refuse(
+                args,
+                &[Problem::new(Code::FK0436, message)
+                    .at(proposal.place())
+                    .help(help)],
+            ))
+        }
+    }
+}
+
+/// A review in the form of a plan.
+pub(super) fn text(proposal: &Signable, review: &Review) -> String {
+    let line = |change: &Change| match change.to_string() {
+        line if line.starts_with(' ') => format!("    ~{}", &line[1..]),
+        line => format!("    {line}"),
+    };
+    let mut lines = vec![format!(
+        "proposal `{}` for the channel `{}`:",
+        proposal.place(),
+        proposal.channel
+    )];
+    lines.extend(review.changes.iter().map(line));
+    match &review.deviations[..] {
+        [] => lines.push("  your files have the same changes".to_owned()),
+        all if all == review.changes => {
+            lines.push("  your files have none of these changes".to_owned())
+        }
+        all => {
+            lines.push("  compared with your files:".to_owned());
+            lines.extend(all.iter().map(line));
+        }
+    }
+    lines.push(match review.signers.is_empty() {
+        true => "  it has no valid signature of an administrator".to_owned(),
+        false => format!("  signed by {}", first(usize::MAX, review.signers.iter())),
+    });
+    lines.extend(
+        review
+            .missing()
+            .map(|it| format!("  needs more signatures, from {}", first(10, it.iter()))),
+    );
+    lines.extend(
+        review
+            .hazards
+            .iter()
+            .map(|it| format!("  destructive: {it}")),
+    );
+    String::from_iter(lines.iter().map(|it| printable(it) + "\n")) + "\n"
+}
+
+/// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it.
+pub(super) async fn sign(
+    proposals: &Proposals<'_>,
+    mut proposal: Signable,
+    args: &ProjectArgs,
+) -> anyhow::Result<Option<Waiting>> {
+    let file = args.project(None).proposals().join(proposal.file_name());
+    if fs::exists(&file)? {
+        let saved = args.reported(|problems| Signable::read(&file, problems))?;
+        proposal.merge(&saved);
+    }
+    let Some(review) = open(proposals.sign(&mut proposal).await?, &proposal, args)? else {
+        return Ok(None);
+    };
+    let Some(missing) = review.missing() else {
+        proposals.submit(&proposal).await?;
+        report::line(&format!(
+            "submitted the proposal to `{}`, signed by {}",
+            proposal.channel,
+            printable(&first(10, review.signers.iter()))
+        ));
+        return Ok(None);
+    };
+    fs::make_dir(fs::parent(&file))
+        .and_then(|()| fs::write(&file, &proposal.to_envelope(), Mode::Public))
+        .map_err(Stop::from)?;
+    Ok(Some(Waiting {
+        missing: missing.into_iter().map(str::to_owned).collect(),
+        changes: review.changes,
+        file,
+    }))
+}
+
+/// Adds a proposal for each channel whose next update waits for others, unless there is one with the same changes.
+pub(super) async fn write(
+    target: &Target,
+    plan: &Plan,
+    waiting: &mut Vec<Waiting>,
+    args: &ProjectArgs,
+) -> anyhow::Result<()> {
+    let observed = target.live.survey(&target.deployment).await?;
+    let proposals = Proposals::new(&target.live, &target.deployment, &observed);
+    let mut channels = BTreeSet::new();
+    for step in plan.steps.iter().filter(|it| it.wait == Some(Wait::Others)) {
+        let Some(proposal) = proposals.of_step(step).await? else {
+            continue;
+        };
+        if channels.insert(proposal.channel.clone())
+            && let Some(review) = review(&proposals, &proposal, args).await?
+            && waiting.iter().all(|it| it.changes != review.changes)
+        {
+            waiting.extend(sign(&proposals, proposal, args).await?);
+        }
+    }
+    Ok(())
+}
+
+/// What to do with the files.
+pub(super) fn help(waiting: &[Waiting]) -> String {
+    let line = |it: &Waiting| {
+        let name = it.file.file_name().unwrap_or_default().display();
+        let others = printable(&first(10, it.missing.iter()));
+        format!(
+            "send `{}` to {others}, who sign it with `fabkube apply --proposal {name}`",
+            it.file.display()
+        )
+    };
+    Vec::from_iter(waiting.iter().map(line)).join("\n  help: ")
+}

@@ -1,0 +1,48 @@
+//! `fabkube crypto revoke`.
+
+use crate::cli::progress::Bar;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::table::printable;
+use crate::cli::{deploy, report};
+use crate::crypto::Revoked;
+use crate::diag::count;
+use crate::pipeline;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Common names, or files with certificates
+    #[arg(value_name = "NAME", required = true)]
+    names: Vec<String>,
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let all = project.reported(|problems| {
+            pipeline::revoke(&project.project(None), &self.names, problems, &Bar::new())
+        })?;
+        for it in &all {
+            let known = || format!("`{}` is already revoked", printable(&it.holder));
+            report::line(&line(it).unwrap_or_else(known));
+        }
+        next(project);
+        Ok(())
+    }
+}
+
+/// `None` if nothing new was revoked.
+pub(super) fn line(revoked: &Revoked) -> Option<String> {
+    let (number, list) = (
+        count(revoked.certificates, "certificate"),
+        revoked.list.as_ref()?,
+    );
+    Some(format!(
+        "revoked {number} of `{}` in {}",
+        printable(&revoked.holder),
+        list.display()
+    ))
+}
+
+pub(super) fn next(project: &ProjectArgs) {
+    let apply = deploy::command(&project.repeated());
+    report::next(&[format!("the old keys work until you run {apply}")]);
+}

@@ -1,0 +1,106 @@
+//! Reads revocation lists (CRLs) as Fabric does (`fabric/msp/mspimplvalidate.go`, `validateCertAgainstChain`).
+
+use super::certificate::{Certificate, without_zeros};
+use super::msp::MspFolder;
+use super::plan::Usage;
+use super::signature::{Signature, Signed};
+use std::collections::BTreeMap;
+use x509_parser::extensions::ParsedExtension;
+use x509_parser::prelude::{CertificateRevocationList, FromDer};
+
+/// One revocation list.
+pub(super) struct List {
+    authority_key_id: Vec<u8>,
+    serials: Vec<Vec<u8>>,
+    signature: Signature,
+}
+
+impl List {
+    /// Fails with the reason why Fabric would refuse the MSP, or all its members.
+    pub fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
+        let der = match bytes.starts_with(b"-----BEGIN X509 CRL") {
+            true => pem::parse(bytes).map_err(|_| "is damaged")?.into_contents(),
+            false => bytes.to_vec(),
+        };
+        let (_, list) = CertificateRevocationList::from_der(&der)
+            .map_err(|_| "is damaged, or does not begin with `-----BEGIN X509 CRL-----`")?;
+        let id = list
+            .extensions()
+            .iter()
+            .find_map(|it| match it.parsed_extension() {
+                ParsedExtension::AuthorityKeyIdentifier(id) => id.key_identifier.as_ref(),
+                _ => None,
+            });
+        let revoked = list.iter_revoked_certificates();
+        Ok(Self {
+            authority_key_id: id.ok_or("has no authority key identifier")?.0.to_vec(),
+            serials: revoked
+                .map(|it| without_zeros(it.raw_serial()).to_vec())
+                .collect(),
+            signature: Signature::new(
+                list.tbs_cert_list.as_ref(),
+                &list.signature_algorithm,
+                &list.signature_value.data,
+            ),
+        })
+    }
+
+    /// Whether this CA has issued it.
+    pub fn is_from(&self, authority: &Certificate) -> Signed {
+        match authority.subject_key_id.as_ref() == Some(&self.authority_key_id) {
+            true => self.signature.made_by(authority),
+            false => Signed::No,
+        }
+    }
+}
+
+/// The certificates that an MSP has revoked. All its lists add up.
+#[derive(Clone, Debug, Default)]
+pub struct Revocations {
+    /// The CAs that have revoked each serial number.
+    serials: BTreeMap<Vec<u8>, Vec<Certificate>>,
+    /// The content of the lists that do not count, because none of the MSP's CAs is known to have signed them.
+    pub unverified: Vec<Vec<u8>>,
+}
+
+impl Revocations {
+    /// Those in the folder `crls`.
+    pub fn of(msp: &MspFolder) -> Self {
+        let mut all = Self::default();
+        for file in &msp.crls {
+            let verified = List::parse(&file.bytes).ok().and_then(|list| {
+                let mut authorities = msp.issuers(Usage::Identity);
+                Some((
+                    authorities.find(|it| list.is_from(it) == Signed::Yes)?,
+                    list,
+                ))
+            });
+            let Some((authority, list)) = verified else {
+                all.unverified.push(file.bytes.clone());
+                continue;
+            };
+            for serial in list.serials {
+                all.serials
+                    .entry(serial)
+                    .or_default()
+                    .push(authority.clone());
+            }
+        }
+        all
+    }
+
+    /// Whether a certificate is revoked.
+    pub fn has(&self, certificate: &Certificate) -> bool {
+        let authorities = self.serials.get(&certificate.serial);
+        authorities.is_some_and(|it| certificate.is_issued_by_one_of(it))
+    }
+
+    /// A text for each: `4f2a… of ca.org1.example.com`, with the whole serial number in hex.
+    pub fn names(&self) -> impl Iterator<Item = String> {
+        self.serials.iter().flat_map(|(serial, authorities)| {
+            let name =
+                move |it: &Certificate| format!("{} of {}", hex::encode(serial), it.common_name);
+            authorities.iter().map(name)
+        })
+    }
+}

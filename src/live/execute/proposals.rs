@@ -1,0 +1,100 @@
+//! Updates that need the signatures of other companies, and travel as files.
+
+use super::{Error, Executor};
+use crate::channel::{Current, Signable, Standing};
+use crate::diag::{Place, Problems};
+use crate::live::{Deployment, Live};
+use crate::network::Role;
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Step};
+use std::rc::Rc;
+
+/// Reads, signs and submits proposals.
+pub struct Proposals<'a>(Executor<'a>);
+
+impl<'a> Proposals<'a> {
+    /// `observed` shows which nodes to ask.
+    pub fn new(live: &'a Rc<Live>, deployment: &'a Deployment, observed: &'a Observed) -> Self {
+        Self(Executor {
+            live,
+            deployment,
+            observed,
+        })
+    }
+
+    /// The update of a step, without signatures; `None` for other steps.
+    pub async fn of_step(&self, step: &Step) -> Result<Option<Signable>, Error> {
+        let Action::Update {
+            channel,
+            sequence,
+            edit,
+            source,
+            ..
+        } = &step.action
+        else {
+            return Ok(None);
+        };
+        let update = self
+            .0
+            .compute_update(self.0.node(source)?, channel, *sequence, edit)
+            .await?;
+        Ok(Signable::from_bytes(&update, Place::option(channel), &mut Problems::new()).ok())
+    }
+
+    /// Compares a proposal with the running channel and with the files.
+    pub async fn review(&self, proposal: &Signable) -> Result<Standing, Error> {
+        let wanted = self.0.deployment.payload.configs.get(&proposal.channel);
+        Ok(self
+            .current(&proposal.channel)
+            .await?
+            .1
+            .review(proposal, wanted))
+    }
+
+    /// Adds the signatures of the project's administrators that still count, and returns the new standing.
+    pub async fn sign(&self, proposal: &mut Signable) -> Result<Standing, Error> {
+        let (_, current) = self.current(&proposal.channel).await?;
+        let Executor {
+            live, deployment, ..
+        } = self.0;
+        let wanted = deployment.payload.configs.get(&proposal.channel);
+        let mut standing = current.review(proposal, wanted);
+        for admin in &deployment.administrators {
+            let id = admin.msp_id();
+            let Standing::Open(review) = &standing else {
+                break;
+            };
+            if review.missing().is_some_and(|it| it.contains(id))
+                && live.desired.signers.contains(id)
+                && current.accepts(id, admin.certificate())
+            {
+                proposal
+                    .add_signature(admin)
+                    .map_err(|it| Error::Outdated(it.to_string()))?;
+                standing = current.review(proposal, wanted);
+            }
+        }
+        Ok(standing)
+    }
+
+    /// Waits until the channel has it.
+    pub async fn submit(&self, proposal: &Signable) -> Result<(), Error> {
+        let (sequence, _) = self.current(&proposal.channel).await?;
+        self.0
+            .send(&proposal.channel, sequence, proposal.content(), &[])
+            .await
+    }
+
+    /// The newest configuration, with its sequence.
+    async fn current(&self, channel: &str) -> Result<(u64, Current), Error> {
+        let nodes = [Role::Orderer, Role::Peer]
+            .into_iter()
+            .flat_map(|it| self.0.serving(it, channel));
+        let newest = nodes.max_by_key(|it| self.0.observed.ledger(it, channel).map(|it| it.height));
+        let node = newest.ok_or_else(|| {
+            Error::Outdated(format!("none of your nodes serves the channel `{channel}`"))
+        })?;
+        let config = self.0.config(node, channel).await?;
+        Ok((config.sequence, Current::new(channel, config)))
+    }
+}

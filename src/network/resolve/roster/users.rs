@@ -1,0 +1,85 @@
+//! The users of an org: those of cryptogen, and the named ones of values.yaml.
+
+use super::orgs::{Expansion, check_file_name, ignored};
+use crate::diag::{Code, Problem};
+use crate::input::choices::UserRole;
+use crate::input::values::UserSettings;
+use crate::network::resolve::pod::settings::choice;
+use crate::network::{KeyAlgorithm, NamedUser, NodeOus, OrgKind, User};
+use crate::yaml::Spanned;
+
+impl Expansion<'_> {
+    pub(super) fn users(&self, node_ous: NodeOus) -> Vec<User> {
+        let (users, domain) = (&self.spec.users, &self.spec.domain.value);
+        let user = |name: &str, key_algorithm| User {
+            common_name: format!("{name}@{domain}"),
+            admin: false,
+            key_algorithm,
+            named: None,
+        };
+        // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
+        let (mut all, mut algorithm) = (Vec::new(), KeyAlgorithm::Ecdsa);
+        if self.kind == OrgKind::Peer {
+            algorithm = self.key_algorithm(&users.public_key_algorithm);
+            let count = self.count(&users.count, "Users.Count");
+            all.extend((1..=count).map(|i| user(&format!("User{i}"), algorithm)));
+        } else if users.count.value > 0 {
+            let why = "remove it: cryptogen generates only an Admin for an ordering org";
+            ignored(
+                self.cx,
+                "`Users` of an ordering org",
+                why,
+                &users.count.place,
+            );
+        }
+        let admin = User {
+            admin: true,
+            ..user("Admin", KeyAlgorithm::Ecdsa)
+        };
+
+        let settings = self.cx.inputs.values.settings.orgs.get(domain);
+        for (name, settings) in settings.iter().flat_map(|it| it.users.iter()) {
+            check_file_name(self.cx, name, "user name", &name.place);
+            let new = User {
+                named: Some(self.named_user(name, settings, node_ous)),
+                ..user(name, algorithm)
+            };
+            // Some file systems ignore case.
+            let is_same = |it: &&User| it.common_name.eq_ignore_ascii_case(&new.common_name);
+            if let Some(known) = all.iter().chain([&admin]).find(is_same) {
+                let message = format!("the user `{}` already exists", known.common_name);
+                let problem = Problem::new(Code::FK0209, message).at(&name.place);
+                self.cx.report(problem.help("choose another name"));
+            }
+            all.push(new);
+        }
+        all.push(admin);
+        all
+    }
+
+    fn named_user(
+        &self,
+        name: &Spanned<String>,
+        settings: &UserSettings,
+        node_ous: NodeOus,
+    ) -> NamedUser {
+        let role = Some(&settings.role).filter(|it| it.is_set());
+        let role = role.and_then(|it| choice(self.cx, it, "role"));
+        if role == Some(UserRole::Admin) && node_ous.lists_admins() {
+            let message = format!(
+                "`{name}` cannot be an administrator, because its organization has no NodeOUs"
+            );
+            let help = "set `EnableNodeOUs: true` in crypto-config.yaml (`fabkube explain keys`), or remove `role`";
+            let problem = Problem::new(Code::FK0335, message).at(&settings.role.place);
+            self.cx.report(problem.help(help));
+        }
+        let attributes = settings.attributes.iter();
+        NamedUser {
+            role: role.unwrap_or(UserRole::Client),
+            attributes: attributes
+                .map(|(key, it)| (key.value.clone(), it.value.clone()))
+                .collect(),
+            place: name.place.clone(),
+        }
+    }
+}

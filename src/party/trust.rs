@@ -1,0 +1,144 @@
+//! What an import makes this party trust. Anybody can write an export, so more trust in a known organization needs consent.
+
+use super::import::LocalState;
+use super::organization::Organization;
+use crate::channel::FirstBlock;
+use crate::crypto::{MspFolder, Trusted};
+use crate::diag::{Code, Problem, Problems, Stop};
+use crate::network::OrgKind;
+use crate::network::populate::elsewhere;
+use crate::store::{Generate, Store};
+use crate::yaml::Spanned;
+use std::path::Path;
+
+/// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml, and of `imported` ones.
+pub(super) fn known(
+    msp_id: &str,
+    local: LocalState<'_>,
+    imported: &[Spanned<Organization>],
+) -> Result<Vec<MspFolder>, Stop> {
+    let mut all = Vec::from_iter(
+        imported
+            .iter()
+            .filter(|it| it.msp_id == msp_id)
+            .map(|it| it.msp()),
+    );
+    for org in local.network.orgs.iter().filter(|it| it.msp_id == msp_id) {
+        all.push(MspFolder::read_unchecked(
+            local.keys,
+            &org.dir().join("msp"),
+        )?);
+    }
+    let members = [OrgKind::Orderer, OrgKind::Peer]
+        .into_iter()
+        .flat_map(|it| elsewhere::orgs(local.network, it));
+    for (_, dir) in members.filter(|it| it.0.msp_id == msp_id) {
+        all.push(MspFolder::read_unchecked(
+            &Store::open(dir, Generate::Never),
+            Path::new(""),
+        )?);
+    }
+    all.retain(|it| !it.cacerts.is_empty());
+    Ok(all)
+}
+
+/// Reports new CAs and administrators of an organization that this party knows, or that an `earlier` file describes.
+pub(super) fn check_organization(
+    organization: &Spanned<Organization>,
+    local: LocalState<'_>,
+    earlier: &[Spanned<Organization>],
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let (dir, new) = (organization.dir(), organization.msp());
+    let mut folders = known(&organization.msp_id, local, earlier)?;
+    folders.push(MspFolder::read_unchecked(local.keys, &dir.join("msp"))?);
+    folders.extend(
+        earlier
+            .iter()
+            .filter(|it| it.dir() == dir)
+            .map(|it| it.msp()),
+    );
+    for known in folders.iter().filter(|it| !it.cacerts.is_empty()) {
+        // It decides who is an administrator.
+        let roles = new.config.as_ref().filter(|_| known.config.is_none());
+        let roles = roles.map(|it| Trusted::file("NodeOUs in", "msp/config.yaml", it));
+        for added in new.trusted_beyond(known).into_iter().chain(roles) {
+            if !local.trusted.contains(&added.fingerprint) {
+                let name = &organization.msp_id;
+                let message =
+                    format!("this file adds the {added} to the known organization `{name}`");
+                let help = format!(
+                    "ask the company that runs `{name}` whether its own `fabkube export` prints this fingerprint; if so, add `--trust {}`",
+                    added.fingerprint
+                );
+                problems.push(
+                    Problem::new(Code::FK0917, message)
+                        .at(&organization.place)
+                        .help(help),
+                );
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Reports a block that lets others act for an organization that this party knows.
+pub(super) fn check_block(
+    block: &FirstBlock,
+    hash: &str,
+    local: LocalState<'_>,
+    imported: &[Spanned<Organization>],
+) -> Result<Option<Problem>, Stop> {
+    let mut lines = Vec::new();
+    for (id, msp) in block.msps() {
+        let is_own = local.network.orgs.iter().any(|it| it.msp_id == id);
+        let mut folders = known(&id, local, imported)?;
+        if is_own && folders.is_empty() {
+            folders.push(MspFolder::default());
+        }
+        let added = folders
+            .first()
+            .into_iter()
+            .flat_map(|it| msp.trusted_beyond(it));
+        lines.extend(added.map(|it| format!("\n`{id}` has the {it}")));
+        let policies = block.foreign_policies(&id).into_iter().filter(|_| is_own);
+        lines.extend(policies.map(|it| {
+            format!(
+                "\nothers can satisfy the policy `{}` of `{id}`",
+                it.escape_debug()
+            )
+        }));
+    }
+    let message = format!(
+        "the genesis block of `{}` lets others act for an organization",
+        block.channel
+    );
+    let help = format!(
+        "ask the company that created the channel; only if all of this is intended, add `--trust {hash}`:{}",
+        lines.concat()
+    );
+    Ok((!lines.is_empty()).then(|| Problem::new(Code::FK0917, message).help(help)))
+}
+
+/// Lines with the fingerprints of an organization, to compare by phone.
+pub(super) fn describe(organization: &Organization) -> Vec<String> {
+    let msp = organization.msp();
+    let roles = msp
+        .config
+        .iter()
+        .map(|it| Trusted::file("NodeOUs in", "msp/config.yaml", it));
+    let lines = msp
+        .trusted()
+        .into_iter()
+        .chain(roles)
+        .map(|it| format!("  {it}"));
+    [format!("{}:", organization.msp_id)]
+        .into_iter()
+        .chain(lines)
+        .collect()
+}
+
+/// The same for a block.
+pub(super) fn describe_block(channel: &str, hash: &str) -> String {
+    format!("the genesis block of `{channel}` ({hash})")
+}

@@ -1,0 +1,177 @@
+//! The order of revocations and new keys.
+
+use super::*;
+use crate::channel::Setting;
+use crate::reconcile::desired::ObjectKey;
+use crate::reconcile::observed::{Changed, Object, PodState};
+
+impl Case {
+    /// Gives consenters new keys in the files. Their Secrets and StatefulSets are not applied yet.
+    fn with_new_keys(names: &[&str]) -> Self {
+        let mut case = Self::running();
+        for &name in names {
+            let (new, secret) = (format!("new {name}"), format!("{name}-tls"));
+            let node = case
+                .desired
+                .nodes
+                .iter_mut()
+                .find(|it| it.key.name == name)
+                .unwrap();
+            node.tls_key = Some(new.clone());
+            node.secrets.insert(secret.clone(), String::new());
+            case.desired
+                .objects
+                .as_mut()
+                .unwrap()
+                .push(object("Secret", &secret));
+            for object in [object("Secret", &secret), object("StatefulSet", name)] {
+                let fields = vec!["spec.template.x".into()];
+                case.observed.inventory.objects.insert(
+                    object,
+                    Object::Changed(Changed {
+                        fields,
+                        claims: None,
+                    }),
+                );
+            }
+
+            let comparison = case.comparison();
+            let old = comparison.running.remove(&consenter(name)).unwrap();
+            comparison.wanted.remove(&consenter(name));
+            comparison.wanted.insert(
+                consenter(&new),
+                Setting {
+                    digest: new.clone(),
+                    ..old.clone()
+                },
+            );
+            comparison.running.insert(consenter(&new), old);
+            comparison
+                .membership
+                .consenters
+                .iter_mut()
+                .filter(|it| *it == name)
+                .for_each(|it| it.clone_from(&new));
+            comparison.replaced.insert(new);
+        }
+        case
+    }
+
+    /// Lets the files revoke a certificate of an MSP.
+    fn revoke(&mut self, id: &str) {
+        let key = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
+        let comparison = self.comparison();
+        comparison
+            .running
+            .get_mut(&key)
+            .unwrap()
+            .facts
+            .insert("ID".into(), id.into());
+        let msp = comparison.wanted.get_mut(&key).unwrap();
+        msp.facts.extend([
+            ("ID".into(), id.into()),
+            ("revoked 1".into(), String::new()),
+        ]);
+        msp.digest = "revoked".into();
+    }
+}
+
+fn consenter(key: &str) -> SettingKey {
+    SettingKey::new(&["Orderer"], Part::Consenter(key.into()))
+}
+
+fn object(kind: &str, name: &str) -> ObjectKey {
+    ObjectKey {
+        kind: kind.into(),
+        key: key(name),
+    }
+}
+
+#[test]
+fn raft_changes_one_consenter_in_the_channel_and_then_its_secret() {
+    let mut case = Case::with_new_keys(&["o0", "o1", "o2"]);
+    assert_eq!(case.ready(), ["replace the key of consenter o1: one"]);
+    assert!(case.plan().hazards().is_empty());
+
+    let comparison = case.comparison();
+    comparison.replaced.remove("new o1");
+    comparison.running.insert(
+        consenter("new o1"),
+        comparison.wanted[&consenter("new o1")].clone(),
+    );
+    assert_eq!(case.ready(), ["update Secret: o1-tls"]);
+}
+
+#[test]
+fn bft_restarts_a_consenter_before_the_channel_changes() {
+    let mut case = Case::with_new_keys(&["o0", "o1", "o2"]);
+    case.desired.channels[0].is_bft = true;
+    assert_eq!(case.ready(), ["update Secret: o1-tls"]);
+}
+
+#[test]
+fn a_consenter_that_is_down_gets_its_key_first() {
+    let mut case = Case::with_new_keys(&["o1", "o2"]);
+    case.observed.workloads.get_mut(&key("o2")).unwrap().pods[0].state = PodState::Starting;
+    assert_eq!(case.ready(), ["replace the key of consenter o2: one"]);
+}
+
+#[test]
+fn consenters_keep_their_secrets_while_the_channel_is_unknown() {
+    let mut case = Case::with_new_keys(&["o0", "o1", "o2"]);
+    case.observed.channels.clear();
+    case.observed
+        .nodes
+        .values_mut()
+        .for_each(|it| it.ledgers = Err(Error::NoRoute(String::new())));
+    assert_eq!(case.ready(), [""; 0]);
+}
+
+#[test]
+fn a_revocation_waits_only_for_nodes_with_revoked_keys() {
+    let mut case = Case::new(outdate);
+    case.revoke("a");
+    assert_eq!(case.ready(), ["update channel: one"]);
+    case.desired
+        .nodes
+        .iter_mut()
+        .find(|it| it.key.name == "a1")
+        .unwrap()
+        .tls_key = Some("new".into());
+    assert_eq!(case.ready(), ["restart: o1"]);
+}
+
+#[test]
+fn a_revocation_does_not_wait_for_the_signatures_of_others() {
+    let mut case = Case::new(|world| world.files.batch_size = 1);
+    case.desired.signers.remove("o");
+    case.revoke("a");
+    let plan = case.plan();
+    assert_eq!(
+        Vec::from_iter(plan.ready().flat_map(|it| &it.details)),
+        ["+ /Channel/Application/a MSP revoked 1"]
+    );
+}
+
+#[test]
+fn older_files_need_consent_even_if_they_cannot_read_the_channel() {
+    let mut case = Case::new(outdate);
+    case.desired.orgs[0].revoked.insert("1".into());
+    case.plan();
+    case.desired.orgs[0].revoked.clear();
+    case.observed.channels.clear();
+
+    let plan = plan(&case.desired, &case.observed);
+    assert_eq!(
+        Vec::from_iter(plan.ready().map(Step::label)),
+        ["undo revocations: one"]
+    );
+    assert_eq!(plan.hazards().len(), 1);
+}
+
+#[test]
+fn the_administrator_is_never_locked_out() {
+    let mut case = Case::running();
+    case.desired.orgs[0].is_locked_out = true;
+    assert_eq!(case.refusals(), [Code::FK0370]);
+}

@@ -1,0 +1,301 @@
+//! Named users, revocations and new keys, without a cluster. `tests/cluster/keys` asks real nodes.
+
+use crate::support::Project;
+use fabkube::crypto::{Certificate, MspFolder, Revocations};
+use serde_json::Value;
+use std::path::Path;
+
+const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
+const USER: &str = "User1@org1.example.com";
+const ADMIN: &str = "Admin@org1.example.com";
+
+fn path(user: &str) -> String {
+    format!("{ORG}/users/{user}/msp/signcerts/{user}-cert.pem")
+}
+
+fn certificate(project: &Project, user: &str) -> Certificate {
+    Certificate::parse(project.read(&path(user)).as_bytes()).unwrap()
+}
+
+fn msp(project: &Project) -> MspFolder {
+    let files = project.tree(ORG);
+    MspFolder::among(
+        files
+            .iter()
+            .map(|(path, bytes)| (path.as_path(), bytes.as_slice())),
+    )
+}
+
+fn is_revoked(project: &Project, certificate: &Certificate) -> bool {
+    Revocations::of(&msp(project)).has(certificate)
+}
+
+fn render(project: &Project, template: &str) -> String {
+    project
+        .run(&["render", "--show-only", template])
+        .ok()
+        .stdout
+}
+
+#[test]
+fn revoking_covers_all_certificates_of_a_key() {
+    let project = Project::sample_with_stores();
+    let old = certificate(&project, USER);
+    project.run(&["crypto", "renew", "--node", USER]).ok();
+    project.run(&["crypto", "revoke", USER]).ok();
+
+    assert!(is_revoked(&project, &old) && is_revoked(&project, &certificate(&project, USER)));
+    assert!(!is_revoked(&project, &certificate(&project, ADMIN)));
+    let before = project.tree("");
+    project.run(&["crypto", "revoke", USER]).ok();
+    assert!(project.tree("") == before);
+}
+
+#[test]
+fn revocations_reach_the_msps_of_nodes() {
+    let project = Project::sample_with_stores();
+    project.run(&["crypto", "revoke", USER]).ok();
+    assert_eq!(
+        render(&project, "peer/secret-msp.yaml.j2")
+            .matches("crl.pem")
+            .count(),
+        2
+    );
+    assert!(render(&project, "peer/statefulset.yaml.j2").contains("crls/crl.pem"));
+}
+
+#[test]
+fn a_revoked_key_is_neither_renewed_nor_valid() {
+    let project = Project::sample_with_stores();
+    project.run(&["crypto", "revoke", USER]).ok();
+    let old = certificate(&project, USER);
+    assert!(
+        project
+            .run(&["crypto", "renew", "--node", USER])
+            .wrong()
+            .stderr
+            .contains("--new-key")
+    );
+    project.run(&["crypto", "renew", "--expiring", "20y"]).ok();
+    assert_eq!(certificate(&project, USER), old);
+
+    let verified: Value =
+        serde_json::from_str(&project.run(&["crypto", "verify", "-o", "json"]).ok().stdout)
+            .unwrap();
+    let rows = verified["identities"].as_array().unwrap().iter();
+    let revoked = Vec::from_iter(
+        rows.filter(|it| it["verdict"] == "revoked")
+            .map(|it| &it["name"]),
+    );
+    assert_eq!(revoked, [USER, USER]);
+}
+
+#[test]
+fn a_user_can_be_revoked_after_its_removal_or_by_its_certificate() {
+    for name in [USER, &path(USER)] {
+        let project = Project::sample_with_stores();
+        project.replace("crypto-config.yaml", "Count: 1", "Count: 0");
+        project.run(&["crypto", "revoke", name]).ok();
+        assert!(is_revoked(&project, &certificate(&project, USER)));
+    }
+}
+
+#[test]
+fn a_forged_revocation_list_revokes_nothing() {
+    let project = Project::sample_with_stores();
+    project.run(&["crypto", "revoke", USER]).ok();
+    let mut msp = msp(&project);
+    let list = pem::parse(&msp.crls[0].bytes).unwrap();
+    let mut der = list.contents().to_vec();
+    *der.last_mut().unwrap() ^= 1;
+    msp.crls[0].bytes = pem::encode(&pem::Pem::new(list.tag(), der)).into_bytes();
+    assert!(!Revocations::of(&msp).has(&certificate(&project, USER)));
+}
+
+#[test]
+fn new_keys_keep_the_subject_and_revoke_the_old_ones() {
+    let project = Project::sample_with_stores();
+    let old = certificate(&project, ADMIN);
+    project
+        .run(&[
+            "crypto",
+            "renew",
+            "--new-key",
+            "--org",
+            "Org1",
+            "--org",
+            "Orderer",
+        ])
+        .ok();
+
+    let new = certificate(&project, ADMIN);
+    assert!(new.subject == old.subject && new.key_fingerprint != old.key_fingerprint);
+    assert!(is_revoked(&project, &old) && !is_revoked(&project, &new));
+    assert!(!is_revoked(&project, &certificate(&project, USER)));
+    project.run(&["crypto", "verify", "--deny-warnings"]).ok();
+    project.run(&["render", "--frozen"]).ok();
+}
+
+#[test]
+fn without_node_ous_the_new_administrator_replaces_the_old_one() {
+    let project = Project::sample();
+    project.replace(
+        "crypto-config.yaml",
+        "EnableNodeOUs: true",
+        "EnableNodeOUs: false",
+    );
+    project.run(&["crypto", "generate"]).ok();
+    project.run(&["crypto", "renew", "--node", ADMIN]).ok();
+    project
+        .run(&["crypto", "renew", "--new-key", "--node", ADMIN])
+        .ok();
+
+    let new = project.read(&path(ADMIN));
+    for folder in ["msp", "peers/peer1.org1.example.com/msp"] {
+        let listed = project.tree(&format!("{ORG}/{folder}/admincerts"));
+        assert!(listed.values().eq([new.as_bytes()]), "{folder}");
+    }
+}
+
+#[test]
+fn an_interrupted_replacement_asks_for_the_same_command() {
+    let project = Project::sample_with_stores();
+    let command = [
+        "crypto",
+        "renew",
+        "--new-key",
+        "--node",
+        "peer0.org1.example.com",
+    ];
+    let file =
+        format!("{ORG}/peers/peer0.org1.example.com/msp/signcerts/peer0.org1.example.com-cert.pem");
+    let old = project.read(&file);
+    project.run(&command).ok();
+    project.write(&file, &old);
+
+    assert!(
+        project
+            .run(&["render"])
+            .wrong()
+            .stderr
+            .contains(&command.join(" "))
+    );
+    project.run(&command).ok();
+    project.run(&["render"]).ok();
+}
+
+#[test]
+fn the_admin_port_trusts_only_administrators() {
+    let project = Project::sample_with_stores();
+    let secret: serde_yaml::Value = {
+        let all = render(&project, "orderer/secret-tls.yaml.j2");
+        serde_yaml::from_str(all.split("---\n").find(|it| it.contains("data:")).unwrap()).unwrap()
+    };
+    let bytes = base64::Engine::decode(
+        &base64::prelude::BASE64_STANDARD,
+        secret["data"]["admins.crt"].as_str().unwrap(),
+    );
+    let admin = project.read(
+        "crypto-config/ordererOrganizations/example.com/users/Admin@example.com/tls/client.crt",
+    );
+    let key = &Certificate::parse(admin.as_bytes())
+        .unwrap()
+        .key_fingerprint;
+    for block in pem::parse_many(bytes.unwrap()).unwrap() {
+        let trusted = Certificate::parse(pem::encode(&block).as_bytes()).unwrap();
+        assert!(!trusted.is_ca && trusted.key_fingerprint == *key);
+    }
+    assert!(render(&project, "orderer/statefulset.yaml.j2").contains("tls/admins.crt"));
+}
+
+#[test]
+fn named_users_have_their_roles_and_attributes() {
+    let project = Project::sample_with_stores();
+    project.write(
+        "values.yaml",
+        "orgs: {Org1: {users: {alice: {attributes: {abac.creator: 'true'}}, bob: {role: admin}}}}",
+    );
+    project.run(&["render", "--deny-warnings"]).ok();
+
+    let [alice, bob] =
+        ["alice", "bob"].map(|it| certificate(&project, &format!("{it}@org1.example.com")));
+    assert_eq!((&*alice.units[0], &*bob.units[0]), ("client", "admin"));
+    let json = br#"{"attrs":{"abac.creator":"true"}}"#;
+    assert!(alice.der.windows(json.len()).any(|it| it == json));
+    project.run(&["crypto", "renew", "--expiring", "20y"]).ok();
+    project
+        .run(&["crypto", "revoke", "bob@org1.example.com"])
+        .ok();
+    project.run(&["render", "--deny-warnings"]).ok();
+}
+
+#[test]
+fn an_update_from_older_files_cannot_undo_a_revocation() {
+    let (new, old) = (Project::sample_with_stores(), Project::sample_with_stores());
+    new.run(&["crypto", "revoke", USER]).ok();
+    new.run(&[
+        "channel",
+        "genesis",
+        "--channel",
+        "mychannel",
+        "-o",
+        "running.block",
+    ])
+    .ok();
+    let running = new.path().join("running.block");
+    let update = [
+        "channel",
+        "update",
+        "--from",
+        running.to_str().unwrap(),
+        "-o",
+        "update.pb",
+    ];
+    assert!(old.run(&update).wrong().stderr.contains("FK0437"));
+    assert!(!old.path().join(Path::new("update.pb")).exists());
+
+    let undone = old
+        .run(&[&update[..], &["--to", "channel-artifacts/mychannel.block"]].concat())
+        .ok();
+    assert!(
+        undone
+            .stderr
+            .contains("- /Channel/Application/Org1MSP MSP revoked ")
+    );
+    let summary = old
+        .run(&["channel", "inspect", "--summary", "update.pb"])
+        .ok()
+        .stdout;
+    assert!(summary.contains("keeps 0 revocations, and undoes all others"));
+}
+
+#[test]
+fn mutual_tls_reaches_nodes_jobs_and_profiles() {
+    let project = Project::sample_with_stores();
+    let own = "peer: {config: {peer: {tls: {clientAuthRequired: true}}}}\norderer: {config: {General: {TLS: {ClientAuthRequired: true}}}}";
+    for values in [own, "mutualTls: true"] {
+        project.write("values.yaml", values);
+        let all = project
+            .run(&["render", "--populate", "--deny-warnings"])
+            .ok()
+            .stdout;
+        for text in [
+            "CORE_PEER_TLS_CLIENTROOTCAS_FILES",
+            "ORDERER_GENERAL_TLS_CLIENTROOTCAS",
+            "--clientauth",
+        ] {
+            assert!(all.contains(text), "{text}");
+        }
+    }
+    assert!(
+        render(&project, "orderer/statefulset.yaml.j2")
+            .contains("ORDERER_GENERAL_TLS_CLIENTAUTHREQUIRED")
+    );
+    assert!(
+        project
+            .run(&["profile", "--org", "Org1"])
+            .ok()
+            .stdout
+            .contains("tls/client.key")
+    );
+}

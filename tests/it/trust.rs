@@ -1,0 +1,353 @@
+//! What a dishonest or outdated partner can and cannot make a company accept.
+
+use crate::support::{Project, Ran, root};
+use fabkube::channel::{Current, Review, Signable, Standing};
+use fabkube::diag::{Place, Problems};
+
+const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
+const HARBOR: &str = "crypto-config/peerOrganizations/harbor.example.com";
+const HARBOR_CA: &str =
+    "crypto-config/peerOrganizations/harbor.example.com/ca/ca.harbor.example.com-cert.pem";
+const BLOCK: &str = "channel-artifacts/trade.block";
+
+/// The companies of `samples/founders`. Harbor has the exports of the others, but no block yet.
+struct Founders {
+    harbor: Project,
+    mill: Project,
+    quay: Project,
+}
+
+impl Founders {
+    fn new() -> Self {
+        let [harbor, mill, quay] = ["harbor", "mill", "quay"]
+            .map(|it| Project::copy_of(&root().join("samples/founders").join(it)));
+        send(&mill, &harbor, &[]).ok();
+        send(&quay, &harbor, &[]).ok();
+        send(&quay, &mill, &[]).ok();
+        Self { harbor, mill, quay }
+    }
+
+    /// Harbor creates the channel, and Mill imports it.
+    fn found(&self) -> Ran {
+        self.harbor.run(&["channel", "genesis", "--found"]).ok();
+        send(&self.harbor, &self.mill, &[])
+    }
+
+    fn running() -> Self {
+        let founders = Self::new();
+        founders.found().ok();
+        founders
+    }
+}
+
+fn send(from: &Project, to: &Project, options: &[&str]) -> Ran {
+    to.write("export.yaml", &from.run(&["export"]).ok().stdout);
+    to.run(&[&["import", "export.yaml"], options].concat())
+}
+
+/// The options that a refusal suggests.
+fn trust(refusal: &Ran) -> [&str; 2] {
+    assert!(
+        refusal.code == 1 && refusal.stderr.contains("FK0917"),
+        "{refusal:?}"
+    );
+    [
+        "--trust",
+        &refusal.stderr.split("--trust ").nth(1).unwrap()[..71],
+    ]
+}
+
+#[test]
+fn export_and_import_show_the_same_fingerprints() {
+    let Founders { mill, quay, .. } = Founders::new();
+    let (exported, imported) = (
+        quay.run(&["export"]).ok().stderr,
+        send(&quay, &mill, &[]).ok().stderr,
+    );
+    let lines = Vec::from_iter(exported.lines().filter(|it| it.contains("CA `")));
+    assert!(
+        lines.len() == 4 && lines.iter().all(|it| imported.contains(it)),
+        "{imported}"
+    );
+}
+
+#[test]
+fn another_ca_of_a_known_organization_needs_consent() {
+    let Founders { harbor, mill, quay } = Founders::running();
+    let (tls, ca) = (
+        "crypto-config/peerOrganizations/quay.example.com/msp/tlscacerts",
+        harbor.read(HARBOR_CA),
+    );
+    let known = quay.read(&format!("{tls}/tlsca.quay.example.com-cert.pem"));
+    // Hidden behind the known one.
+    quay.write(&format!("{tls}/more.pem"), &(known + &ca));
+
+    let before = mill.tree("crypto-config");
+    let refusal = send(&quay, &mill, &[]);
+    assert!(mill.tree("crypto-config") == before);
+    send(&quay, &mill, &trust(&refusal)).ok();
+}
+
+#[test]
+fn a_block_cannot_make_the_founder_an_administrator() {
+    let by_ca = Founders::new();
+    by_ca.harbor.run(&["crypto", "generate"]).ok();
+    by_ca.harbor.write(
+        &format!("{MILL}/msp/cacerts/more.pem"),
+        &by_ca.harbor.read(HARBOR_CA),
+    );
+    assert!(
+        by_ca
+            .found()
+            .wrong()
+            .stderr
+            .contains("`MillMSP` has the CA `ca.harbor.example.com`")
+    );
+
+    let by_policy = Founders::new();
+    by_policy.harbor.replace(
+        "configtx.yaml",
+        "OR('MillMSP.admin')",
+        "OR('MillMSP.admin', 'HarborMSP.admin')",
+    );
+    assert!(
+        by_policy
+            .found()
+            .wrong()
+            .stderr
+            .contains("the policy `Admins` of `MillMSP`")
+    );
+    assert!(by_policy.mill.tree("channel-artifacts").is_empty());
+}
+
+#[test]
+fn a_block_is_compared_with_configtx_before_nodes_join() {
+    let founders = Founders::new();
+    founders
+        .harbor
+        .replace("configtx.yaml", "MAJORITY Admins", "ANY Admins");
+    founders.found().ok();
+
+    let Founders { harbor, mill, .. } = founders;
+    mill.run(&["crypto", "generate"]).ok();
+    let refusal = mill.run(&["render"]);
+    assert!(
+        refusal
+            .stderr
+            .contains("policy Admins MAJORITY Admins → ANY Admins")
+    );
+    send(&harbor, &mill, &trust(&refusal)).ok();
+    mill.run(&["render"]).ok();
+}
+
+#[test]
+fn files_can_change_after_the_block_was_compared() {
+    let Founders { harbor, mill, .. } = Founders::running();
+    mill.run(&["render"]).ok();
+    mill.replace("configtx.yaml", "MAJORITY Admins", "ALL Admins");
+    send(&harbor, &mill, &[]).ok();
+    mill.run(&["render"]).ok();
+}
+
+#[test]
+fn revocation_lists_with_the_same_name_add_up() {
+    let Founders { harbor, mill, .. } = Founders::new();
+    let lists = format!("{MILL}/msp/crls");
+    mill.write(
+        "values.yaml",
+        &(mill.read("values.yaml") + "orgs: {Mill: {users: {ann: {}}}}"),
+    );
+    mill.run(&["crypto", "generate"]).ok();
+    for user in ["User1@mill.example.com", "ann@mill.example.com"] {
+        mill.run(&["crypto", "revoke", user]).ok();
+        let (_, list) = mill
+            .tree(&lists)
+            .into_iter()
+            .find(|it| it.0.to_str().unwrap().starts_with(user))
+            .unwrap();
+        mill.remove(&lists);
+        mill.write(&format!("{lists}/crl.pem"), str::from_utf8(&list).unwrap());
+        send(&mill, &harbor, &[]).ok();
+    }
+    assert_eq!(harbor.tree(&lists).len(), 2);
+}
+
+#[test]
+fn an_old_export_overwrites_nothing() {
+    let Founders { harbor, mill, .. } = Founders::running();
+    mill.run(&["crypto", "revoke", "User1@mill.example.com"])
+        .ok();
+    mill.run(&["crypto", "renew", "--new-key", "--org", "MillOrderer"])
+        .ok();
+    mill.run(&[
+        "channel",
+        "genesis",
+        "--found",
+        "--channel",
+        "trade",
+        "-o",
+        "running.block",
+    ])
+    .ok();
+
+    let running = mill.path().join("running.block");
+    let update = harbor
+        .run(&["channel", "update", "--from", running.to_str().unwrap()])
+        .ok();
+    assert_eq!(update.stdout, "");
+    send(&mill, &harbor, &[]).ok();
+}
+
+fn bytes(project: &Project, file: &str) -> Vec<u8> {
+    std::fs::read(project.path().join(file)).unwrap()
+}
+
+fn proposal(bytes: &[u8]) -> Signable {
+    Signable::from_bytes(bytes, Place::default(), &mut Problems::new()).unwrap()
+}
+
+fn standing(block: &[u8], proposal: &Signable) -> Standing {
+    let current = Current::from_bytes(block, Place::default(), &mut Problems::new());
+    current.unwrap().review(proposal, None)
+}
+
+fn review(block: &[u8], proposal: &Signable) -> Review {
+    match standing(block, proposal) {
+        Standing::Open(review) => review,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_proposal_counts_the_valid_signatures_of_administrators() {
+    let Founders { harbor, mill, .. } = Founders::running();
+    harbor.replace(
+        "configtx.yaml",
+        "Organizations: [*Harbor, *Mill, *Quay]",
+        "Organizations: [*Harbor, *Mill]",
+    );
+    harbor
+        .run(&["channel", "update", "--from", BLOCK, "-o", "update.pb"])
+        .ok();
+    let update = harbor.path().join("update.pb");
+    let sign = |project: &Project, file, options: &[&str]| {
+        project
+            .run(
+                &[
+                    &["channel", "sign", update.to_str().unwrap(), "-o", file],
+                    options,
+                ]
+                .concat(),
+            )
+            .ok();
+        bytes(project, file)
+    };
+    let (block, signed) = (bytes(&harbor, BLOCK), sign(&harbor, "admin.pb", &[]));
+
+    let mut first = proposal(&signed);
+    let alone = review(&block, &first);
+    assert!(alone.hazards.contains("removes the member `QuayMSP`"));
+    assert_eq!(alone.missing(), Some(["MillMSP", "QuayMSP"].into()));
+
+    let user = format!("{MILL}/users/User1@mill.example.com/msp");
+    first.merge(&proposal(&sign(
+        &mill,
+        "user.pb",
+        &["--msp-dir", &user, "--msp-id", "MillMSP"],
+    )));
+    let admin = format!("{HARBOR}/users/Admin@harbor.example.com/msp");
+    first.merge(&proposal(&sign(
+        &harbor,
+        "posing.pb",
+        &["--msp-dir", &admin, "--msp-id", "MillMSP"],
+    )));
+    let mut second = sign(&mill, "admin.pb", &[]);
+    let right = proposal(&second);
+    *second.last_mut().unwrap() ^= 1;
+    first.merge(&proposal(&second));
+    assert!(!review(&block, &first).signers.contains("MillMSP"));
+
+    first.merge(&right);
+    assert_eq!(review(&block, &first).missing(), None);
+}
+
+#[test]
+fn a_proposal_shows_a_removed_revocation() {
+    let Founders { mill, .. } = Founders::running();
+    mill.run(&["crypto", "revoke", "User1@mill.example.com"])
+        .ok();
+    mill.run(&[
+        "channel",
+        "genesis",
+        "--found",
+        "--channel",
+        "trade",
+        "-o",
+        "running.block",
+    ])
+    .ok();
+    mill.run(&[
+        "channel",
+        "update",
+        "--from",
+        "running.block",
+        "--to",
+        BLOCK,
+        "-o",
+        "undo.pb",
+    ])
+    .ok();
+
+    let review = review(
+        &bytes(&mill, "running.block"),
+        &proposal(&bytes(&mill, "undo.pb")),
+    );
+    assert!(review.hazards.contains("undoes a revocation of `MillMSP`"));
+    assert!(
+        review.changes[0]
+            .to_string()
+            .starts_with("- /Channel/Application/MillMSP MSP revoked ")
+    );
+}
+
+#[test]
+fn check_warns_of_network_policies_that_shut_out_a_partner() {
+    let Founders { harbor, .. } = Founders::running();
+    let values = harbor.read("values.yaml");
+    for (source, is_shut_out) in [
+        ("podSelector: {}", true),
+        ("ipBlock: {cidr: 203.0.113.0/24}", false),
+    ] {
+        harbor.write(
+            "values.yaml",
+            &format!("{values}networkPolicies: {{enabled: true, clients: [{{{source}}}]}}"),
+        );
+        assert_eq!(
+            harbor.run(&["check"]).ok().stdout.contains("FK0918"),
+            is_shut_out,
+            "{source}"
+        );
+    }
+}
+
+#[test]
+fn check_warns_if_one_company_can_halt_bft() {
+    let project = Project::other_sample_with_stores("bft");
+    assert!(!project.run(&["check"]).ok().stdout.contains("FK0919"));
+    let files = project.read("crypto-config.yaml");
+    let (before, after) = files.split_once("  - Name: West").unwrap();
+    let next = after
+        .find("\n  - Name")
+        .or(after.find("\nPeerOrgs"))
+        .unwrap();
+    project.write(
+        "crypto-config.yaml",
+        &format!("{before}{}", &after[next + 1..]),
+    );
+    assert!(
+        project
+            .run(&["check"])
+            .stdout
+            .contains("your company can halt `mychannel` alone")
+    );
+}
