@@ -1,0 +1,25 @@
+//! Certificates and revocation lists, in PEM and in DER.
+
+#![no_main]
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use fabkube::crypto::{self, Certificate, MspFolder, Revocations};
+use fabkube::network::FabricVersion;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    let der = BASE64_STANDARD.encode(bytes);
+    let pem = |label| format!("-----BEGIN {label}-----\n{der}\n-----END {label}-----\n");
+    let text = String::from_utf8_lossy(bytes).into_owned();
+    for (certificate, list) in [(pem("CERTIFICATE"), pem("X509 CRL")), (text.clone(), text)] {
+        let folders = ["cacerts", "tlsintermediatecerts", "admincerts"];
+        let mut files = BTreeMap::from(folders.map(|it| (format!("msp/{it}/a.pem"), certificate.clone())));
+        files.insert("msp/crls/a.pem".to_owned(), list);
+        let _ = crypto::check_of_others(&files, FabricVersion::new(2, 5, 16));
+
+        let msp = MspFolder::among(files.iter().map(|(path, it)| (Path::new(path), it.as_bytes())));
+        let _ = (msp.trusted(), Revocations::of(&msp).names().count());
+        let _ = Certificate::parse(certificate.as_bytes()).map(|it| it.has_signed(b"", bytes));
+    }
+});

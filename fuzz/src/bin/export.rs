@@ -1,0 +1,26 @@
+//! The files of `fabkube export`.
+
+#![no_main]
+
+use fabkube::diag::Problems;
+use fabkube::lock::Lock;
+use fabkube::party::{self, LocalState, PartyFile};
+use fabkube::store::{Generate, Store};
+use fabkube_fuzz::{SAMPLE, project};
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    let file = PartyFile { file: "export.yaml".into(), bytes: bytes.to_vec() };
+    SAMPLE.with(|sample| {
+        let local = LocalState {
+            network: &sample.generated.network,
+            lock: &Lock::default(),
+            keys: &Store::open(&project().crypto_store(), Generate::Never),
+            blocks: &Store::open(&project().artifacts_store(), Generate::Never),
+            trusted: &[],
+        };
+        if let Ok(mut import) = party::read(&[file], local, &mut Problems::new()) {
+            import.remember(&mut Lock::default());
+            import.for_configtx();
+        }
+    });
+});

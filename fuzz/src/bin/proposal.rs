@@ -1,0 +1,21 @@
+//! Proposals, as `plan --proposal` reads them.
+
+#![no_main]
+
+use fabkube::channel::{Current, Signable, Standing};
+use fabkube::diag::{Place, Problems};
+use fabkube_fuzz::SAMPLE;
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    let problems = &mut Problems::new();
+    let Ok(proposal) = Signable::from_bytes(bytes, Place::default(), problems) else {
+        return;
+    };
+    SAMPLE.with(|sample| {
+        let payload = &sample.deployment.payload;
+        let current = Current::from_bytes(&payload.beginnings["mychannel"], Place::default(), problems);
+        if let Standing::Open(review) = current.unwrap().review(&proposal, payload.configs.get("mychannel")) {
+            let _ = (review.missing(), Vec::from_iter(review.changes.iter().map(ToString::to_string)));
+        }
+    });
+});
