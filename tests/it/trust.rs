@@ -351,3 +351,28 @@ fn check_warns_if_one_company_can_halt_bft() {
             .contains("your company can halt `mychannel` alone")
     );
 }
+
+#[test]
+fn a_partner_cannot_claim_a_consenter_to_keep_its_old_key() {
+    let Founders { harbor, mill, .. } = Founders::new();
+    let tls = "crypto-config/ordererOrganizations/orderers.mill.example.com/msp/tlscacerts";
+    harbor.run(&["crypto", "generate"]).ok();
+    harbor.write(
+        &format!("{}/mill.pem", tls.replace("mill", "harbor")),
+        &mill.read(&format!("{tls}/tlsca.orderers.mill.example.com-cert.pem")),
+    );
+    harbor.run(&["channel", "genesis", "--found"]).ok();
+    send(&harbor, &mill, &[]).ok();
+
+    mill.run(&["crypto", "renew", "--new-key", "--org", "MillOrderer"])
+        .ok();
+    let update = mill
+        .run(&["channel", "update", "--from", BLOCK, "-o", "update.pb"])
+        .ok();
+    assert!(
+        update
+            .stderr
+            .contains("ConsensusType consenter millorderer-"),
+        "{update:?}"
+    );
+}

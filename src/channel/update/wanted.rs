@@ -6,12 +6,12 @@ use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
 use super::normalize;
 use crate::channel::config::consensus::{consenters, of_channel, replace_consenters};
-use crate::channel::config::orgs::{msp_id_of, msp_of, sections};
+use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
 use crate::crypto::{Certificate, MspFolder, Usage};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::network::{Beginning, Channel, Network};
+use crate::network::{Beginning, Channel, Network, Node, Role};
 use fabric_client::proto::configtx::ConfigGroup;
 use prost::Message;
 
@@ -44,6 +44,9 @@ struct Content {
     /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates themselves.
     #[prost(string, repeated, tag = "7")]
     own: Vec<String>,
+    /// The TLS keys of consenters that replace the channel's entry, whichever org's CA has issued that.
+    #[prost(bytes = "vec", repeated, tag = "8")]
+    consenter_keys: Vec<Vec<u8>>,
 }
 
 /// Which part of a channel to change.
@@ -101,6 +104,11 @@ impl Wanted {
         if keeps_root && channel.config.orderer_orgs().is_empty() {
             group.groups.remove("Orderer");
         }
+        let orderers = encoding
+            .network
+            .nodes()
+            .filter(|it| it.role == Role::Orderer);
+        let key = |node: &Node| key_of(&encoding.public.node(node.id).tls.certificate.pem);
         let content = Content {
             kind: KIND.to_owned(),
             channel: channel.name.clone(),
@@ -109,6 +117,7 @@ impl Wanted {
             keeps_root,
             is_only_orgs: extent == Extent::Orgs,
             own: Vec::from_iter(encoding.network.orgs.iter().map(|org| org.msp_id.clone())),
+            consenter_keys: orderers.map(key).collect(),
         };
         Ok(Self {
             content,
@@ -165,6 +174,7 @@ impl Wanted {
             keeps_root,
             is_only_orgs,
             own,
+            consenter_keys,
         } = content;
         use_names_of_channel(&current.group, &mut group);
         for unknown in elsewhere.put_back(&current.group, &mut group) {
@@ -181,7 +191,7 @@ impl Wanted {
             let sections = std::mem::replace(&mut group, current.group.clone()).groups;
             group.groups.extend(sections);
         }
-        keep_other_companies(&current.group, &mut group, &own);
+        keep_other_companies(&current.group, &mut group, &own, &consenter_keys);
         normalize::normalize(&current.group, &mut group, &own);
         let target = Target { group, place };
         Ok(if is_only_orgs {
@@ -193,7 +203,12 @@ impl Wanted {
 }
 
 /// Other companies update their organizations and consenters themselves, and their exports may be old.
-fn keep_other_companies(current: &ConfigGroup, fresh: &mut ConfigGroup, own: &[String]) {
+fn keep_other_companies(
+    current: &ConfigGroup,
+    fresh: &mut ConfigGroup,
+    own: &[String],
+    consenter_keys: &[Vec<u8>],
+) {
     let mut others = Vec::new();
     for path in sections(current) {
         let Some((known, section)) = current.at(&path).zip(fresh.at_mut(&path)) else {
@@ -225,6 +240,8 @@ fn keep_other_companies(current: &ConfigGroup, fresh: &mut ConfigGroup, own: &[S
         }) && let Some(same) = list
             .iter_mut()
             .find(|it| (&it.host, it.port) == (&known.host, known.port))
+            // Another company can add any TLS CA to its MSP.
+            && !consenter_keys.contains(&key_of(&same.server_tls_cert))
         {
             *same = known;
         }
