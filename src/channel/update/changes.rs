@@ -1,6 +1,7 @@
 //! Lists and prints the differences between two configurations, for people to read before they
 //! sign. `summary` formats values; `delta` computes the update.
 
+use super::normalize::is_same_policy;
 use crate::channel::inspect::json;
 use crate::channel::inspect::summary::{self, Facts, digest};
 use fabric_client::proto::configtx::ConfigGroup;
@@ -40,8 +41,10 @@ pub enum ChangeKind {
         old: String,
         new: String,
     },
-    /// The bytes differ, but their summary does not.
+    /// The bytes differ, but their meaning does not.
     Reencoded,
+    /// The content differs, but its summary does not.
+    Unlisted,
     /// Another policy controls changes of the element.
     ModPolicy {
         old: String,
@@ -76,6 +79,9 @@ impl fmt::Display for Change {
             ChangeKind::Added(text) | ChangeKind::Removed(text) => write!(f, " {text}"),
             ChangeKind::Modified { old, new } => write!(f, " {old} → {new}"),
             ChangeKind::Reencoded => write!(f, " same content, other encoding"),
+            ChangeKind::Unlisted => {
+                write!(f, " differs in order, or in details that are not shown")
+            }
             ChangeKind::ModPolicy { old, new } => write!(f, " mod_policy {old} → {new}"),
         }
     }
@@ -130,7 +136,11 @@ fn of_group(
         }
         if let (Some(old), Some(new)) = (old, new) {
             if before == after && old.value != new.value {
-                add(element(None), Some(ChangeKind::Reencoded));
+                let kind = match json::is_same_value(&old.value, &new.value, path, key) {
+                    true => ChangeKind::Reencoded,
+                    false => ChangeKind::Unlisted,
+                };
+                add(element(None), Some(kind));
             }
             add(element(None), mod_policy(&old.mod_policy, &new.mod_policy));
         }
@@ -143,7 +153,11 @@ fn of_group(
         add(element(), content(before.as_ref(), after.as_ref()));
         if let (Some(old), Some(new)) = (old, new) {
             if before == after && old.policy != new.policy {
-                add(element(), Some(ChangeKind::Reencoded));
+                let kind = match is_same_policy(old, new) {
+                    true => ChangeKind::Reencoded,
+                    false => ChangeKind::Unlisted,
+                };
+                add(element(), Some(kind));
             }
             add(element(), mod_policy(&old.mod_policy, &new.mod_policy));
         }

@@ -75,9 +75,7 @@ fn normalize_elements(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &
             continue;
         };
         policy.mod_policy.clone_from(&known.mod_policy);
-        // Tools number the identities of a rule differently.
-        let meaning = |policy: &ConfigPolicy| policy.policy.as_ref().and_then(read_policy);
-        if meaning(known).is_some_and(|known| meaning(policy) == Some(known)) {
+        if is_same_policy(known, policy) {
             policy.policy.clone_from(&known.policy);
         }
     }
@@ -86,6 +84,12 @@ fn normalize_elements(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &
             normalize_elements(current, fresh, renewed);
         }
     }
+}
+
+/// Tools number the identities of a rule differently.
+pub(super) fn is_same_policy(one: &ConfigPolicy, other: &ConfigPolicy) -> bool {
+    let meaning = |policy: &ConfigPolicy| policy.policy.as_ref().and_then(read_policy);
+    meaning(one).is_some_and(|one| meaning(other) == Some(one))
 }
 
 /// Keeps the channel's certificates if the new ones have the same keys and are not renewed.

@@ -264,7 +264,7 @@ mod tests {
     use super::*;
     use crate::channel::Hosts;
     use crate::channel::config::delta;
-    use crate::channel::testing::group;
+    use crate::channel::testing::{edit_consenters, group};
     use crate::channel::update::tests::{change, running};
     use crate::diag::Place;
     use crate::network::sample::raft_two_orgs;
@@ -338,5 +338,41 @@ mod tests {
             ["- /Channel/Application/Org2MSP"]
         );
         assert_eq!(review.missing(), Some(["Org1MSP", "Org2MSP"].into()));
+    }
+
+    fn review(channel: &ConfigGroup, after: &ConfigGroup) -> Review {
+        let update = delta::config_update("mychannel", channel, after).unwrap();
+        match standing(channel, &update) {
+            Standing::Open(review) => review,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn a_second_consenter_at_one_address_is_shown() {
+        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let mut after = base.clone();
+        edit_consenters(&mut after, |list| {
+            let mut hidden = list[0].clone();
+            (hidden.host, hidden.port) = (list[1].host.clone(), list[1].port);
+            list.insert(1, hidden);
+        });
+        let deviations = review(&base, &after).deviations;
+        assert!(
+            deviations
+                .iter()
+                .any(|it| matches!(it.kind, ChangeKind::Added(_)))
+        );
+    }
+
+    #[test]
+    fn a_change_that_the_summary_omits_is_a_deviation() {
+        let base = group(&raft_two_orgs(), Hosts::AsWritten);
+        let mut after = base.clone();
+        edit_consenters(&mut after, |list| list.reverse());
+        assert_eq!(
+            review(&base, &after).deviations[0].kind,
+            ChangeKind::Unlisted
+        );
     }
 }

@@ -7,7 +7,7 @@ use crate::crypto::{Certificate, MspFolder, Revocations, Trusted};
 use fabric_client::proto::msp::FabricMspConfig;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// What a value contains, by name. Items of a list are names with an empty text. A value with a single content has an empty name.
 pub type Facts = BTreeMap<String, String>;
@@ -64,7 +64,7 @@ fn consensus(value: &Value) -> Facts {
     ]);
     facts.extend(settings(metadata));
     facts.extend(settings(&metadata["options"]));
-    facts.extend(consenters);
+    facts.extend(numbered(consenters));
     if metadata.is_string() {
         facts.insert("metadata".to_owned(), digest(&bytes(metadata)));
     }
@@ -73,19 +73,32 @@ fn consensus(value: &Value) -> Facts {
 
 /// Lists BFT's consenters by their IDs, which stay the same when their address changes.
 fn orderers(value: &Value) -> Facts {
-    list(&value["consenter_mapping"])
-        .iter()
-        .map(|consenter| {
-            let text = format!(
-                "{}, {}, identity {}, TLS {}",
-                address(consenter),
-                text(&consenter["msp_id"]),
-                certificate(&consenter["identity"]),
-                tls(consenter)
-            );
-            (format!("consenter {}", consenter["id"]), text)
-        })
-        .collect()
+    let consenters = list(&value["consenter_mapping"]).iter().map(|consenter| {
+        let text = format!(
+            "{}, {}, identity {}, TLS {}",
+            address(consenter),
+            text(&consenter["msp_id"]),
+            certificate(&consenter["identity"]),
+            tls(consenter)
+        );
+        (format!("consenter {}", consenter["id"]), text)
+    });
+    numbered(consenters).collect()
+}
+
+/// Numbers repeated names, so that no fact hides another.
+fn numbered(
+    facts: impl Iterator<Item = (String, String)>,
+) -> impl Iterator<Item = (String, String)> {
+    let mut counts = BTreeMap::new();
+    facts.map(move |(name, text)| {
+        let count = counts.entry(name.clone()).or_insert(0);
+        *count += 1;
+        match count {
+            1 => (name, text),
+            _ => (format!("{name} ({count})"), text),
+        }
+    })
 }
 
 fn msp(value: &Value) -> Facts {
@@ -153,7 +166,7 @@ const USUAL_HASHES: &str = "SHA256, SHA2";
 /// The units that define roles, and the CAs that must issue their certificates.
 fn roles(node_ous: &Value) -> String {
     let mut names = Vec::new();
-    let mut authorities = BTreeSet::new();
+    let mut authorities = Vec::new();
     for role in ["client", "peer", "admin", "orderer"] {
         let unit = &node_ous[format!("{role}_ou_identifier")];
         if unit.is_object() {
@@ -161,10 +174,19 @@ fn roles(node_ous: &Value) -> String {
                 name if name == role => name.to_owned(),
                 name => format!("{role} as {name}"),
             });
-            authorities.insert(issued(&unit["certificate"]));
+            authorities.push(issued(&unit["certificate"]));
         }
     }
-    names.join(", ") + &authorities.into_iter().collect::<String>()
+    if let Some(first) = authorities.first()
+        && authorities.iter().all(|it| it == first)
+    {
+        return names.join(", ") + first;
+    }
+    let each = names
+        .into_iter()
+        .zip(&authorities)
+        .map(|(name, it)| name + it);
+    Vec::from_iter(each).join("; ")
 }
 
 /// An organizational unit, and the CA that must issue its certificates, if one is set.

@@ -54,7 +54,8 @@ fn rule(value: &Value, identities: &[Value]) -> String {
         .as_u64()
         .and_then(|index| usize::try_from(index).ok());
     match index.and_then(|index| identities.get(index)) {
-        Some(identity) => format!("'{}'", principal(&identity["principal"])),
+        // With quotes in its MSP ID, one principal would read as two.
+        Some(identity) => format!("'{}'", principal(&identity["principal"]).escape_debug()),
         None => "nobody".to_owned(),
     }
 }

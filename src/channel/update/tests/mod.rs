@@ -335,7 +335,7 @@ fn a_configuration_from_a_file_is_used_unchanged() {
     });
     assert_eq!(
         printed(&target(other).0[0]),
-        ["  /Channel/Orderer ConsensusType same content, other encoding"]
+        ["  /Channel/Orderer ConsensusType differs in order, or in details that are not shown"]
     );
     // An org leaves, but a policy still needs its signature.
     let mut other = known.clone();
