@@ -376,3 +376,39 @@ fn a_partner_cannot_claim_a_consenter_to_keep_its_old_key() {
         "{update:?}"
     );
 }
+
+/// Harbor creates the channel without the orgs and the consenter of a company, and Mill imports it.
+fn found_without(company: &str) -> Project {
+    let founders = Founders::new();
+    let files = founders.harbor.read("configtx.yaml");
+    let host = format!("- Host: {}orderer-", company.to_lowercase());
+    let mut lines = Vec::from_iter(files.lines());
+    let consenter = lines.iter().position(|it| it.contains(&host)).unwrap();
+    lines.drain(consenter..consenter + 4);
+    let files = lines
+        .join("\n")
+        .replace(&format!(", *{company}Orderer"), "");
+    founders.harbor.write(
+        "configtx.yaml",
+        &files.replace(&format!(", *{company}"), ""),
+    );
+    founders.found().ok();
+    founders.mill
+}
+
+#[test]
+fn a_block_cannot_leave_out_another_founder() {
+    let refusal = found_without("Quay").run(&["render"]);
+    trust(&refusal);
+    for line in [
+        "- /Channel/Application/QuayMSP",
+        "- /Channel/Orderer ConsensusType consenter quay",
+    ] {
+        assert!(refusal.stderr.contains(line), "{refusal:?}");
+    }
+}
+
+#[test]
+fn a_later_member_accepts_a_block_without_itself() {
+    found_without("Mill").run(&["render"]).ok();
+}

@@ -85,7 +85,7 @@ pub fn encode(
         match stored {
             Some(stored) => {
                 drift::check(stored, channel, encoding, problems);
-                problems.extend(imported::check(stored, channel, group));
+                problems.extend(imported::check(stored, channel, network, group));
             }
             None => missing.push((channel, group)),
         }

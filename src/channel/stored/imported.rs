@@ -1,6 +1,7 @@
 //! Finds what a genesis block from another company lets others do, beyond what the files say.
 
 use super::genesis::{FirstBlock, Stored, sha256};
+use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{msp_of, sections};
 use crate::channel::config::policy::required;
 use crate::channel::inspect::summary::is_revocation;
@@ -9,13 +10,13 @@ use crate::channel::update::normalize::normalize;
 use crate::channel::update::wanted::use_names_of_channel;
 use crate::crypto::MspFolder;
 use crate::diag::{Code, Place, Problem};
-use crate::network::Channel;
+use crate::network::{Channel, Network};
 use fabric_client::proto::configtx::ConfigGroup;
 
 impl FirstBlock {
     /// The ID and the certificates of each MSP.
     pub fn msps(&self) -> Vec<(String, MspFolder)> {
-        let msps = self.orgs().filter_map(|(_, it)| msp_of(it));
+        let msps = orgs(&self.group).filter_map(|(_, it)| msp_of(it));
         msps.map(|it| (it.name.clone(), MspFolder::of_channel(&it)))
             .collect()
     }
@@ -23,9 +24,8 @@ impl FirstBlock {
     /// The policies through which others could act for an MSP, or change it.
     pub fn foreign_policies(&self, msp_id: &str) -> Vec<String> {
         let mut found = Vec::new();
-        for (path, org) in self
-            .orgs()
-            .filter(|it| msp_of(it.1).is_some_and(|it| it.name == msp_id))
+        for (path, org) in
+            orgs(&self.group).filter(|it| msp_of(it.1).is_some_and(|it| it.name == msp_id))
         {
             let path = Vec::from_iter(path.iter().map(String::as_str));
             let of_values = org.values.values().map(|it| &it.mod_policy);
@@ -41,22 +41,24 @@ impl FirstBlock {
         found.dedup();
         found
     }
+}
 
-    fn orgs(&self) -> impl Iterator<Item = (Vec<String>, &ConfigGroup)> {
-        sections(&self.group).into_iter().flat_map(|section| {
-            let orgs = self
-                .group
-                .at(&section)
-                .into_iter()
-                .flat_map(|it| &it.groups);
-            orgs.map(move |(name, org)| ([&section[..], std::slice::from_ref(name)].concat(), org))
-        })
-    }
+/// All orgs with their paths.
+fn orgs(root: &ConfigGroup) -> impl Iterator<Item = (Vec<String>, &ConfigGroup)> {
+    sections(root).into_iter().flat_map(|section| {
+        let orgs = root.at(&section).into_iter().flat_map(|it| &it.groups);
+        orgs.map(move |(name, org)| ([&section[..], std::slice::from_ref(name)].concat(), org))
+    })
 }
 
 /// Compares an imported block with the configuration in the files, in all that decides who may do what. A running channel can
 /// have changed since its first block, so only the first run does this, and `import --trust` skips it.
-pub(super) fn check(stored: &Stored, channel: &Channel, mut files: ConfigGroup) -> Option<Problem> {
+pub(super) fn check(
+    stored: &Stored,
+    channel: &Channel,
+    network: &Network,
+    mut files: ConfigGroup,
+) -> Option<Problem> {
     if !stored.is_unchecked {
         return None;
     }
@@ -64,10 +66,16 @@ pub(super) fn check(stored: &Stored, channel: &Channel, mut files: ConfigGroup) 
     let mut found = changes::between(&files, &stored.group);
     found.retain(|it| matches!(it.kind, ChangeKind::ModPolicy { .. }));
     normalize(&stored.group, &mut files, &[]);
+    use_addresses_of_block(&stored.group, &mut files);
+    // The files of a later member describe the channel as it is now.
+    let is_own = |org: &ConfigGroup| {
+        msp_of(org).is_some_and(|msp| network.orgs.iter().any(|it| it.msp_id == msp.name))
+    };
+    let is_founder = orgs(&stored.group).any(|it| is_own(it.1));
     found.extend(
         changes::between(&files, &stored.group)
             .into_iter()
-            .filter(|it| gives_rights(it, &files)),
+            .filter(|it| gives_rights(it, &files) || is_founder && shifts_control(it)),
     );
     found.first()?;
 
@@ -103,5 +111,34 @@ fn gives_rights(change: &Change, files: &ConfigGroup) -> bool {
                 && !part.as_deref().is_some_and(is_revocation)
         }
         Element::Value { key, .. } => key == "ACLs",
+    }
+}
+
+/// Whether a change leaves out a member, or concerns who orders.
+fn shifts_control(change: &Change) -> bool {
+    match &change.element {
+        _ if change.kind == ChangeKind::Reencoded => false,
+        Element::Group => true,
+        Element::Value { key, part } if key == "ConsensusType" => part
+            .as_deref()
+            .is_none_or(|it| it == "type" || it.starts_with("consenter ")),
+        Element::Value { key, .. } => key == "Orderers",
+        Element::Policy(_) => false,
+    }
+}
+
+/// A consenter's key gives rights, but its address does not, and configtxgen writes other addresses than fabkube.
+fn use_addresses_of_block(block: &ConfigGroup, files: &mut ConfigGroup) {
+    let (known, mut list) = (consenters(block), consenters(files));
+    for consenter in &mut list {
+        if let Some(same) = known
+            .iter()
+            .find(|it| it.server_tls_cert == consenter.server_tls_cert)
+        {
+            (consenter.host, consenter.port) = (same.host.clone(), same.port);
+        }
+    }
+    if !list.is_empty() {
+        replace_consenters(files, list);
     }
 }
