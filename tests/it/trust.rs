@@ -2,7 +2,10 @@
 
 use crate::support::{Project, Ran, root};
 use fabkube::channel::{Current, Review, Signable, Standing};
-use fabkube::diag::{Place, Problems};
+use fabkube::diag::{Place, Problems, Silent};
+use fabkube::pipeline::{self, AppliedBy, DeploymentOptions, Founding};
+use fabkube::render::Templates;
+use fabkube::store::Generate;
 
 const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
 const HARBOR: &str = "crypto-config/peerOrganizations/harbor.example.com";
@@ -269,6 +272,48 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
 
     first.merge(&right);
     assert_eq!(review(&block, &first).missing(), None);
+}
+
+/// Whether a proposal differs from a company's files in a consenter.
+fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
+    let options = DeploymentOptions {
+        project: &fabkube::project::Project::in_dir(project.path()),
+        generate: Generate::InMemory,
+        templates: &Templates::built_in(),
+        applied_by: AppliedBy::Fabkube,
+        founding: Founding::Own,
+        org: None,
+        progress: &Silent,
+    };
+    let prepared = pipeline::deployment(options, &mut Problems::new()).unwrap();
+    let current = Current::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
+    let files = prepared.deployment.payload.configs.get("trade");
+    let Standing::Open(review) = current.review(&proposal(update), files) else {
+        panic!()
+    };
+    let mut deviations = review.deviations.iter();
+    deviations.any(|it| it.to_string().contains("ConsensusType"))
+}
+
+#[test]
+fn only_a_newer_key_of_a_partners_consenter_matches_the_files() {
+    let [harbor, mill] =
+        ["founders/harbor", "founders/mill"].map(Project::other_sample_with_stores);
+    let run = |command: &str| mill.run(&Vec::from_iter(command.split(' '))).ok();
+    run("crypto renew --new-key --org MillOrderer");
+    run("channel genesis --found --channel trade -o new.block");
+    run(&format!(
+        "channel update --from {BLOCK} --to new.block -o new.pb"
+    ));
+    run(&format!(
+        "channel update --from new.block --to {BLOCK} -o undo.pb"
+    ));
+    let deviates =
+        |block, update| consenter_deviates(&harbor, &bytes(&mill, block), &bytes(&mill, update));
+
+    assert!(deviates("new.block", "undo.pb") && deviates(BLOCK, "new.pb"));
+    send(&mill, &harbor, &[]).ok();
+    assert!(!deviates(BLOCK, "new.pb"));
 }
 
 #[test]

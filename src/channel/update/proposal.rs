@@ -90,7 +90,9 @@ impl Current {
             .filter_map(|(key, it)| Setting::hazard(key, Some(it), new.get(key)));
         let mut hazards = BTreeSet::from_iter(hazards);
 
-        let files = wanted.and_then(|it| it.clone().target(self, &mut Problems::new()).ok());
+        let files = wanted
+            .map(|it| it.clone().with_new_keys(&self.group, &after))
+            .and_then(|it| it.target(self, &mut Problems::new()).ok());
         let mut deviations =
             changes::between(files.as_ref().map_or(&self.group, |it| &it.group), &after);
         deviations.retain(|it| {

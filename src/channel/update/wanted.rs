@@ -163,6 +163,26 @@ impl Wanted {
         }
     }
 
+    /// Uses the files for other companies' consenters that get a new key in `proposed`. An older certificate does not count: with an old
+    /// export, a proposal that brings back a leaked key would match the files.
+    pub(super) fn with_new_keys(mut self, current: &ConfigGroup, proposed: &ConfigGroup) -> Self {
+        let start = |it: &[u8]| Certificate::parse(it).ok().map(|it| it.not_before);
+        let known = consenters(current);
+        for new in consenters(proposed) {
+            let key = key_of(&new.server_tls_cert);
+            let old = known
+                .iter()
+                .find(|it| (&it.host, it.port) == (&new.host, new.port));
+            let old = old.map(|it| &it.server_tls_cert);
+            if old
+                .is_some_and(|old| key_of(old) != key && start(old) <= start(&new.server_tls_cert))
+            {
+                self.content.consenter_keys.push(key);
+            }
+        }
+        self
+    }
+
     /// The configuration that the running channel should get. Unchanged parts keep the channel's encoding.
     pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
         let Self { content, place } = self;
