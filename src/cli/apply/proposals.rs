@@ -61,7 +61,8 @@ fn open(
         }
         Standing::Outdated(path) => {
             let message = format!(
-                "this proposal is outdated: `{path}` of `{channel}` has changed since it was written"
+                "this proposal is outdated: `{}` of `{channel}` has changed since it was written",
+                printable(&path)
             );
             let help = "ask the company that has sent it to run `fabkube apply` again, which writes a new one";
             Err(refuse(
