@@ -1,5 +1,6 @@
 //! Updates that several companies must sign: `apply` writes them to files, and signs those of others.
 
+use super::progress::locked;
 use super::{Target, refuse};
 use crate::channel::{Change, Review, Signable, Standing};
 use crate::cli::project_args::ProjectArgs;
@@ -130,7 +131,8 @@ pub(super) async fn sign(
         return Ok(None);
     };
     let Some(missing) = review.missing() else {
-        proposals.submit(&proposal).await?;
+        let on_wait = |holder: &str| report::line(&locked(holder));
+        proposals.submit(&proposal, on_wait).await?;
         report::line(&format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,

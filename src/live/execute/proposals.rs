@@ -8,6 +8,10 @@ use crate::network::Role;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
 use std::rc::Rc;
+use std::time::Duration;
+
+/// How long a proposal waits for another run.
+const PATIENCE: Duration = Duration::from_secs(600);
 
 /// Reads, signs and submits proposals.
 pub struct Proposals<'a>(Executor<'a>);
@@ -77,12 +81,22 @@ impl<'a> Proposals<'a> {
         Ok(standing)
     }
 
-    /// Waits until the channel has it.
-    pub async fn submit(&self, proposal: &Signable) -> Result<(), Error> {
-        let (sequence, _) = self.current(&proposal.channel).await?;
-        self.0
-            .send(&proposal.channel, sequence, proposal.content(), &[])
-            .await
+    /// Waits until the channel has it. `on_wait` gets the name of another run that holds a Lease.
+    pub async fn submit(&self, proposal: &Signable, on_wait: impl Fn(&str)) -> Result<(), Error> {
+        let Executor { live, observed, .. } = self.0;
+        // A Lease needs its namespace, and new ones are not created yet.
+        let mut namespaces = live.desired.managed_namespaces();
+        namespaces.retain(|it| observed.workloads.keys().any(|key| key.namespace == *it));
+        let work = async {
+            live.check_no_restore().await?;
+            let (sequence, _) = self.current(&proposal.channel).await?;
+            self.0
+                .send(&proposal.channel, sequence, proposal.content(), &[])
+                .await
+        };
+        live.cluster
+            .exclusively(&namespaces, PATIENCE, on_wait, work)
+            .await?
     }
 
     /// The newest configuration, with its sequence.
