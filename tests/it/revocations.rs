@@ -299,3 +299,23 @@ fn mutual_tls_reaches_nodes_jobs_and_profiles() {
             .contains("tls/client.key")
     );
 }
+
+#[test]
+fn a_valid_certificate_of_a_revoked_key_is_reported() {
+    let (renewed, revoked) = (Project::sample_with_stores(), Project::sample_with_stores());
+    renewed.run(&["crypto", "renew", "--node", USER]).ok();
+    revoked.run(&["crypto", "revoke", USER]).ok();
+    let list = msp(&revoked).crls.remove(0).bytes;
+    renewed.write(
+        &format!("{ORG}/msp/crls/merged.pem"),
+        str::from_utf8(&list).unwrap(),
+    );
+
+    for command in [&["check"][..], &["crypto", "verify"]] {
+        let ran = renewed.run(command);
+        assert_eq!(ran.code, 1, "{ran:?}");
+        assert!((ran.stdout + &ran.stderr).contains(&format!("crypto revoke {USER}")));
+    }
+    renewed.run(&["crypto", "revoke", USER]).ok();
+    renewed.run(&["crypto", "verify"]).ok();
+}

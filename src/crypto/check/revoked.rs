@@ -13,11 +13,18 @@ fn new_key(name: &str) -> String {
 impl Check<'_> {
     /// All problems of a member, if it is revoked. An ordinary user has none: that is what was wanted.
     pub(super) fn revoked(&self, member: Member<'_>, found: &FoundMember) -> Option<Vec<Problem>> {
-        found
-            .identity
-            .certificate()
-            .filter(|it| self.revocations.has(it))?;
-        let name = member.common_name();
+        let (certificate, name) = (found.identity.certificate()?, member.common_name());
+        if !self.revocations.has(certificate) {
+            // One checkout has revoked the key, and another has renewed its certificate.
+            return self.found.revoked.has_key(&certificate.key_fingerprint).then(|| {
+                let message = format!("the key of `{name}` is revoked, but has another certificate that is still valid");
+                let help = match member.is_essential() {
+                    true => new_key(name),
+                    false => format!("run `fabkube crypto revoke {name}`"),
+                };
+                vec![Problem::new(Code::FK0370, message).at(&self.place(&found.identity)).help(help)]
+            });
+        }
         let mut problem = Problem::new(
             Code::FK0370,
             format!("the certificate of `{name}` is revoked"),

@@ -1,7 +1,9 @@
 //! Reads the `crypto-config` folder, including the file names and formats of other tools. Does not check the content.
 
+mod issued;
 mod pair;
 
+pub(super) use issued::Issued;
 pub(super) use pair::{FoundPair, Pair, decryption_help};
 
 use super::certificate::{self, Certificate};
@@ -21,6 +23,8 @@ pub(super) struct FoundOrg {
     pub ca: FoundAuthority,
     pub tlsca: FoundAuthority,
     pub msp: MspFolder,
+    /// The revoked certificates in its folder.
+    pub revoked: Issued,
     /// In the order of [`Member::all`].
     pub members: Vec<FoundMember>,
 }
@@ -181,6 +185,7 @@ pub(super) fn read_authorities(org: &Org, store: &Store) -> Result<Read<FoundOrg
         found: FoundOrg {
             ca: reader.authority(org, Usage::Identity, &msp)?,
             tlsca: reader.authority(org, Usage::Tls, &msp)?,
+            revoked: Issued::revoked(store, org, &msp)?,
             msp,
             members: Vec::new(),
         },

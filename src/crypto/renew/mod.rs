@@ -24,9 +24,7 @@ use rayon::prelude::*;
 use replace::Replacement;
 pub(super) use replace::is_kept;
 pub use replace::{later, newer, retire_admincerts, take_renewed};
-use revoke::Issued;
 pub use revoke::{Revoked, revoke};
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
@@ -102,8 +100,7 @@ pub fn renew(
         .collect();
     let mut jobs = Vec::new();
     for (org, found, authorities) in &here {
-        let revoked = Issued::revoked_keys(store, org, found)?;
-        jobs.extend(renewal.jobs(org, found, authorities, &revoked, problems));
+        jobs.extend(renewal.jobs(org, found, authorities, problems));
     }
     problems.stop_on_errors()?;
     let mut replacements: Vec<Replacement> = Vec::new();
@@ -175,13 +172,12 @@ impl<'a> Renewal<'a> {
         org: &'a Org,
         found: &'a FoundOrg,
         authorities: &'a [Option<Certificate>; 2],
-        revoked: &BTreeSet<String>,
         problems: &mut Problems,
     ) -> Vec<Job<'a>> {
         let is_revoked = |it: &FoundMember| {
             it.identity
                 .fingerprint()
-                .is_some_and(|it| revoked.contains(&it))
+                .is_some_and(|it| found.revoked.has_key(&it))
         };
         for (member, of_member) in Member::all(org)
             .zip(&found.members)

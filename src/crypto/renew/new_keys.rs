@@ -3,9 +3,9 @@
 
 use super::checks::unknown;
 use super::replace::keep_in;
-use super::revoke::{Issued, Revocation, Revoked, open};
+use super::revoke::{Revocation, Revoked, open};
 use crate::crypto::certificate::Certificate;
-use crate::crypto::found::{self, FoundMember, FoundOrg};
+use crate::crypto::found::{self, FoundMember, FoundOrg, Issued};
 use crate::crypto::issue::{self, Issuer};
 use crate::crypto::key::PrivateKey;
 use crate::crypto::plan::{Member, Profile, Usage};

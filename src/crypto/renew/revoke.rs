@@ -3,7 +3,7 @@
 use super::checks::unknown;
 use super::issuer;
 use crate::crypto::certificate::Certificate;
-use crate::crypto::found::{self, FoundOrg};
+use crate::crypto::found::{self, FoundOrg, Issued};
 use crate::crypto::issue::{self, Issuer};
 use crate::crypto::missing::Obstacle;
 use crate::crypto::plan::{Member, Usage};
@@ -25,64 +25,6 @@ pub struct Revoked {
     pub certificates: usize,
     /// The new revocation list, if there are any.
     pub list: Option<PathBuf>,
-}
-
-/// All signing certificates in the folder of an org, also former ones, with their paths in it.
-pub(super) struct Issued(Vec<(PathBuf, Certificate)>);
-
-impl Issued {
-    pub fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
-        let (dir, mut all) = (store.path(&org.dir()), Vec::new());
-        for path in fs::walk(&dir)? {
-            if path
-                .parent()
-                .is_some_and(|it| it.ends_with("signcerts") || it.ends_with("admincerts"))
-            {
-                all.extend(Certificate::parse(&fs::read(&dir.join(&path))?).map(|it| (path, it)));
-            }
-        }
-        Ok(Self(all))
-    }
-
-    /// The fingerprints of the keys that have a revoked certificate.
-    pub fn revoked_keys(
-        store: &Store,
-        org: &Org,
-        found: &FoundOrg,
-    ) -> Result<BTreeSet<String>, Stop> {
-        if found.msp.crls.is_empty() {
-            return Ok(BTreeSet::new());
-        }
-        let (revocations, all) = (Revocations::of(&found.msp), Self::read(store, org)?);
-        let revoked = all.0.iter().filter(|it| revocations.has(&it.1));
-        Ok(revoked.map(|it| it.1.key_fingerprint.clone()).collect())
-    }
-
-    /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not name it any more.
-    pub fn of_holder(&self, name: &str) -> Vec<Certificate> {
-        let is_in_folder = |path: &Path| {
-            path.iter().nth(1).is_some_and(|it| it == name)
-                && path.parent().is_some_and(|it| it.ends_with("signcerts"))
-        };
-        let own = self
-            .0
-            .iter()
-            .filter(|(path, it)| is_in_folder(path) || it.common_name == name);
-        own.map(|it| it.1.clone()).collect()
-    }
-
-    /// These certificates, and all others for their keys, each once.
-    pub fn with_same_keys(&self, certificates: Vec<Certificate>) -> Vec<Certificate> {
-        let keys = BTreeSet::from_iter(certificates.iter().map(|it| it.key_fingerprint.clone()));
-        let others = self
-            .0
-            .iter()
-            .filter(|it| keys.contains(&it.1.key_fingerprint));
-        let mut all = Vec::from_iter(others.map(|it| it.1.clone()).chain(certificates));
-        all.sort_by(|a, b| a.serial.cmp(&b.serial));
-        all.dedup_by(|a, b| a.is_same_as(b));
-        all
-    }
 }
 
 /// A revocation that is not written yet.

@@ -1,0 +1,71 @@
+//! Finds all signing certificates in the folder of an org, including former ones.
+
+use crate::crypto::certificate::Certificate;
+use crate::crypto::msp::MspFolder;
+use crate::crypto::revocations::Revocations;
+use crate::diag::Stop;
+use crate::fs;
+use crate::network::Org;
+use crate::store::Store;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Signing certificates, with their paths in the folder of their org.
+#[derive(Debug, Default)]
+pub(in crate::crypto) struct Issued(Vec<(PathBuf, Certificate)>);
+
+impl Issued {
+    pub fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
+        let (dir, mut all) = (store.path(&org.dir()), Vec::new());
+        for path in fs::walk(&dir)? {
+            if path
+                .parent()
+                .is_some_and(|it| it.ends_with("signcerts") || it.ends_with("admincerts"))
+            {
+                all.extend(Certificate::parse(&fs::read(&dir.join(&path))?).map(|it| (path, it)));
+            }
+        }
+        Ok(Self(all))
+    }
+
+    /// Only those that the org's MSP has revoked.
+    pub fn revoked(store: &Store, org: &Org, msp: &MspFolder) -> Result<Self, Stop> {
+        if msp.crls.is_empty() {
+            return Ok(Self::default());
+        }
+        let (revocations, mut all) = (Revocations::of(msp), Self::read(store, org)?);
+        all.0.retain(|it| revocations.has(&it.1));
+        Ok(all)
+    }
+
+    /// Whether one is for the key with this fingerprint.
+    pub fn has_key(&self, key: &str) -> bool {
+        self.0.iter().any(|it| it.1.key_fingerprint == key)
+    }
+
+    /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not name it any more.
+    pub fn of_holder(&self, name: &str) -> Vec<Certificate> {
+        let is_in_folder = |path: &Path| {
+            path.iter().nth(1).is_some_and(|it| it == name)
+                && path.parent().is_some_and(|it| it.ends_with("signcerts"))
+        };
+        let own = self
+            .0
+            .iter()
+            .filter(|(path, it)| is_in_folder(path) || it.common_name == name);
+        own.map(|it| it.1.clone()).collect()
+    }
+
+    /// These certificates, and all others for their keys, each once.
+    pub fn with_same_keys(&self, certificates: Vec<Certificate>) -> Vec<Certificate> {
+        let keys = BTreeSet::from_iter(certificates.iter().map(|it| it.key_fingerprint.clone()));
+        let others = self
+            .0
+            .iter()
+            .filter(|it| keys.contains(&it.1.key_fingerprint));
+        let mut all = Vec::from_iter(others.map(|it| it.1.clone()).chain(certificates));
+        all.sort_by(|a, b| a.serial.cmp(&b.serial));
+        all.dedup_by(|a, b| a.is_same_as(b));
+        all
+    }
+}
