@@ -22,6 +22,9 @@ pub(super) fn bundle(
     for (node, wanted) in network.nodes().zip(&mut desired.nodes) {
         let public = generated.material.public().node(node.id);
         wanted.tls_key = Some(public.tls.certificate.key_fingerprint.clone());
+        wanted
+            .signing_key
+            .clone_from(&public.certificate.key_fingerprint);
         wanted.secrets = [
             (node.secrets.msp.clone(), digest(&public.certificate.pem)),
             (

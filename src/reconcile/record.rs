@@ -35,7 +35,7 @@ pub struct Record {
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
-    /// The digest of the TLS key with which each node was last seen to run, by its name.
+    /// The digests of the TLS key and the signing key with which each node was last seen to run, by its name.
     pub keys: BTreeMap<String, String>,
     /// The certificates that each org has revoked, by its MSP ID. Older files may not even be able to read the channel.
     pub revoked: BTreeMap<String, BTreeSet<String>>,

@@ -195,6 +195,7 @@ fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> 
         msp_id: node.msp_id.clone(),
         common_name: node.common_name.clone(),
         tls_key: tls.and_then(|it| Some(it.certificate.as_ref()?.key_fingerprint.clone())),
+        signing_key: String::new(),
         channels: channels.map(|it| it.name.clone()).collect(),
         join_by: node.join_by,
         packages: Vec::new(),

@@ -184,6 +184,8 @@ pub struct Node {
     pub common_name: String,
     /// The fingerprint of its TLS key, by which channels know a consenter.
     pub tls_key: Option<String>,
+    /// For a plan: the fingerprint of its signing key.
+    pub signing_key: String,
     /// The channels that it joins.
     pub channels: Vec<String>,
     pub join_by: JoinBy,

@@ -41,8 +41,17 @@ impl Rotation<'_> {
     }
 }
 
-fn key_digest(node: &Node) -> String {
+fn tls_digest(node: &Node) -> String {
     digest(node.tls_key.as_deref().unwrap_or_default().as_bytes())
+}
+
+/// Both keys, because one in an HSM changes without the TLS key.
+fn key_digest(node: &Node) -> String {
+    format!(
+        "{} {}",
+        tls_digest(node),
+        digest(node.signing_key.as_bytes())
+    )
 }
 
 impl<'a> View<'a> {
@@ -57,7 +66,7 @@ impl<'a> View<'a> {
                 record
                     .keys
                     .get(&node.key.name)
-                    .is_some_and(|it| *it != key_digest(node))
+                    .is_some_and(|it| !it.starts_with(&tls_digest(node)))
             }
             (None, _) => false,
         }

@@ -46,6 +46,7 @@ fn desired() -> Desired {
         msp_id: name.into(),
         common_name: format!("{name}.example.com"),
         tls_key: Some(name.into()),
+        signing_key: String::new(),
         channels: vec!["trade".into()],
         join_by: JoinBy::Genesis,
         host: String::new(),

@@ -153,6 +153,7 @@ impl Files {
             msp_id: org(name).into(),
             common_name: name.clone(),
             tls_key: Some(name.clone()),
+            signing_key: String::new(),
             channels: self.channels.iter().map(ToString::to_string).collect(),
             join_by: JoinBy::Genesis,
             host: String::new(),

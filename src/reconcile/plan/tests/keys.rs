@@ -142,6 +142,15 @@ fn a_revocation_waits_only_for_nodes_with_revoked_keys() {
 }
 
 #[test]
+fn a_revocation_waits_for_a_node_with_only_a_new_signing_key() {
+    let mut case = Case::new(outdate);
+    case.revoke("a");
+    let mut nodes = case.desired.nodes.iter_mut();
+    nodes.find(|it| it.key.name == "a1").unwrap().signing_key = "new".into();
+    assert_eq!(case.ready(), ["restart: o1"]);
+}
+
+#[test]
 fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
     case.desired.signers.remove("o");
