@@ -59,8 +59,11 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
     let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
     let (fabric_ca, tls) = fabric_ca.unzip();
+    let names = org.nodes.iter().map(|it| &it.common_name);
+    let revoked = names.filter(|it| !found.revoked.of_holder(it).is_empty());
     let public = OrgPublic {
         revocations: Revocations::of(&found.msp),
+        revoked_nodes: revoked.cloned().collect(),
         msp: found.msp,
         ca,
         tlsca,

@@ -33,6 +33,8 @@ pub struct OrgPublic {
     pub msp: MspFolder,
     /// Those in its MSP.
     pub revocations: Revocations,
+    /// The common names of the nodes that have a revoked certificate in its folder.
+    pub revoked_nodes: Vec<String>,
     pub ca: Certificate,
     pub tlsca: Certificate,
     /// In the order of `Org::nodes`.

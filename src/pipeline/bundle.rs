@@ -25,6 +25,8 @@ pub(super) fn bundle(
         wanted
             .signing_key
             .clone_from(&public.certificate.key_fingerprint);
+        let org = generated.material.public().org(node.id.org());
+        wanted.has_revoked_key = org.revoked_nodes.contains(&node.common_name);
         wanted.secrets = [
             (node.secrets.msp.clone(), digest(&public.certificate.pem)),
             (

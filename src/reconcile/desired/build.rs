@@ -196,6 +196,7 @@ fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> 
         common_name: node.common_name.clone(),
         tls_key: tls.and_then(|it| Some(it.certificate.as_ref()?.key_fingerprint.clone())),
         signing_key: String::new(),
+        has_revoked_key: false,
         channels: channels.map(|it| it.name.clone()).collect(),
         join_by: node.join_by,
         packages: Vec::new(),

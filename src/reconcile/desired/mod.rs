@@ -186,6 +186,8 @@ pub struct Node {
     pub tls_key: Option<String>,
     /// For a plan: the fingerprint of its signing key.
     pub signing_key: String,
+    /// For a plan: whether its org has revoked one of its former certificates.
+    pub has_revoked_key: bool,
     /// The channels that it joins.
     pub channels: Vec<String>,
     pub join_by: JoinBy,

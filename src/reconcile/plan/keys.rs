@@ -153,7 +153,7 @@ impl<'a> Planner<'a> {
         let recorded = view.recorded.and_then(|it| it.keys.get(&node.key.name));
         let is_old = self.pod(node).is_some()
             && !self.is_current(node)
-            && recorded != Some(&key_digest(node));
+            && recorded.map_or(node.has_revoked_key, |it| *it != key_digest(node));
         is_old || view.has_old_key(node)
     }
 

@@ -47,6 +47,7 @@ fn desired() -> Desired {
         common_name: format!("{name}.example.com"),
         tls_key: Some(name.into()),
         signing_key: String::new(),
+        has_revoked_key: false,
         channels: vec!["trade".into()],
         join_by: JoinBy::Genesis,
         host: String::new(),

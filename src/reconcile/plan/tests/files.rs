@@ -154,6 +154,7 @@ impl Files {
             common_name: name.clone(),
             tls_key: Some(name.clone()),
             signing_key: String::new(),
+            has_revoked_key: false,
             channels: self.channels.iter().map(ToString::to_string).collect(),
             join_by: JoinBy::Genesis,
             host: String::new(),

@@ -151,6 +151,21 @@ fn a_revocation_waits_for_a_node_with_only_a_new_signing_key() {
 }
 
 #[test]
+fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
+    let mut case = Case::new(outdate);
+    case.revoke("a");
+    let records = case.observed.inventory.records.values_mut();
+    records.for_each(|it| it.keys.clear());
+    assert_eq!(case.ready(), ["update channel: one"]);
+    let mut nodes = case.desired.nodes.iter_mut();
+    nodes
+        .find(|it| it.key.name == "a1")
+        .unwrap()
+        .has_revoked_key = true;
+    assert_eq!(case.ready(), ["restart: o1"]);
+}
+
+#[test]
 fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
     case.desired.signers.remove("o");
