@@ -319,3 +319,13 @@ fn a_valid_certificate_of_a_revoked_key_is_reported() {
     renewed.run(&["crypto", "revoke", USER]).ok();
     renewed.run(&["crypto", "verify"]).ok();
 }
+
+#[test]
+fn new_keys_of_an_org_warn_about_its_fabric_ca() {
+    let project = Project::sample_with_stores();
+    project.write("values.yaml", "orgs: {Org1: {ca: {enabled: true}}}");
+    let ran = project
+        .run(&["crypto", "renew", "--new-key", "--org", "Org1"])
+        .ok();
+    assert!(ran.stderr.contains("the Secret `org1-ca`"), "{ran:?}");
+}

@@ -82,6 +82,9 @@ impl NewKeys<'_> {
             if chosen.is_empty() {
                 continue;
             }
+            if orgs.contains(&org.id) {
+                problems.extend(keys_of_fabric_ca(org));
+            }
             let issuers = Usage::BOTH
                 .map(|usage| open(request, org, found, usage).map_err(|it| problems.push(it)));
             let [Ok(signing), Ok(tls)] = issuers else {
@@ -109,6 +112,20 @@ impl NewKeys<'_> {
         store.keep()?;
         revoked
     }
+}
+
+/// Whoever has read the Secrets of an org with a Fabric CA can issue identities.
+fn keys_of_fabric_ca(org: &Org) -> Option<Problem> {
+    let secret = &org.fabric_ca.as_ref()?.secrets.keys;
+    let message = format!("the keys of the CAs of `{}` are not replaced", org.domain);
+    let help = format!(
+        "if the Secret `{secret}` has leaked too, replace the organization (`fabkube explain leak`)"
+    );
+    Some(
+        Problem::new(Code::FK0372, message)
+            .at(&org.place)
+            .help(help),
+    )
 }
 
 /// A consenter cannot vote while its key changes.
