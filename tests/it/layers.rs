@@ -359,6 +359,7 @@ const CHANNEL: &[&str] = &[
     "update::wanted",
     "update::compute",
     "update::settings",
+    "update::edit",
     "update::signing",
     "update::proposal",
     "stored::genesis",

@@ -5,6 +5,7 @@ pub mod compute;
 pub mod current;
 pub mod normalize;
 pub mod proposal;
+pub mod edit;
 pub mod settings;
 pub mod signing;
 pub mod wanted;
