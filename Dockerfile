@@ -1,5 +1,5 @@
 # fabkube's own image, for the operator, flows and scheduled backups (docs/operator.md).
-FROM rust:1-slim AS build
+FROM rust:1.95.0-slim-trixie@sha256:e14e87345b4d5964ddcc3491d27ee046a0f23820f340c3c1e24da6880141f7c0 AS build
 WORKDIR /src
 COPY . .
 # Static, so that the image needs no libraries. Only with a target named do build scripts stay as they are.
@@ -7,7 +7,7 @@ RUN target=$(rustc --print host-tuple) \
  && RUSTFLAGS="-C target-feature=+crt-static" cargo build --locked --release --target "$target" \
  && mv "target/$target/release/fabkube" /fabkube
 
-FROM busybox:1.37
+FROM busybox:1.37.0@sha256:a7dbc319b1438115a207e11930dc4bb3e643dcb3ec0bdd694bb36cd8fad289ec
 # S3 and Azure have certificates from public CAs.
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /fabkube /usr/local/bin/fabkube
