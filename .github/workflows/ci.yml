@@ -1,0 +1,118 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+defaults:
+  run:
+    shell: bash # with pipefail
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      # Pinned, because each release of Rust adds lints.
+      - run: rustup default 1.95.0
+      - run: .ci/run
+      - run: cargo doc --locked --no-deps
+        env:
+          RUSTDOCFLAGS: -D warnings
+
+  oldest-rust:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - run: rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
+      - run: cargo check --locked --all-targets
+
+  macos:
+    runs-on: macos-15
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - name: Install GNU sed for the commands in the guides
+        run: |
+          brew install gnu-sed
+          echo "$(brew --prefix gnu-sed)/libexec/gnubin" >>"$GITHUB_PATH"
+      - run: cargo test --locked
+
+  dependencies:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - uses: EmbarkStudios/cargo-deny-action@91bf2b620e09e18d6eb78b92e7861937469acedb # v2.0.17
+        with:
+          rust-version: stable
+          arguments: --locked --workspace
+
+  conformance:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        fabric: [1.4.12, 2.5.16, 3.1.5]
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version: "1.26", cache: false}
+      - run: sudo apt-get update && sudo apt-get install --yes just
+      - name: Download Fabric
+        env:
+          VERSION: ${{ matrix.fabric }}
+        run: |
+          mkdir "$RUNNER_TEMP/fabric" && cd "$RUNNER_TEMP/fabric"
+          curl -fsSL --retry 3 "https://github.com/hyperledger/fabric/releases/download/v$VERSION/hyperledger-fabric-linux-amd64-$VERSION.tar.gz" | tar -xz
+          # Fabric 1.4 has no builders.
+          if [ -d builders ]; then mv builders/ccaas bin/ccaas_builder; fi
+      - name: Allow user namespaces, which give each node its own hosts file
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: just conformance "$RUNNER_TEMP/fabric/bin"
+
+  cluster:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        sample: [raft, bft]
+    env:
+      # Without this variable, the test is skipped.
+      KUBECONFIG: ${{ github.workspace }}/kubeconfig
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version: "1.26", cache: false}
+      - name: Build fabkube's image, and install the binary from it
+        run: |
+          docker build -t fabkube:dev .
+          sudo docker cp "$(docker create fabkube:dev):/usr/local/bin/fabkube" /usr/local/bin/
+      - name: Build the image of the sample chaincode
+        run: |
+          CGO_ENABLED=0 go build -C samples/app/chaincode -o "$RUNNER_TEMP/assets/chaincode" .
+          docker build -t assets:1.0 -f - "$RUNNER_TEMP/assets" <<'END'
+          FROM scratch
+          COPY chaincode /
+          USER 65532
+          ENTRYPOINT ["/chaincode"]
+          END
+      - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
+        with:
+          cluster_name: kind
+      - run: kind load docker-image fabkube:dev assets:1.0
+      - run: tests/cluster/run ${{ matrix.sample }}
