@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn others_read_what_was_written() {
+    fn other_tools_can_read_the_archive() {
         for length in [
             0,
             1,
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_depend_on_files_alone() {
+    fn archive_bytes_depend_only_on_the_files() {
         let pack = || {
             let mut archive = Archive::new();
             archive.add("src/main.go", b"package main\n").unwrap();

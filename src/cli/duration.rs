@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_span_has_a_number_and_a_unit() {
+    fn duration_needs_a_number_and_a_unit() {
         let hours = |text: &str| text.parse::<Span>().map(|span| span.0.whole_hours());
         assert_eq!(
             (hours("12h"), hours("30d"), hours("2w"), hours("1y")),

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn elements_of_lists_are_compared_by_name() {
+    fn list_elements_are_compared_by_name() {
         let old = json!({"containers": [{"name": "a", "image": "x"}, {"name": "b"}], "status": 1});
         let new = json!({"containers": [{"name": "c"}, {"name": "a", "image": "y", "ports": []}]});
         assert_eq!(
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_and_variables_show_no_values() {
+    fn secret_and_variable_values_are_hidden() {
         let secret = |key| json!({"stringData": {"key": key}});
         assert_eq!(
             lines("Secret", secret("a"), secret("b")),

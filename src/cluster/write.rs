@@ -241,7 +241,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn adoption_takes_only_the_fields_of_kubectl() {
+    fn adoption_takes_only_fields_owned_by_kubectl() {
         let entry = |manager, operation, field: &str| json!({"manager": manager, "operation": operation, "fieldsV1": {"f:spec": {field: {}}}});
         let other = entry("autoscaler", "Update", "f:replicas");
         let entries = [

@@ -130,7 +130,7 @@ mod tests {
     };
 
     #[test]
-    fn what_nobody_asks_for_is_kinds_own() {
+    fn unset_options_use_kind_defaults() {
         let text = PLAIN.text(&mut Problems::new()).unwrap();
         assert_eq!(
             text,
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_what_kind_takes() {
+    fn cluster_name_must_be_valid_for_kind() {
         for (name, is_right) in [
             ("a.b-1", true),
             ("", false),

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_what_others_write_and_is_found_again() {
+    fn pem_output_matches_the_pem_crate_and_round_trips() {
         for length in [0, 1, 47, 48, 49, 96, 138, 1000] {
             let der: Vec<u8> = (0..length).map(|i| i as u8).collect();
             let text = write("PRIVATE KEY", &der);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_is_found_behind_others_and_in_any_form() {
+    fn pem_block_is_found_after_others_and_in_any_format() {
         let text = "a note\n-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n\
                     -----BEGIN EC PRIVATE KEY-----\r\nAQ\r\n ID\r\n-----END EC PRIVATE KEY-----\r\n";
         let block = find(text, |label| label.ends_with("PRIVATE KEY")).unwrap();

@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_certificate_of_that_key_is_replaced() {
+    fn only_the_matching_certificate_is_replaced() {
         let [leaf, ca, new] = [certificate(), certificate(), certificate()];
         let fingerprint = Certificate::parse(leaf.as_bytes())
             .unwrap()

@@ -388,7 +388,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wildcard_stands_for_one_label() {
+    fn wildcard_matches_one_label() {
         assert!(dns_name_matches("*.example.com", "Peer0.example.com"));
         assert!(!dns_name_matches("*.example.com", "a.peer0.example.com"));
         assert!(!dns_name_matches("*.example.com", "example.com"));
@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_certificate_is_an_error_and_no_panic() {
+    fn damaged_certificate_fails_without_panicking() {
         for text in ["", "garbage", "-----BEGIN CERTIFICATE-----\n", "\u{0}\u{1}"] {
             assert!(Certificate::parse(text.as_bytes()).is_err(), "{text:?}");
         }

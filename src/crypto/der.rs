@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_put_together_comes_apart_again() {
+    fn der_round_trips() {
         for length in [0, 1, 126, 127, 128, 255, 256, 70_000] {
             let bits = bit_string(&vec![7; length]);
             let whole = sequence(&[&bits, &bits]);
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn damaged_der_is_nothing_and_no_panic() {
+    fn damaged_der_is_rejected_without_panicking() {
         for bytes in [
             &[0x30][..],
             &[0x30, 0x05, 1],

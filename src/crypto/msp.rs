@@ -358,7 +358,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn config_yaml_names_files_of_folders_of_certificates() {
+    fn config_yaml_refers_to_files_in_certificate_folders() {
         let paths = ["msp/cacerts/ca.pem", "msp/crls/ca.pem"];
         let msp = MspFolder::among(paths.iter().map(|path| (Path::new(path), &b""[..])));
         for path in [

@@ -621,7 +621,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_are_in_order_and_read_back() {
+    fn codes_are_sorted_and_round_trip() {
         assert!(Code::ALL.windows(2).all(|w| w[0].name() < w[1].name()));
         for code in Code::ALL {
             assert_eq!(code.to_string().parse(), Ok(*code));

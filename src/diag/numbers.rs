@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_is_no_plural_and_nothing_more_is_not_said() {
+    fn counts_are_pluralized_and_lists_truncated() {
         assert_eq!(
             [0, 1, 2].map(|number| count(number, "folder")),
             ["0 folders", "1 folder", "2 folders"]

@@ -15,7 +15,7 @@ fn looks(path: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_missing_path_is_no_error() {
+fn missing_path_is_not_an_error() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("file"), b"").unwrap();
     for path in ["a", "a/b", "file/c"] {

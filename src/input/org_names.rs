@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_word_means_one_org_or_none() {
+    fn alias_resolves_to_at_most_one_org() {
         let org = |domain, names: &[&'static str]| Known {
             domain,
             names: names.to_vec(),

@@ -272,7 +272,7 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn what_values_say_of_the_network_is_moved_out_of_them() {
+    fn network_settings_are_extracted_from_values() {
         let mut problems = Problems::new();
         let text = "{tlsEnabled: true, network: {name: a, channels: [{name: c}], genesisProfile: }, peer: {}}";
         let mut values = yaml::parse(Path::new("values.yaml"), text, &mut problems).unwrap();
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_for_users_of_pivt_names_every_key() {
+    fn pivt_guide_mentions_every_key() {
         let page = include_str!("../../docs/pivt.md");
         let unnamed: Vec<_> = KEYS
             .iter()

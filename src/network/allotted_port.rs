@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn ports_of_another_run_stop_this_one_and_missing_ones_stop_what_allots_none() {
+    fn conflicting_ports_fail_and_missing_ports_fail_without_allotment() {
         let mut network = sample::two_orgs();
         let port = |folder: &str, port: u16| AllottedPort {
             folder: folder.to_owned(),

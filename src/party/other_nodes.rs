@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn names_addresses_and_places_are_one_nodes() {
+    fn nodes_cannot_share_names_or_addresses() {
         let nodes = [
             known("peer0.far gw.far:7051"),
             known("peer1.far peer1.fabric.svc.cluster.local:7051 203.0.113.7:30000"),

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_never_leads_out_of_its_folder() {
+    fn object_name_cannot_escape_its_folder() {
         for name in ["..", "../../evil", "a/b", "%2e"] {
             assert!(
                 object(&format!(

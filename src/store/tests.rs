@@ -19,7 +19,7 @@ fn an_existing_file_is_never_overwritten() {
 
 #[cfg(unix)]
 #[test]
-fn a_claim_is_one_runs_and_leaves_no_trace() {
+fn claim_is_exclusive_and_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
     let folder = dir.path().join("store");
     let first = fs::claim(&folder).unwrap();
@@ -34,7 +34,7 @@ fn a_claim_is_one_runs_and_leaves_no_trace() {
 }
 
 #[test]
-fn what_is_made_in_memory_is_read_back_and_leaves_the_disk_alone() {
+fn in_memory_files_are_readable_and_not_written_to_disk() {
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(dir.path(), Generate::InMemory);
     store
@@ -46,7 +46,7 @@ fn what_is_made_in_memory_is_read_back_and_leaves_the_disk_alone() {
 }
 
 #[test]
-fn a_new_folder_comes_whole_and_an_old_one_grows() {
+fn add_all_creates_or_extends_a_folder() {
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(dir.path(), Generate::Missing);
     let file = |path: &'static str, bytes| NewFile {
@@ -76,7 +76,7 @@ fn a_new_folder_comes_whole_and_an_old_one_grows() {
 }
 
 #[test]
-fn a_replacement_is_put_together_aside() {
+fn replacement_is_staged_in_the_scratch_folder() {
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(dir.path(), Generate::Missing);
     let path = Path::new("signcerts/cert.pem");
@@ -92,7 +92,7 @@ fn a_replacement_is_put_together_aside() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_file_whose_name_is_no_text_is_not_passed_over() {
+fn non_utf8_file_name_is_not_skipped() {
     use std::os::unix::ffi::OsStrExt;
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(dir.path(), Generate::Missing);
@@ -108,7 +108,7 @@ fn a_file_whose_name_is_no_text_is_not_passed_over() {
 
 #[cfg(unix)]
 #[test]
-fn a_secret_is_readable_by_its_owner_alone() {
+fn secret_is_readable_only_by_its_owner() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
     Store::open(dir.path(), Generate::Missing)

@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_is_made_of_keys_and_positions() {
+    fn path_consists_of_keys_and_indexes() {
         let found = set(r"a.b=1,d[0].e[2]=x,f\.g=y", SetKind::Typed).unwrap();
         assert_eq!(
             found,
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_is_a_path_without_its_value() {
+    fn location_shows_the_path_without_the_value() {
         let mut problems = Problems::new();
         let text = r"a.b[0]=secret,f\.g={x,y}";
         let found = assignments(text, SetKind::Typed, &mut problems).unwrap();
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn values_have_the_types_that_helm_gives_them() {
+    fn value_types_match_helm() {
         let table = [
             ("a=5", "5"),
             ("a=-5", "-5"),
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn set_string_gives_strings_alone() {
+    fn set_string_produces_only_strings() {
         assert_eq!(
             set("a=5,b=null,c={1,x}", SetKind::String)
                 .unwrap()
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_a_problem() {
+    fn malformed_assignments_are_reported() {
         for text in [
             "a",
             "=1",

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_of_go_structs_take_what_yaml_v2_gives_them() {
+    fn struct_fields_convert_like_yaml_v2() {
         let go = rules(Dialect::V2, Typing::Go);
         let ints = [
             ("5", Some(5)),
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_of_go_structs_take_what_yaml_v4_gives_them() {
+    fn struct_fields_convert_like_yaml_v4() {
         let go = rules(Dialect::V4, Typing::Go);
         assert_eq!(integer(&scalar("2.0"), Width::Signed(64), go), Some(2));
         assert_eq!(integer(&scalar("2.7"), Width::Signed(64), go), None);
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn configtx_fields_take_what_mapstructure_gives_them() {
+    fn configtx_fields_convert_like_mapstructure() {
         let weak = rules(Dialect::V2, Typing::Weak);
         for (text, wanted) in [
             ("7050", Some(7050)),

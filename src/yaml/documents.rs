@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_document_is_a_value_and_empty_ones_are_none() {
+    fn documents_are_parsed_and_empty_ones_skipped() {
         let found = documents("---\na: yes\n---\n# nothing\n---\nb: 1\n").unwrap();
         assert_eq!(found.len(), 2);
         assert_eq!(found[0].get("a"), Some(&Value::from("yes")));

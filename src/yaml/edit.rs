@@ -160,14 +160,14 @@ mod tests {
     }
 
     #[test]
-    fn a_null_stays_as_what_was_said_last() {
+    fn later_null_overrides_and_is_kept() {
         let node = laid("a: {x: 1, y: 2}\nb: {z: 3}\n", "a: {x: null, n: ~}\nb: ~\n");
         assert!(node.same_as(&tree("", "a: {x: null, y: 2, n: ~}\nb: ~\n")));
         assert!(node.without_nulls().same_as(&tree("", "a: {y: 2}\n")));
     }
 
     #[test]
-    fn what_is_empty_changes_nothing() {
+    fn empty_overlay_changes_nothing() {
         let base = "a: {x: 1}\nb: 2\nc: ~\n";
         for over in [
             "",
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_makes_what_it_needs() {
+    fn setting_a_path_creates_missing_parents() {
         let mut node = tree("", "a: 1\n");
         let place = Place::option("--set");
         let path = [

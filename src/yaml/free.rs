@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn every_value_keeps_its_place_and_its_type() {
+    fn every_value_keeps_its_location_and_type() {
         let (value, problems) =
             free("a:\n  - {b: 1, c: 'x'}\n  - yes\nd: 1.5\ne: 18446744073709551615\n");
         assert!(problems.is_empty(), "{problems:?}");
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn a_null_under_a_key_says_nothing() {
+    fn keys_with_null_values_are_dropped() {
         assert_eq!(
             to_text(&free("a: [{b: , c: {d: ~}}, ~]\ne:\n").0.unwrap().data()),
             "a:\n  - c: {}\n  - null\n"
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_without_end_is_refused_at_its_line() {
+    fn infinite_number_is_rejected_at_its_line() {
         let (value, problems) = free("a:\n  b: .inf\n");
         assert!(value.is_none());
         assert_eq!(

@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_harmless_is_written_bare() {
+    fn safe_strings_are_not_quoted() {
         for text in [
             "peer0",
             "nginx:1.27",
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_reader_could_take_for_something_else_is_quoted() {
+    fn ambiguous_strings_are_quoted() {
         assert_eq!(one_line("yes"), "\"yes\"");
         assert_eq!(one_line(r#"{"a": 'b'}"#), r#"'{"a": ''b''}'"#);
         assert_eq!(
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_written_as_a_block_where_it_keeps_them() {
+    fn multiline_strings_use_block_style_when_lossless() {
         let table = [
             ("a\nb\n", Some("|")),
             ("a\nb", Some("|-")),

@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn scalars_are_what_yaml_v2_makes_of_them() {
+    fn scalars_resolve_like_yaml_v2() {
         use Resolved::*;
         let table = [
             ("", Null),
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn yes_and_on_are_words_to_fabric_3() {
+    fn yes_and_on_are_strings_in_fabric_3() {
         for text in ["y", "yes", "on", "No", "OFF"] {
             assert_eq!(plain(text, Dialect::V4), Resolved::Text, "`{text}`");
         }
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tag_decides_what_a_scalar_is() {
+    fn tag_determines_the_scalar_type() {
         let of = |text: &str, tag: &str| {
             Scalar {
                 text: text.into(),

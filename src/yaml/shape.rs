@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mirror_is_known_by_what_it_asks_for() {
+    fn shape_is_derived_from_deserialization() {
         let part = Shape::Struct(vec![("on", Shape::Truth), ("number", Shape::Number)]);
         let whole = Shape::Struct(vec![
             ("someText", Shape::Text),

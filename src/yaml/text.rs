@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn every_string_survives_every_reader() {
+    fn every_string_round_trips_through_every_parser() {
         let value = strings();
         let text = to_text(&value);
         assert_eq!(documents(&text), Ok(vec![value.clone()]));
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn every_string_survives_alone_in_a_document() {
+    fn every_string_round_trips_as_a_whole_document() {
         for text in nasty() {
             let value = Value::String(text.clone());
             let written = to_text(&value);
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn data_is_written_in_blocks_and_in_its_order() {
+    fn data_is_written_in_block_style_and_in_order() {
         let value: Value = serde_yaml::from_str(
             "{kind: ConfigMap, apiVersion: v1, data: {run.sh: \"#!/bin/sh\\necho hi\\n\", on: 'yes', n: 3, f: 1.5}, args: [a, [b, c], {d: e, f: [g]}], none: ~, no: [], nil: {}}",
         )

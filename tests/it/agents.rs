@@ -1,4 +1,5 @@
-//! The manifests of pods that run fabkube: the operator, flows and scheduled backups. `tests/cluster` runs them.
+//! Manifests of the pods that run fabkube: the operator, flows and scheduled backups.
+//! `tests/cluster` runs them.
 
 use crate::cluster::Cluster;
 use crate::properties::restricted::violations;
@@ -28,7 +29,7 @@ fn name(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap()
 }
 
-/// The ConfigMaps with the parts of a bundle.
+/// The ConfigMaps that hold the parts of a bundle.
 fn parts(cluster: &Cluster) -> Vec<&Value> {
     let all = cluster.of_kind("ConfigMap");
     all.filter(|it| it["data"]["files.json"].is_string())
@@ -50,7 +51,7 @@ fn checksum(cluster: &Cluster) -> &str {
 
 /// `schemas` checks the fields of the golden files.
 #[test]
-fn manifests_match_their_golden_files_and_pods_are_restricted() {
+fn manifests_match_golden_files_and_pods_are_restricted() {
     let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.enabled=true,networkPolicies.enabled=true";
     let (job, pod) = (["flow", "channels", "--run", "1"], "/spec/template/spec");
     let workflow = [
@@ -87,7 +88,7 @@ fn manifests_match_their_golden_files_and_pods_are_restricted() {
                 && object["kind"] != "ConfigMap"
         };
         let own = Vec::from_iter(stream.split("---\n").filter(is_own)).join("---\n");
-        // It changes with each manifest of the network.
+        // The checksum changes whenever any manifest of the network does.
         let own = own.replace(checksum(&Cluster::read(&stream)), "CHECKSUM");
         compare_with_file(
             &root().join(format!("tests/golden/agents/{golden}.yaml")),
@@ -105,7 +106,7 @@ fn manifests_match_their_golden_files_and_pods_are_restricted() {
             pod["securityContext"] = object["spec"]["securityContext"].clone();
             assert!(
                 !object.to_string().contains("{{"),
-                "Argo would read a parameter"
+                "Argo would interpret double braces as a parameter"
             );
         }
         assert!(pod["containers"][0].is_object(), "{golden}");
@@ -137,7 +138,7 @@ fn the_bundle_neither_contains_nor_needs_private_keys() {
 
 /// Otherwise, the operator would not restart, and `kubectl rollout status` would not wait.
 #[test]
-fn the_checksum_changes_with_the_settings_of_nodes() {
+fn checksum_changes_with_node_settings() {
     let project = Project::sample_with_stores();
     let [first, same, other] = ["1Gi", "1Gi", "2Gi"].map(|memory| {
         let set = format!("peer.resources.limits.memory={memory}");
@@ -154,7 +155,7 @@ fn the_checksum_changes_with_the_settings_of_nodes() {
 }
 
 #[test]
-fn an_operator_gets_only_the_keys_of_its_namespace_and_none_of_fabric_cas() {
+fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
     let project = Project::other_sample_with_stores("namespaces");
     let cluster = printed(&project, OPERATOR, &["--set", "ca.enabled=true"]);
     let is_of_ca = |it: &&Value| it["metadata"]["labels"]["app.kubernetes.io/component"] == "ca";
@@ -167,7 +168,7 @@ fn an_operator_gets_only_the_keys_of_its_namespace_and_none_of_fabric_cas() {
     let rules = Vec::from_iter(rules.filter(|it| it["resources"].to_string().contains("secrets")));
     assert_eq!(rules.len(), 2);
     for rule in rules {
-        // Without names, a rule is for all Secrets.
+        // A rule without `resourceNames` applies to all Secrets.
         let names = rule["resourceNames"].as_array().unwrap();
         assert!(
             !names.is_empty() && rule["verbs"] == json!(["get"]),
@@ -206,7 +207,7 @@ fn an_operator_gets_only_the_keys_of_its_namespace_and_none_of_fabric_cas() {
 }
 
 #[test]
-fn administrators_keys_are_rendered_only_where_they_are_needed() {
+fn admin_keys_are_rendered_only_when_needed() {
     let project = Project::sample_with_stores();
     let admins = |command: &[&str]| -> BTreeSet<String> {
         let cluster = printed(&project, command, &[]);
@@ -237,7 +238,7 @@ fn administrators_keys_are_rendered_only_where_they_are_needed() {
 }
 
 #[test]
-fn the_operator_replaces_the_jobs_of_populate() {
+fn operator_replaces_populate_jobs() {
     let cluster = printed(&Project::sample_with_stores(), OPERATOR, &["--populate"]);
     assert_eq!(
         ["Job", "Deployment"].map(|it| cluster.of_kind(it).count()),
@@ -245,7 +246,7 @@ fn the_operator_replaces_the_jobs_of_populate() {
     );
 }
 
-/// `kubectl apply` copies an object into an annotation, which can have 256 KiB.
+/// `kubectl apply` copies each object into an annotation, which is limited to 256 KiB.
 #[test]
 fn a_large_bundle_is_split() {
     let cluster = printed(&large_network(), OPERATOR, &["--secrets", "omit"]);

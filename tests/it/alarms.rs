@@ -1,4 +1,5 @@
-//! Prometheus' opinion of alarms, where `FABKUBE_PROMTOOL` names its `promtool`: they are read, and say what they should in made-up minutes.
+//! Checks the alert rules with the `promtool` that `FABKUBE_PROMTOOL` points to: they must parse,
+//! and fire as expected on synthetic time series.
 
 use crate::support::{Project, path_from, read, root};
 use crate::variants::parsed;
@@ -10,26 +11,26 @@ const WATCHED: &str =
 
 #[test]
 #[ignore = "needs FABKUBE_PROMTOOL"]
-fn alarms_say_what_is_wrong_and_nothing_else() {
-    judge("minutes.yaml", |rules| rules);
+fn alerts_fire_only_for_real_problems() {
+    run_promtool("minutes.yaml", |rules| rules);
 }
 
 #[test]
 #[ignore = "needs FABKUBE_PROMTOOL"]
-fn certificates_are_alarms_a_month_before_they_end() {
-    judge("certificates.yaml", |rules| {
-        ending_at(rules, 30 * 86400 + 600)
+fn alert_fires_30_days_before_expiry() {
+    run_promtool("certificates.yaml", |rules| {
+        expiring_at(rules, 30 * 86400 + 600)
     });
 }
 
 #[test]
 #[ignore = "needs FABKUBE_PROMTOOL"]
-fn certificates_that_have_ended_are_alarms() {
-    judge("ended.yaml", |rules| ending_at(rules, -1));
+fn alert_fires_for_expired_certificates() {
+    run_promtool("ended.yaml", |rules| expiring_at(rules, -1));
 }
 
-/// Has promtool try the sample's rules with a file of tests.
-fn judge(tests: &str, change: impl Fn(Value) -> Value) {
+/// Runs a promtool test file against the sample's rules.
+fn run_promtool(tests: &str, change: impl Fn(Value) -> Value) {
     let promtool = path_from("FABKUBE_PROMTOOL");
     let project = Project::sample_with_stores();
     project.write("own.yaml", WATCHED);
@@ -63,7 +64,7 @@ fn judge(tests: &str, change: impl Fn(Value) -> Value) {
             .args(args)
             .current_dir(project.path())
             .output()
-            .expect("promtool runs");
+            .expect("failed to run promtool");
         let said = [output.stdout, output.stderr].concat();
         assert!(
             output.status.success(),
@@ -73,8 +74,8 @@ fn judge(tests: &str, change: impl Fn(Value) -> Value) {
     }
 }
 
-/// The rules with certificates that all end at one time.
-fn ending_at(mut rules: Value, seconds: i64) -> Value {
+/// Sets the same expiry time for every certificate in the rules.
+fn expiring_at(mut rules: Value, seconds: i64) -> Value {
     for group in rules["groups"].as_array_mut().unwrap() {
         for rule in group["rules"].as_array_mut().unwrap() {
             if rule["record"] == "fabkube_certificate_not_after" {

@@ -1,4 +1,4 @@
-//! CAs of other kinds than cryptogen's usual: what they issue, held against openssl.
+//! CAs that differ from cryptogen's default. openssl verifies the certificates they issue.
 
 use crate::support::Project;
 use std::path::Path;
@@ -18,7 +18,7 @@ pub fn openssl(dir: &Path, args: &[&str]) -> String {
         .args(args)
         .current_dir(dir)
         .output()
-        .expect("`openssl` is installed");
+        .expect("failed to run `openssl`");
     assert!(
         output.status.success(),
         "{args:?} {}",
@@ -27,25 +27,25 @@ pub fn openssl(dir: &Path, args: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// How openssl makes a key of a kind.
+/// The openssl arguments that generate one type of key.
 pub type Key<'a> = &'a [&'a str];
 pub const P384: Key<'_> = &["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384"];
 const P256: Key<'_> = &["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"];
 const RSA: Key<'_> = &["-newkey", "rsa:2048"];
 pub const ED25519: Key<'_> = &["-newkey", "ed25519"];
 
-/// A company's root CA and one below it, as `root.pem`, `ca.pem` and `ca.key` in a folder.
+/// Creates a company's root CA and an intermediate CA in `dir`: `root.pem`, `ca.pem` and `ca.key`.
 pub fn company_ca(dir: &Path, key: Key<'_>) {
-    // An RSA key takes long to make.
+    // RSA keys are slow to generate.
     company_ca_below(dir, if key == RSA { RSA } else { P256 }, key);
 }
 
-/// Likewise, with a root of a kind.
+/// Like `company_ca`, with a given key type for the root.
 fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) {
     std::fs::create_dir_all(dir).unwrap();
     let ca = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\n";
     std::fs::write(dir.join("extensions"), ca).unwrap();
-    // Domain components, several attributes in one RDN, a string that is not ASCII.
+    // Covers domain components, multi-valued RDNs and a non-ASCII string.
     let root = "/DC=com/DC=company/O=Company Ltd/CN=Company Root";
     let subject = "/DC=com/DC=company/C=NL/O=Company Ltd/OU=Ledger+OU=Team/CN=K\u{f6}ln Issuing CA+serialNumber=7";
     let request = ["req", "-new", "-nodes", "-utf8", "-multivalue-rdn"];
@@ -90,8 +90,8 @@ fn copy(project: &Project, from: &Path, to: &str) {
     );
 }
 
-/// What a company CA issued is whole, whoever judges.
-fn is_right(project: &Project, chain: &str) {
+/// Asserts that both fabkube and openssl accept the certificates issued by a company CA.
+fn assert_valid(project: &Project, chain: &str) {
     let verified = project.run(&["crypto", "verify", "--fabric-version", "3.1"]);
     assert_eq!(
         (verified.code, verified.stderr.contains("error[")),
@@ -151,7 +151,7 @@ fn is_right(project: &Project, chain: &str) {
                 between.to_str().unwrap(),
             ],
         );
-        assert_eq!(text, of_ca, "it does not outlive its CA");
+        assert_eq!(text, of_ca, "the certificate must expire with its CA");
     }
     let before = project.tree("crypto-config");
     assert!(
@@ -166,7 +166,7 @@ fn is_right(project: &Project, chain: &str) {
 
 #[test]
 #[ignore = "needs openssl"]
-fn a_company_ca_issues_with_what_lies_beside_it_with_openssl() {
+fn company_ca_uses_the_chain_in_its_folder_with_openssl() {
     for key in [P384, P256, RSA, ED25519] {
         let project = Project::empty();
         project.write("crypto-config.yaml", COMPANY_ORG);
@@ -202,7 +202,7 @@ fn a_company_ca_issues_with_what_lies_beside_it_with_openssl() {
                 .iter()
                 .all(|(path, bytes)| after.get(path) == Some(bytes))
         );
-        is_right(&project, "root.pem");
+        assert_valid(&project, "root.pem");
         let config = project.read(&format!("{ORG}/{PEER}/msp/config.yaml"));
         assert!(
             config.contains("Certificate: intermediatecerts/ca.org1.example.com-cert.pem\n"),
@@ -220,13 +220,13 @@ fn a_company_ca_issues_with_what_lies_beside_it_with_openssl() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn a_company_ca_issues_into_an_msp_that_was_filled_by_hand_with_openssl() {
+fn company_ca_supports_a_hand_built_msp_with_openssl() {
     let project = Project::empty();
     project.write("crypto-config.yaml", COMPANY_ORG);
     for (ca, tls) in [("ca", ""), ("tlsca", "tls")] {
         let company = project.path().join(format!("company-{ca}"));
         company_ca(&company, P384);
-        // A file with the chain, as CAs hand it out; a key as older tools write it.
+        // A full-chain file, as CAs provide it, and a SEC1 key, as older tools write it.
         let chain = ["ca.pem", "root.pem"]
             .map(|name| std::fs::read_to_string(company.join(name)).unwrap())
             .concat();
@@ -252,7 +252,7 @@ fn a_company_ca_issues_into_an_msp_that_was_filled_by_hand_with_openssl() {
         );
     }
     project.run(&["crypto", "generate"]).ok();
-    is_right(&project, "company.pem");
+    assert_valid(&project, "company.pem");
     let config = project.read(&format!("{ORG}/msp/config.yaml"));
     assert!(
         config.contains("Certificate: intermediatecerts/issuing.pem\n"),
@@ -262,7 +262,7 @@ fn a_company_ca_issues_into_an_msp_that_was_filled_by_hand_with_openssl() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn a_ca_without_its_root_is_refused_before_anything_is_made_with_openssl() {
+fn ca_without_its_root_is_rejected_before_writing_with_openssl() {
     let project = Project::empty();
     project.write("crypto-config.yaml", COMPANY_ORG);
     let company = project.path().join("company");
@@ -289,7 +289,7 @@ fn a_ca_without_its_root_is_refused_before_anything_is_made_with_openssl() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn fabric_3_has_ed25519_with_openssl() {
+fn fabric_3_supports_ed25519_with_openssl() {
     let project = Project::empty();
     let org = |more: &str| {
         let algorithm = "PublicKeyAlgorithm: ed25519";
@@ -301,7 +301,7 @@ fn fabric_3_has_ed25519_with_openssl() {
             "PeerOrgs:\n- {{Name: Org1, Domain: org1.example.com, Template: {template}, Users: {users}{more}}}\n"
         )
     };
-    // As Go writes it: PKCS#8 without the public key.
+    // Go's format: PKCS#8 without the public key.
     let is_ed25519 = |key: &str| {
         project
             .read(&format!("{ORG}/{key}"))
@@ -323,7 +323,7 @@ fn fabric_3_has_ed25519_with_openssl() {
         assert!(is_ed25519(key), "{key}");
     }
     assert!(is_ed25519("users/User1@org1.example.com/tls/client.key"));
-    // An administrator's is ECDSA, whatever its org's.
+    // Admin keys are ECDSA regardless of the org's algorithm.
     assert!(!is_ed25519(
         "users/Admin@org1.example.com/msp/keystore/priv_sk"
     ));
@@ -338,7 +338,7 @@ fn fabric_3_has_ed25519_with_openssl() {
     let admin = "users/Admin@org1.example.com/msp/signcerts/Admin@org1.example.com-cert.pem";
     openssl_verifies(&at(admin), &at("ca/ca.org1.example.com-cert.pem"));
 
-    // One kind of CA issues for another kind of key.
+    // An ECDSA CA can issue certificates for Ed25519 keys.
     project.remove("crypto-config");
     project.remove("fabkube.lock");
     project.write("crypto-config.yaml", &org(""));

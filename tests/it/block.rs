@@ -1,4 +1,5 @@
-//! Reads a channel's first block from outside, with protobuf messages of its own: what Fabric's nodes would dial.
+//! Extracts the addresses that Fabric nodes would dial from a genesis block. Uses its own protobuf
+//! definitions, independent of fabkube's.
 
 use prost::Message;
 use std::collections::BTreeMap;
@@ -78,7 +79,7 @@ struct ConsensusType {
     metadata: Vec<u8>,
 }
 
-/// Who orders by BFT.
+/// The BFT consenters.
 #[derive(Clone, PartialEq, Message)]
 struct Orderers {
     #[prost(message, repeated, tag = "1")]
@@ -95,14 +96,14 @@ struct Consenter {
     server_tls_cert: Vec<u8>,
 }
 
-/// An address in a block, and the TLS certificate that is expected there, where the block says one.
+/// An address in a block, with the TLS certificate expected there if the block specifies one.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Dialled {
     pub address: String,
     pub certificate: Option<Vec<u8>>,
 }
 
-/// Every address that the block holds.
+/// All addresses in the block.
 pub fn addresses(block: &[u8]) -> Vec<Dialled> {
     let envelope = Block::decode(block).unwrap().data.unwrap().inner.remove(0);
     let payload = Wrapped::decode(envelope.as_slice())

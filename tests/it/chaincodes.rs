@@ -1,10 +1,11 @@
-//! Chaincodes of network.yaml: what each changes in the manifests of the sample, and the packages that peers install.
+//! Chaincodes in network.yaml: their effect on the sample's manifests, and the packages that peers
+//! install.
 
 use crate::support::Project;
 use crate::variants::{Objects, changes, expect, parsed, render, sample};
 use std::path::Path;
 
-/// The sample with chaincodes, and values besides its own.
+/// The sample with chaincodes and extra values.
 fn with(chaincodes: &str, values: &str) -> Project {
     let project = Project::sample_with_stores();
     project.write(
@@ -18,7 +19,7 @@ fn with(chaincodes: &str, values: &str) -> Project {
     project
 }
 
-/// The names of those that were rendered.
+/// The names of the rendered Deployments.
 fn deployments(objects: &Objects) -> String {
     let names = objects
         .iter()
@@ -39,7 +40,7 @@ const BASIC: &str =
 const NEXT: &str = "  - {name: basic, version: '2.0', image: 'example/basic:2.0', channels: [{name: mychannel}]}\n";
 
 #[test]
-fn a_chaincode_or_another_version_adds_objects_and_changes_no_pod() {
+fn new_chaincode_or_version_adds_objects_without_changing_pods() {
     expect(
         &changed(&with(BASIC, "")),
         "
@@ -65,7 +66,7 @@ fn a_chaincode_or_another_version_adds_objects_and_changes_no_pod() {
 }
 
 #[test]
-fn a_version_that_is_no_longer_listed_is_told_once() {
+fn removed_version_is_reported_once() {
     let project = with(BASIC, "");
     let render = || {
         let ran = project.run(&["render", "--secrets", "omit"]).ok();
@@ -111,7 +112,7 @@ fn a_changed_package_gets_a_new_server() {
 }
 
 #[test]
-fn a_version_that_is_not_in_the_lock_file_also_keeps_its_server() {
+fn server_names_are_stable_for_versions_not_in_the_lock_file() {
     let project = with(BASIC, "");
     project.run(&["render"]).ok();
     project.replace("network.yaml", BASIC, NEXT);
@@ -136,7 +137,7 @@ fn server(project: &Project, name: &str) -> String {
 }
 
 #[test]
-fn servers_get_the_variables_that_peers_give_to_chaincodes() {
+fn servers_get_the_variables_peers_pass_to_chaincodes() {
     let values = "peer: {config: {chaincode: {logging: {level: debug}}}}";
     let server = server(&with(BASIC, values), "org2-cc-basic-1-0");
     let server = Vec::from_iter(server.split_whitespace()).join(" ");
@@ -145,7 +146,7 @@ fn servers_get_the_variables_that_peers_give_to_chaincodes() {
 }
 
 #[test]
-fn settings_of_one_chaincode_override_those_of_all() {
+fn per_chaincode_settings_override_global_ones() {
     let heavy = "  - {name: heavy, image: 'heavy:1', channels: [{name: mychannel}], replicas: 3,
      resources: {requests: {memory: 1500Mi}},
      extraEnv: [{name: A, valueFrom: {secretKeyRef: {name: mine, key: a}}}]}\n";
@@ -162,7 +163,7 @@ fn settings_of_one_chaincode_override_those_of_all() {
 }
 
 #[test]
-fn servers_are_of_orgs_or_of_peers_and_settings_of_all_or_of_one_org() {
+fn per_peer_servers_combine_global_and_org_settings() {
     let project = with(
         BASIC,
         "
@@ -214,12 +215,12 @@ fn servers_are_of_orgs_or_of_peers_and_settings_of_all_or_of_one_org() {
         servers
             .iter()
             .all(|(_, text)| text.contains(&format!("value: {}", id.trim()))),
-        "both peers have one package: {id}"
+        "both peers must share one package: {id}"
     );
 }
 
 #[test]
-fn by_tls_each_server_has_a_pair_and_another_package() {
+fn tls_adds_a_server_key_pair_and_changes_the_package() {
     let plain = with(BASIC, "");
     let project = with(BASIC, "chaincode: {tls: {enabled: true}}\n");
     let shown = changed(&project);
@@ -247,7 +248,7 @@ fn by_tls_each_server_has_a_pair_and_another_package() {
 }
 
 #[test]
-fn packages_are_the_same_bytes_every_time_and_stay() {
+fn packages_are_reproducible_and_never_overwritten() {
     let project = with(BASIC, "");
     let made = project.run(&["chaincode", "package", "basic"]).ok();
     assert!(
@@ -265,7 +266,7 @@ fn packages_are_the_same_bytes_every_time_and_stay() {
             .contains("exist already")
     );
     assert!(project.tree("channel-artifacts") == packages);
-    // One file takes one package, and what is there is another than the files now say.
+    // `-o` requires a single package, and an existing package that differs is not overwritten.
     assert!(
         project
             .run(&["chaincode", "package", "basic", "-o", "b.tgz"])
@@ -307,7 +308,7 @@ fn packages_are_the_same_bytes_every_time_and_stay() {
 }
 
 #[test]
-fn sources_are_one_package_for_all_orgs() {
+fn all_orgs_share_one_source_package() {
     let project = with(
         "  - {name: basic, language: golang, channels: [{name: mychannel}]}\n",
         "chaincode: {runtime: dind}\n",
@@ -319,7 +320,7 @@ fn sources_are_one_package_for_all_orgs() {
         .run(&[&["chaincode", "id", "basic"], &own[..]].concat())
         .ok()
         .stdout;
-    // For ever: the id is what orgs approve.
+    // This must never change: orgs approve the package ID.
     assert_eq!(
         id,
         "basic_1.0:4f2bdfb7987b9851b7256116045ae882db4dada496f3e0744452d1b56a9e798b\n"
@@ -329,9 +330,9 @@ fn sources_are_one_package_for_all_orgs() {
         .ok();
 }
 
-/// Manifests do without sources, and whoever installs them does not.
+/// Rendering does not need the sources, but installing the chaincode does.
 #[test]
-fn a_check_looks_at_sources() {
+fn check_warns_about_missing_sources() {
     let missing = "  - {name: basic, language: golang, channels: [{name: mychannel}]}\n";
     let project = with(missing, "chaincode: {runtime: dind}\n");
     let own = ["-f", "values.yaml", "-f", "own.yaml"];
@@ -347,7 +348,7 @@ fn a_check_looks_at_sources() {
 }
 
 #[test]
-fn the_pair_of_a_server_is_renewed_on_its_key() {
+fn server_certificate_is_renewed_with_the_same_key() {
     let project = with(BASIC, "chaincode: {tls: {enabled: true}}\n");
     let own = ["-f", "values.yaml", "-f", "own.yaml"];
     project
@@ -374,9 +375,9 @@ fn the_pair_of_a_server_is_renewed_on_its_key() {
         .ok();
 }
 
-/// Peers that run do not build anew.
+/// Running peers do not rebuild chaincode images.
 #[test]
-fn a_docker_that_peers_share_keeps_what_it_builds() {
+fn shared_docker_daemon_persists_its_images() {
     let project = Project::sample_with_stores();
     project.write(
         "own.yaml",

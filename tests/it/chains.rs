@@ -1,5 +1,6 @@
-//! MSP folders with something wrong in a chain, as Fabric's peers judge them and as `crypto verify` does.
-//! Each case in `tests/fixtures/chains` is an MSP folder: the name of a folder, and a certificate of it.
+//! Compares how Fabric peers and `crypto verify` judge MSP folders with broken certificate chains.
+//! Each case in `tests/fixtures/chains` describes an MSP folder as a list of certificates, each
+//! preceded by the name of its subfolder.
 
 use crate::support::{Project, compare_with_file, read, root};
 use rayon::prelude::*;
@@ -7,22 +8,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const VERSIONS: [&str; 3] = ["1.4.12", "2.5.16", "3.1.5"];
 
-/// What the test's lack of keys and of everything else brings with it.
-const BESIDE: [&str; 5] = ["FK0301", "FK0308", "FK0310", "FK0342", "FK0344"];
+/// Codes to ignore: they only appear because the fixtures have no keys or other files.
+const IGNORED: [&str; 5] = ["FK0301", "FK0308", "FK0310", "FK0342", "FK0344"];
 
-/// Where a peer starts and fabkube refuses, and why.
+/// Cases that fabkube rejects although a peer starts, with the reason.
 const STRICTER: &[(&str, &str)] = &[
-    ("rsa-forged-leaf", "nobody takes the peer's signatures"),
+    ("rsa-forged-leaf", "the peer's signatures are rejected"),
     (
         "ed-root",
-        "Fabric 1.4 reads the certificate and drops the error that it cannot use its key",
+        "Fabric 1.4 loads the certificate and ignores the unsupported key error",
     ),
-    ("ed-inter", "Fabric 1.4, likewise"),
-    ("ed-forged-leaf", "nobody takes the peer's signatures"),
+    ("ed-inter", "same as `ed-root`"),
+    ("ed-forged-leaf", "the peer's signatures are rejected"),
 ];
 
 #[test]
-fn chains_are_judged_as_fabric_judges_them() {
+fn chain_validation_matches_fabric() {
     let dir = root().join("tests/fixtures/chains");
     let fabric: BTreeMap<String, Vec<String>> = read(&dir.join("fabric.txt"))
         .lines()
@@ -64,7 +65,7 @@ fn chains_are_judged_as_fabric_judges_them() {
     compare_with_file(&dir.join("codes.txt"), &table);
 }
 
-/// The codes of the errors that `crypto verify` has for an MSP folder.
+/// The error codes that `crypto verify` reports for an MSP folder.
 fn codes(case: &str, version: &str) -> BTreeSet<String> {
     const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
     let project = Project::empty();
@@ -102,6 +103,6 @@ fn codes(case: &str, version: &str) -> BTreeSet<String> {
     ran.stderr
         .lines()
         .filter_map(code)
-        .filter(|code| !BESIDE.contains(&code.as_str()))
+        .filter(|code| !IGNORED.contains(&code.as_str()))
         .collect()
 }

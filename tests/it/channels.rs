@@ -1,10 +1,10 @@
-//! `channel genesis`, `tx` and `anchors` from outside: what they make, where, and for which Fabric version.
-//! What is in a block is `src/channel`'s tests'.
+//! `channel genesis`, `tx` and `anchors` on the command line: what they generate, where, and for
+//! which Fabric version. The tests in `src/channel` cover block contents.
 
 use crate::block;
 use crate::support::{Project, root};
 
-/// The fixture of ours, without what Fabric's tools made of it.
+/// A fixture's input files, without the output of Fabric's tools.
 fn fixture(name: &str) -> Project {
     let project = Project::empty();
     for file in ["crypto-config.yaml", "configtx.yaml"] {
@@ -19,7 +19,7 @@ fn fixture(name: &str) -> Project {
 const SYSTEM_CHANNEL: &str = "network:\n  genesisProfile: SystemChannelGenesis\n  systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
 
 #[test]
-fn a_system_channel_has_a_block_and_its_channels_have_transactions() {
+fn system_channel_gets_a_block_and_other_channels_get_transactions() {
     let project = fixture("raft-two-orgs");
     project.write("network.yaml", SYSTEM_CHANNEL);
     let made = project.run(&["channel", "genesis"]).ok();
@@ -56,7 +56,7 @@ fn a_system_channel_has_a_block_and_its_channels_have_transactions() {
     let host = b"org1-peer0.fabric.svc.cluster.local";
     assert!(anchors.windows(host.len()).any(|part| part == host));
 
-    // Nothing is made a second time, and nothing is overwritten.
+    // Nothing is regenerated or overwritten.
     let again = project.run(&["channel", "genesis"]).ok();
     assert!(
         again.stderr.contains("`--replace` generates a new one"),
@@ -79,7 +79,7 @@ fn a_system_channel_has_a_block_and_its_channels_have_transactions() {
 }
 
 #[test]
-fn any_profile_serves_without_network_yaml() {
+fn any_profile_works_without_network_yaml() {
     let project = fixture("raft-two-orgs");
     let of = |command: &'static str, profile: &'static str, file: &'static str| {
         [
@@ -104,7 +104,7 @@ fn any_profile_serves_without_network_yaml() {
         ))
         .ok();
     project.run(&of("tx", "mychannel", "one.tx")).ok();
-    // Transactions take no keys.
+    // Transactions need no keys.
     project.remove("crypto-config");
     project.run(&of("tx", "mychannel", "two.tx")).ok();
     let anchors = [
@@ -117,7 +117,7 @@ fn any_profile_serves_without_network_yaml() {
 }
 
 #[test]
-fn the_inputs_choose_the_version_of_a_bft_network() {
+fn bft_network_infers_its_fabric_version() {
     let project = fixture("bft-four-orgs");
     project.run(&["channel", "genesis"]).ok();
     let made = std::fs::read(project.path().join("channel-artifacts/trade.block")).unwrap();
@@ -129,12 +129,12 @@ fn the_inputs_choose_the_version_of_a_bft_network() {
         text("alphaorderer-orderer.fabric.svc.cluster.local")
             && !text("orderer.alpha.example.org:7050")
     );
-    // The block knows its consenters by what they sign with, too.
+    // The block also identifies consenters by their signing certificates.
     let signcerts = "crypto-config/ordererOrganizations/beta.example.org/orderers/orderer.beta.example.org/msp/signcerts";
     let folder =
         "crypto-config/ordererOrganizations/beta.example.org/orderers/orderer.beta.example.org/msp";
     assert!(project.path().join(signcerts).exists());
-    // So does the lock, and one that was written before it did learns it.
+    // So does the lock file. An older lock file without them is updated.
     let lock = project.read("fabkube.lock");
     let before = lock.split_inclusive('\n').scan(false, |inside, line| {
         *inside = line.trim_end().ends_with("signers:") || *inside && line.starts_with("      ");
@@ -177,13 +177,13 @@ fn with_capabilities_of_1_4(project: &Project) {
 }
 
 #[test]
-fn fabric_1_4_is_chosen_for_a_system_channel_of_its_capabilities() {
+fn fabric_1_4_is_inferred_from_system_channel_capabilities() {
     let project = fixture("raft-two-orgs");
     project.write("network.yaml", SYSTEM_CHANNEL);
     with_capabilities_of_1_4(&project);
     project.run(&["channel", "genesis"]).ok();
     let block = std::fs::read(project.path().join("channel-artifacts/genesis.block")).unwrap();
-    // Five empty entries of metadata: only later versions write the first.
+    // Five empty metadata entries: only later versions fill in the first.
     assert!(
         block.ends_with(&[0x1a, 10, 10, 0, 10, 0, 10, 0, 10, 0, 10, 0]),
         "{:?}",
@@ -209,7 +209,7 @@ fn fabric_1_4_is_chosen_for_a_system_channel_of_its_capabilities() {
 }
 
 #[test]
-fn an_empty_list_of_addresses_is_none_to_fabric_1_4() {
+fn fabric_1_4_treats_an_empty_address_list_as_unset() {
     let project = fixture("raft-two-orgs");
     let text = project.read("configtx.yaml");
     let (before, rest) = text.split_once("  Addresses:\n").unwrap();
@@ -246,7 +246,7 @@ fn an_empty_list_of_addresses_is_none_to_fabric_1_4() {
             "{version}"
         );
     }
-    // What is deployed has no loopback address that nobody wrote.
+    // Without `--as-written`, the default loopback address is not added.
     let deployed = [
         "--profile",
         "SystemChannelGenesis",

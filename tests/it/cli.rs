@@ -1,4 +1,5 @@
-//! The command line: exit codes, what goes where, and what each command leaves behind. Wrong input is `diagnostics`'s.
+//! The command line: exit codes, output streams, and the files each command writes. `diagnostics`
+//! covers invalid input.
 
 use crate::support::{Project, Ran, read, root};
 use fabkube::diag::Code;
@@ -8,7 +9,7 @@ use std::process::{Command, Stdio};
 
 type Tree = std::collections::BTreeMap<PathBuf, Vec<u8>>;
 
-/// The files that differ between two trees, or are in one of them alone.
+/// The files that differ between two trees or exist in only one.
 fn changed(before: &Tree, after: &Tree) -> BTreeSet<String> {
     let paths = before
         .keys()
@@ -24,7 +25,7 @@ fn next(ran: &Ran) -> Option<&str> {
 }
 
 #[test]
-fn what_is_no_command_ends_with_2_and_says_how_to_go_on() {
+fn usage_errors_exit_with_2_and_point_to_help() {
     let project = Project::sample();
     for args in [
         &["rendr"][..],
@@ -45,7 +46,7 @@ fn what_is_no_command_ends_with_2_and_says_how_to_go_on() {
 }
 
 #[test]
-fn a_folder_that_cannot_be_written_ends_with_2_and_names_the_path() {
+fn unwritable_folder_exits_with_2_and_names_the_path() {
     let project = Project::sample();
     project.write("channel-artifacts", "a file where a folder belongs");
     let ran = project.run(&["render"]);
@@ -58,7 +59,7 @@ fn a_folder_that_cannot_be_written_ends_with_2_and_names_the_path() {
 }
 
 #[test]
-fn global_options_stand_before_or_after_the_command() {
+fn global_options_work_before_or_after_the_command() {
     let project = Project::empty();
     for (path, bytes) in Project::sample().tree(".") {
         project.write(
@@ -122,7 +123,7 @@ fn global_options_stand_before_or_after_the_command() {
 }
 
 #[test]
-fn a_closed_pipe_is_no_failure() {
+fn closed_pipe_is_not_an_error() {
     let project = Project::sample_with_stores();
     for args in [
         &["render", "--frozen"][..],
@@ -150,7 +151,7 @@ fn a_closed_pipe_is_no_failure() {
 }
 
 #[test]
-fn stdout_has_the_product_alone_and_stderr_what_was_made() {
+fn manifests_go_to_stdout_and_messages_to_stderr() {
     let project = Project::sample();
     let ran = project.run(&["render"]).ok();
     for document in ran.stdout.split("---\n").skip(1) {
@@ -172,7 +173,7 @@ fn stdout_has_the_product_alone_and_stderr_what_was_made() {
 }
 
 #[test]
-fn a_folder_is_checked_against_what_would_be_rendered() {
+fn render_check_compares_the_output_folder() {
     let project = Project::sample_with_stores();
     let check = || project.run(&["render", "--output-dir", "out", "--check"]);
     let before = project.tree(".");
@@ -182,7 +183,11 @@ fn a_folder_is_checked_against_what_would_be_rendered() {
         "{}",
         ran.stderr
     );
-    assert_eq!(project.tree("."), before, "`--check` writes nothing");
+    assert_eq!(
+        project.tree("."),
+        before,
+        "`--check` must not write anything"
+    );
 
     let ran = project.run(&["render", "--output-dir", "out"]).ok();
     assert!(
@@ -228,7 +233,7 @@ fn a_folder_is_checked_against_what_would_be_rendered() {
     assert_eq!(
         check().ok().stdout,
         "",
-        "what fabkube never rendered is nobody's business"
+        "files that fabkube did not render must be ignored"
     );
     project.write(
         "out/fabric/old.secret.yaml",
@@ -295,7 +300,7 @@ fn a_redacted_folder_is_checked_without_keys() {
         .wrong();
     assert!(
         ran.stdout.contains("\n-  tls.key: eA==") && ran.stdout.contains("\n+  tls.key: "),
-        "what is redacted may be shown"
+        "the diff must show redacted values"
     );
     for args in [&["check"][..], &["show"], &["show", "-o", "yaml"]] {
         project.run(args).ok();
@@ -303,7 +308,7 @@ fn a_redacted_folder_is_checked_without_keys() {
 }
 
 #[test]
-fn only_objects_that_are_asked_for_are_shown() {
+fn render_prints_only_selected_objects() {
     let project = Project::sample_with_stores();
     let shown = |args: &[&str]| -> Vec<String> {
         let stream = project
@@ -345,11 +350,11 @@ fn only_objects_that_are_asked_for_are_shown() {
 }
 
 #[test]
-fn a_lost_peer_pair_is_made_again_and_nothing_else() {
+fn only_the_missing_peer_key_pair_is_regenerated() {
     let project = Project::sample_with_stores();
     project.write("crypto-config/.gitignore", "# The user's own rules.\n");
     let before = project.tree(".");
-    // The lock file has the revision of the peer's pod.
+    // The lock file records the revision of the peer's pod.
     let lock = "fabkube.lock".to_owned();
     let tls = "crypto-config/peerOrganizations/org2.example.com/peers/peer1.org2.example.com/tls";
     project.remove(&format!("{tls}/server.crt"));
@@ -382,7 +387,7 @@ fn a_lost_peer_pair_is_made_again_and_nothing_else() {
 }
 
 #[test]
-fn a_lock_whose_keys_are_elsewhere_stops_until_a_new_network_is_wanted() {
+fn lock_file_without_its_keys_requires_new_network() {
     let project = Project::sample_with_stores();
     let old = project.read("fabkube.lock");
     project.remove("crypto-config");
@@ -399,7 +404,7 @@ fn a_lock_whose_keys_are_elsewhere_stops_until_a_new_network_is_wanted() {
             ran.stderr
         );
     }
-    assert_eq!(project.tree(".").len(), 5, "nothing was made");
+    assert_eq!(project.tree(".").len(), 5, "nothing must be generated");
     project.run(&["render", "--new-network"]).ok();
     let new = project.read("fabkube.lock");
     let fingerprints = |text: &str| {
@@ -415,7 +420,7 @@ fn a_lock_whose_keys_are_elsewhere_stops_until_a_new_network_is_wanted() {
 }
 
 #[test]
-fn keys_can_be_made_before_blocks() {
+fn keys_can_be_generated_before_blocks() {
     let project = Project::sample();
     let ran = project.run(&["crypto", "generate"]).ok();
     assert!(
@@ -442,7 +447,7 @@ fn keys_can_be_made_before_blocks() {
 }
 
 #[test]
-fn a_block_is_made_once_or_beside_or_as_written() {
+fn genesis_keeps_replaces_or_exports_a_block() {
     let project = Project::sample();
     let addresses = |file: &str| -> BTreeSet<String> {
         let block = std::fs::read(project.path().join(file)).unwrap();
@@ -475,7 +480,7 @@ fn a_block_is_made_once_or_beside_or_as_written() {
         addresses(&format!("channel-artifacts/{}", kept.display())),
         addresses("channel-artifacts/mychannel.block")
     );
-    // fabkube.lock knows the new one.
+    // fabkube.lock records the new block.
     project.run(&["render", "--frozen"]).ok();
 
     project
@@ -531,7 +536,7 @@ fn every_code_is_explained() {
 }
 
 #[test]
-fn show_prints_the_network_and_what_templates_can_use_and_no_secret() {
+fn show_prints_network_and_template_context_without_secrets() {
     let project = Project::sample();
     let before = project.tree(".");
     let tree = project.run(&["show"]).ok().stdout;
@@ -551,11 +556,11 @@ fn show_prints_the_network_and_what_templates_can_use_and_no_secret() {
         json["peer"]["org1-peer0"]["identity"]["tls"]["data"]["tls.key"],
         "<secret>"
     );
-    assert_eq!(project.tree("."), before, "`show` makes nothing");
+    assert_eq!(project.tree("."), before, "`show` must not write anything");
 }
 
 #[test]
-fn check_makes_nothing_and_tells_warnings() {
+fn check_reports_warnings_and_writes_nothing() {
     let project = Project::sample();
     let before = project.tree(".");
     assert!(
@@ -591,7 +596,7 @@ fn values_and_version_are_printed() {
 }
 
 #[test]
-fn ejected_templates_render_as_the_built_in_ones_until_they_are_changed() {
+fn ejected_templates_match_built_in_ones_until_edited() {
     let project = Project::sample_with_stores();
     let list = project.run(&["templates", "list"]).ok().stdout;
     assert!(

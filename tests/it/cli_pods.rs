@@ -1,10 +1,10 @@
-//! The CLI pod of an org: what it adds to the manifests, and that a network may grow without it.
+//! An org's CLI pod: the objects it adds, and that it keeps running when the network grows.
 
 use crate::support::Project;
 use crate::variants::{Objects, changes, expect, parsed};
 use serde_json::Value;
 
-/// The sample with values in place of its own.
+/// The sample with these values instead of its own.
 fn with(values: &str) -> Project {
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
@@ -23,7 +23,7 @@ fn render(project: &Project, more: &[&str]) -> Objects {
 const ON: &str = "orgs: {org1.example.com: {cli: {enabled: true}}}\n";
 
 #[test]
-fn a_cli_pod_is_added_and_nothing_else_changes() {
+fn enabling_a_cli_pod_changes_nothing_else() {
     let (before, after) = (
         render(&with(""), &["--frozen"]),
         render(&with(ON), &["--frozen"]),
@@ -41,7 +41,7 @@ fn a_cli_pod_is_added_and_nothing_else_changes() {
 }
 
 #[test]
-fn settings_resolve_from_all_pods_to_the_cli_of_an_org() {
+fn settings_cascade_from_defaults_to_an_orgs_cli() {
     let on = "cli: {enabled: true}\n";
     let of_clis = |values: &str| {
         let objects = render(&with(values), &["--frozen", "--secrets", "omit"]);
@@ -89,7 +89,7 @@ fn settings_resolve_from_all_pods_to_the_cli_of_an_org() {
 }
 
 #[test]
-fn a_network_that_grows_tells_its_cli_pods_by_a_file_and_restarts_none() {
+fn new_peers_update_the_config_map_without_restarting_cli_pods() {
     let project = with(ON);
     let before = render(&project, &["--secrets", "omit"]);
     project.replace("crypto-config.yaml", "Count: 2", "Count: 3");
@@ -111,7 +111,7 @@ fn a_network_that_grows_tells_its_cli_pods_by_a_file_and_restarts_none() {
 }
 
 #[test]
-fn orgs_of_one_name_in_two_namespaces_are_told_apart() {
+fn orgs_with_the_same_name_are_qualified_by_namespace() {
     let project = Project::sample();
     project.replace("crypto-config.yaml", "Name: Org2", "Name: Org1");
     project.remove("network.yaml");
@@ -142,7 +142,7 @@ fn orgs_of_one_name_in_two_namespaces_are_told_apart() {
 }
 
 #[test]
-fn the_image_is_that_of_tools_as_long_as_there_is_one() {
+fn image_is_fabric_tools_where_available() {
     let deployment = |version: &str| {
         let project = Project::sample();
         project.write("own.yaml", "cli: {enabled: true}\n");

@@ -1,5 +1,5 @@
-//! Rendered objects seen as a cluster sees them: Services find pods by labels and ports by name, pods find Secrets by reference,
-//! Roles say who may do what.
+//! A model of how a cluster interprets rendered objects: Services select pods by label and ports by
+//! name, pods reference Secrets, and Roles grant permissions.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use x509_parser::prelude::{GeneralName, Pem};
 
-/// All objects of a rendering.
+/// All rendered objects.
 pub struct Cluster {
     pub objects: Vec<Value>,
-    /// `k8s.example`, as values say.
+    /// The cluster domain from the values, such as `k8s.example`.
     pub domain: String,
-    /// What the cluster's DNS was told: by a host of the user's, the name of a Service.
+    /// The cluster's DNS rewrites, from a user's hostname to a Service name.
     pub hosts: BTreeMap<String, String>,
 }
 
@@ -37,7 +37,7 @@ impl Cluster {
         }
     }
 
-    /// What `fabkube render` prints, in a cluster that nothing else is known of.
+    /// Parses the output of `fabkube render`, with no cluster domain or DNS rewrites.
     pub fn read(stream: &str) -> Self {
         let objects = serde_yaml::Deserializer::from_str(stream)
             .map(|one| Value::deserialize(one).unwrap())
@@ -55,7 +55,7 @@ impl Cluster {
             .filter(move |object| object["kind"] == kind)
     }
 
-    /// What an object means when it names another: that of its own namespace.
+    /// Resolves a reference from `beside` to another object in the same namespace.
     pub fn find(&self, beside: &Value, kind: &str, name: &str) -> Option<&Value> {
         self.find_in(
             beside["metadata"]["namespace"].as_str().unwrap(),
@@ -72,18 +72,18 @@ impl Cluster {
             .find(|object| object["kind"] == kind && is_it(&object["metadata"]))
     }
 
-    /// Whatever has pods.
+    /// All StatefulSets, Deployments and Jobs.
     pub fn workloads(&self) -> impl Iterator<Item = &Value> {
         ["StatefulSet", "Deployment", "Job"]
             .into_iter()
             .flat_map(|kind| self.of_kind(kind))
     }
 
-    /// What has pods in an object's namespace, with all the labels that it selects.
+    /// The workloads in the namespace of `by` whose pods match the selector.
     pub fn selected(&self, by: &Value, selector: &Value) -> Vec<&Value> {
         assert!(
             !selector.as_object().unwrap().is_empty(),
-            "a selector of everything"
+            "an empty selector matches everything"
         );
         let fits = |set: &&Value| {
             selects(
@@ -95,10 +95,11 @@ impl Cluster {
         self.workloads().filter(beside).filter(fits).collect()
     }
 
-    /// Whoever answers at an address: the pods behind a Service of that DNS name, or of the one that DNS was told for the host.
+    /// The workloads behind the Service that an address resolves to, directly or through a DNS
+    /// rewrite.
     pub fn answering(&self, address: &str) -> Result<Vec<&Value>, String> {
         let (host, port) = address.rsplit_once(':').ok_or("no port")?;
-        let port: u64 = port.parse().map_err(|_| "no number")?;
+        let port: u64 = port.parse().map_err(|_| "invalid port")?;
         let plain = host.trim_end_matches('.').to_ascii_lowercase();
         let name = self.hosts.get(&plain).unwrap_or(&plain);
         let service = self
@@ -109,7 +110,7 @@ impl Cluster {
         let target = ports
             .iter()
             .find(|offered| offered["port"] == port)
-            .ok_or("the Service does not offer the port")?;
+            .ok_or("the Service does not expose the port")?;
         let sets = self.selected(service, &service["spec"]["selector"]);
         for set in &sets {
             if container_port(set, target["targetPort"].as_str().unwrap()).is_none() {
@@ -117,7 +118,7 @@ impl Cluster {
             }
             if !self.certificate_names(set).contains(host) {
                 return Err(format!(
-                    "the certificate of `{}` does not name it",
+                    "the certificate of `{}` is not valid for this host",
                     set["metadata"]["name"]
                 ));
             }
@@ -129,7 +130,8 @@ impl Cluster {
         }
     }
 
-    /// Whether Roles let the account of some pods have a request (rbac.authorization.k8s.io/v1).
+    /// Whether Roles allow a workload's service account to make a request
+    /// (rbac.authorization.k8s.io/v1).
     pub fn allows(&self, set: &Value, request: &Request) -> bool {
         let account = (
             &set["metadata"]["namespace"],
@@ -162,7 +164,8 @@ impl Cluster {
         })
     }
 
-    /// By what pods of every namespace find a Service; its bare name is known where all are in one.
+    /// The DNS names of a Service that resolve from every namespace. Includes the bare name if all
+    /// Services share one namespace.
     fn names(&self, service: &Value) -> Vec<String> {
         let text = |value: &Value| value.as_str().unwrap().to_owned();
         let (name, namespace) = (
@@ -217,17 +220,17 @@ impl Cluster {
     }
 }
 
-/// What somebody asks of Kubernetes' API, in the words of Roles.
+/// A Kubernetes API request, in RBAC terms.
 #[derive(Clone, Debug)]
 pub struct Request {
     pub verb: &'static str,
-    /// Of the resource; empty for those of `v1`.
+    /// The resource's API group; empty for the core group.
     pub group: String,
     pub resource: String,
     pub namespace: String,
 }
 
-/// Whether a Kubernetes LabelSelector finds what has these labels.
+/// Whether a Kubernetes LabelSelector matches these labels.
 pub fn selects(selector: &Value, labels: &Value) -> bool {
     let equal = |(key, value): (&String, &Value)| labels.get(key) == Some(value);
     let expression = |one: &Value| {
@@ -250,7 +253,8 @@ pub fn selects(selector: &Value, labels: &Value) -> bool {
             .all(expression)
 }
 
-/// The Services that a ServiceMonitor has Prometheus ask: those of its own namespace that it selects, and that have the port.
+/// The Services that a ServiceMonitor scrapes: those in its namespace that match its selector and
+/// have the port.
 pub fn services_of_monitor<'a>(cluster: &'a Cluster, monitor: &'a Value) -> Vec<&'a Value> {
     assert!(monitor["spec"].get("namespaceSelector").is_none());
     let [endpoint] = monitor["spec"]["endpoints"].as_array().unwrap().as_slice() else {
@@ -275,7 +279,7 @@ pub fn services_of_monitor<'a>(cluster: &'a Cluster, monitor: &'a Value) -> Vec<
         .collect()
 }
 
-/// The environment of a node's main container: plain values.
+/// The environment variables with literal values in a node's main container.
 pub fn environment(set: &Value) -> BTreeMap<&str, &str> {
     let variables = main_container(set)["env"].as_array().unwrap().iter();
     variables

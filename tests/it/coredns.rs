@@ -1,8 +1,8 @@
-//! `fabkube cluster coredns`: which hosts get a line.
+//! `fabkube cluster coredns`: which hosts get a rewrite rule.
 
 use crate::support::{Project, Ran};
 
-/// A project whose hosts the cluster has to be told of.
+/// A project whose hosts need DNS rewrites.
 fn project() -> Project {
     let project = Project::sample();
     project.write("own.yaml", "{addressing: domain}");
@@ -24,7 +24,7 @@ fn lines(project: &Project) -> String {
 }
 
 #[test]
-fn each_host_of_the_files_is_another_name_of_its_nodes_service() {
+fn each_host_is_rewritten_to_its_nodes_service() {
     assert_eq!(
         lines(&project()),
         "# fabkube: hosts of the network sample
@@ -41,7 +41,7 @@ rewrite name exact peer1.org2.example.com org2-peer1.fabric.svc.cluster.local
 }
 
 #[test]
-fn hosts_lead_to_the_namespace_of_their_org() {
+fn hosts_resolve_to_their_orgs_namespace() {
     let project = Project::copy_of(&crate::support::root().join("samples/namespaces"));
     let ran = project
         .run(&["cluster", "coredns", "--set", "addressing=domain"])
@@ -59,7 +59,7 @@ fn hosts_lead_to_the_namespace_of_their_org() {
 }
 
 #[test]
-fn with_service_names_nobody_needs_to_be_told() {
+fn service_addressing_needs_no_rules() {
     let ran = Project::sample().run(&["cluster", "coredns"]).ok();
     assert_eq!(
         (ran.stdout.as_str(), ran.stderr.contains("no rules needed")),
@@ -67,7 +67,7 @@ fn with_service_names_nobody_needs_to_be_told() {
     );
 }
 
-/// The sample, exposed in each way, and dialled from outside by hosts of others too.
+/// The sample with the given `expose` values.
 fn exposed(values: &str) -> Project {
     let project = project();
     project.write("own.yaml", values);
@@ -84,7 +84,7 @@ orgs:
 ";
 
 #[test]
-fn hosts_outside_lead_to_their_services_where_they_are_asked_for_and_each_is_of_one() {
+fn outside_option_adds_rules_for_unshared_exposed_hosts() {
     let project = exposed(EXPOSED);
     let without = coredns(&project, &[]).ok();
     let declared = "gateway.example.net, org1-peer0.example.net, org2-peer0.example.net, org2-peer1.example.net";
@@ -113,14 +113,14 @@ rewrite name exact org2-peer1.example.net org2-peer1.fabric.svc.cluster.local
         "{}",
         with.stderr
     );
-    // What the files call nodes by is led either way.
+    // Hostnames from the project files get rules in addition to the exposed ones.
     project.write("own.yaml", &format!("addressing: domain\n{EXPOSED}"));
     let both = coredns(&project, &["--outside"]).ok().stdout;
     assert_eq!(both.matches("rewrite name exact ").count(), 7 + 4, "{both}");
 }
 
 #[test]
-fn hosts_of_others_are_named_and_left_to_their_dns() {
+fn external_hosts_are_reported_but_not_rewritten() {
     let project = project();
     project.replace(
         "configtx.yaml",
@@ -135,7 +135,7 @@ fn hosts_of_others_are_named_and_left_to_their_dns() {
         ran.stderr
     );
     assert!(!ran.stdout.contains("partner"), "{}", ran.stdout);
-    // Pods have it in their hosts files.
+    // A host alias puts the host in the pods' hosts files.
     project.write(
         "own.yaml",
         "{addressing: domain, defaults: {hostAliases: [{ip: 203.0.113.7, hostnames: [peer9.partner.example.org]}]}}",

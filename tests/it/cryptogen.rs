@@ -1,5 +1,5 @@
-//! The same tree and the same certificates as Fabric's own cryptogen made of the same files. What it made is in fixtures, and,
-//! where it is present, in the folder of references beside the project.
+//! Checks that fabkube generates the same tree and certificates as Fabric's cryptogen for the same
+//! input. cryptogen's output comes from the fixtures and, if present, from `../shared/reference`.
 
 use crate::support::{Project, files, read, root};
 use std::collections::BTreeMap;
@@ -10,7 +10,8 @@ use x509_parser::pem::parse_x509_pem;
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 use x509_parser::x509::X509Name;
 
-/// Every folder with a crypto-config.yaml, the files that cryptogen made of it, and the facts of its certificates.
+/// Every folder with a crypto-config.yaml, a listing of cryptogen's output, and a dump of its
+/// certificates.
 fn cases() -> Vec<PathBuf> {
     let beside = root().join("../shared/reference");
     let folders = [root().join("tests/fixtures/cryptogen"), beside];
@@ -26,12 +27,12 @@ fn cases() -> Vec<PathBuf> {
         })
         .collect();
     cases.sort();
-    assert!(cases.len() >= 3, "the fixtures are there: {cases:?}");
+    assert!(cases.len() >= 3, "fixtures are missing: {cases:?}");
     cases
 }
 
-/// A project with cryptogen's file, and its configtx.yaml and network.yaml where it has them: keys are made whether or not what
-/// these ask for is built. And the keys that fabkube makes of it.
+/// A project with generated keys for the case's crypto-config.yaml. Includes configtx.yaml and
+/// network.yaml if present: key generation must work even if they use unsupported features.
 fn generated(case: &Path) -> Project {
     let project = Project::empty();
     for name in ["crypto-config.yaml", "configtx.yaml", "network.yaml"] {
@@ -44,7 +45,7 @@ fn generated(case: &Path) -> Project {
 }
 
 #[test]
-fn the_tree_is_cryptogens() {
+fn file_tree_matches_cryptogen() {
     for case in cases() {
         let project = generated(&case);
         project.remove("crypto-config/.gitignore");
@@ -68,14 +69,14 @@ fn the_tree_is_cryptogens() {
 }
 
 #[test]
-fn certificates_say_what_cryptogens_say() {
+fn certificates_match_cryptogen() {
     for case in cases() {
         let project = generated(&case);
         let ours = facts_of_tree(&project.path().join("crypto-config"));
         for (path, theirs) in facts_of_text(&read(&case.join("certs.txt"))) {
             let ours = ours
                 .get(&path)
-                .unwrap_or_else(|| panic!("{}: `{path}` was not made", case.display()));
+                .unwrap_or_else(|| panic!("{}: `{path}` was not generated", case.display()));
             assert_eq!(ours.said, theirs.said, "{}: `{path}`", case.display());
             assert!(
                 ours.names.starts_with(&theirs.names),
@@ -108,14 +109,14 @@ fn mode(path: &Path) -> u32 {
     path.metadata().unwrap().permissions().mode() & 0o777
 }
 
-/// What a certificate says: everything but its names, which ours has more of.
+/// A certificate's contents. The SANs are separate because fabkube adds more of them.
 #[derive(Default)]
 struct Facts {
     said: String,
     names: String,
 }
 
-/// The facts of every certificate in a text like openssl's.
+/// Parses the facts of every certificate from openssl-style text.
 fn facts_of_text(text: &str) -> BTreeMap<String, Facts> {
     let mut all: BTreeMap<String, Facts> = BTreeMap::new();
     let mut path = String::new();
@@ -127,7 +128,8 @@ fn facts_of_text(text: &str) -> BTreeMap<String, Facts> {
             all.entry(path.clone()).or_default().names =
                 lines.next().unwrap_or_default().trim().to_owned();
         } else {
-            // Several OUs are one multi-valued RDN to Go, and several RDNs here: Fabric looks at the set of them.
+            // Go encodes several OUs as one multi-valued RDN, fabkube as several RDNs. Fabric only
+            // compares the set.
             let line = line.trim().replace('+', ",");
             let both_uses = line.contains("TLS Web Client Authentication")
                 && line.contains("TLS Web Server Authentication");
@@ -201,7 +203,7 @@ fn facts_of_certificate(pem: &[u8]) -> Facts {
         .map(|p| p.as_oid().unwrap().to_string())
     {
         Some(oid) if oid == "1.2.840.10045.3.1.7" => "ASN1 OID: prime256v1\nPublic-Key: (256 bit)",
-        other => panic!("another key: {other:?}"),
+        other => panic!("unexpected key type: {other:?}"),
     };
     writeln!(facts.said, "{algorithm}").unwrap();
     for oid in [
@@ -216,13 +218,13 @@ fn facts_of_certificate(pem: &[u8]) -> Facts {
     assert_eq!(
         (seconds % 86_400, validity.not_before.timestamp() % 60),
         (0, 0),
-        "whole days, from a whole minute"
+        "validity must be whole days, starting on a whole minute"
     );
     writeln!(facts.said, "valid for {} days", seconds / 86_400).unwrap();
     facts
 }
 
-/// As RFC 2253 writes names: the last part first.
+/// Formats a name as in RFC 2253: last part first.
 fn name(name: &X509Name<'_>) -> String {
     let short = |oid: &str| match oid {
         "2.5.4.3" => "CN",
@@ -233,7 +235,7 @@ fn name(name: &X509Name<'_>) -> String {
         "2.5.4.10" => "O",
         "2.5.4.11" => "OU",
         "2.5.4.17" => "postalCode",
-        other => panic!("an attribute {other}"),
+        other => panic!("unexpected attribute {other}"),
     };
     let attributes: Vec<_> = name.iter().flat_map(|rdn| rdn.iter()).collect();
     let parts = attributes.iter().rev().map(|a| {
@@ -259,7 +261,7 @@ fn key_usage(extension: &ParsedExtension) -> Option<String> {
     assert_eq!(
         usage.flags.count_ones() as usize,
         uses.iter().filter(|(on, _)| *on).count(),
-        "no other use"
+        "unexpected key usage"
     );
     Some(
         uses.iter()
@@ -275,7 +277,8 @@ fn extended_key_usage(extension: &ParsedExtension) -> Option<String> {
         return None;
     };
     assert!(usage.client_auth && usage.server_auth && !usage.any && usage.other.is_empty());
-    // The order counts for nothing, and openssl prints it: CAs have the client's use first, others the server's.
+    // openssl prints the order, but it is irrelevant: CAs list client auth first, other
+    // certificates server auth.
     Some("client and server".to_owned())
 }
 

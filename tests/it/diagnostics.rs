@@ -1,5 +1,6 @@
-//! Wrong projects: each file in `tests/diagnostics/` is the sample with something wrong in it, and the report a user sees.
-//! What a file may say is in `tests/diagnostics/README.md`; `just bless` renews the reports.
+//! Invalid projects: each file in `tests/diagnostics/` describes a mistake in the sample and the
+//! report the user sees. `tests/diagnostics/README.md` documents the format; `just bless` updates
+//! the reports.
 
 use crate::support::{Project, blessing, files, read, root};
 use fabkube::diag::Code;
@@ -8,38 +9,41 @@ use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// Codes that no file can show, and why.
+/// Codes that no case file can trigger, with the reason.
 const ELSEWHERE: &[(Code, &str)] = &[
-    (Code::FK0282, "it comes with a transaction that is made"),
     (
-        Code::FK0363,
-        "it takes a certificate that ends soon, whenever that is",
+        Code::FK0282,
+        "only reported when a transaction is generated",
     ),
-    (Code::FK0808, "it takes a link to a folder"),
-    (Code::FK0915, "it takes two files of others"),
-    (Code::FK0604, "it takes a git repository"),
-    (Code::FK0603, "it takes another run that lasts two minutes"),
-    (Code::FK0708, "it takes another run at the same time"),
-    (Code::FK0764, "it takes a cluster"),
-    (Code::FK0436, "it takes a running network"),
-    (Code::FK0437, "it takes two projects"),
-    (Code::FK0917, "it takes two projects"),
-    (Code::FK0918, "it takes two projects"),
-    (Code::FK0919, "it takes a network with BFT"),
-    (Code::FK0920, "it takes a running network"),
-    (Code::FK0921, "it takes a running network"),
-    (Code::FK0922, "it takes a cluster"),
-    (Code::FK0923, "it takes a running network"),
-    (Code::FK0924, "it takes a running network"),
-    (Code::FK0925, "it takes a running network"),
-    (Code::FK0926, "it takes a running network"),
-    (Code::FK0927, "it takes a running network"),
-    (Code::FK0928, "it takes a cluster"),
-    (Code::FK0929, "it takes a cluster"),
+    (Code::FK0363, "needs a certificate that is about to expire"),
+    (Code::FK0808, "needs a symlink to a folder"),
+    (Code::FK0915, "needs two files from other parties"),
+    (Code::FK0604, "needs a git repository"),
+    (
+        Code::FK0603,
+        "needs a concurrent run that lasts two minutes",
+    ),
+    (Code::FK0708, "needs a concurrent run"),
+    (Code::FK0764, "needs a cluster"),
+    (Code::FK0436, "needs a running network"),
+    (Code::FK0437, "needs two projects"),
+    (Code::FK0917, "needs two projects"),
+    (Code::FK0918, "needs two projects"),
+    (Code::FK0919, "needs a BFT network"),
+    (Code::FK0920, "needs a running network"),
+    (Code::FK0921, "needs a running network"),
+    (Code::FK0922, "needs a cluster"),
+    (Code::FK0923, "needs a running network"),
+    (Code::FK0924, "needs a running network"),
+    (Code::FK0925, "needs a running network"),
+    (Code::FK0926, "needs a running network"),
+    (Code::FK0927, "needs a running network"),
+    (Code::FK0928, "needs a cluster"),
+    (Code::FK0929, "needs a cluster"),
 ];
 
 #[test]
-fn every_wrong_project_is_reported_as_its_file_says_and_nothing_is_written() {
+fn invalid_projects_get_the_expected_report_and_stay_unchanged() {
     let cases = cases();
     assert!(!cases.is_empty());
     let wrong: Vec<String> = cases
@@ -56,7 +60,7 @@ fn every_wrong_project_is_reported_as_its_file_says_and_nothing_is_written() {
 }
 
 #[test]
-fn a_remedy_that_is_followed_leads_on() {
+fn following_the_help_fixes_the_problem() {
     let wrong: Vec<String> = cases()
         .par_iter()
         .filter_map(|(path, text)| {
@@ -71,21 +75,21 @@ fn a_remedy_that_is_followed_leads_on() {
                 .iter()
                 .for_each(|(heading, body)| change(&project, heading, body));
             let ran = project.run(&case.args);
-            let leads_on = ran.code == 0 && !ran.stderr.contains(code);
-            (!leads_on).then(|| format!("{}:\n{}{}", path.display(), ran.stdout, ran.stderr))
+            let is_fixed = ran.code == 0 && !ran.stderr.contains(code);
+            (!is_fixed).then(|| format!("{}:\n{}{}", path.display(), ran.stdout, ran.stderr))
         })
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
 }
 
-/// Whether a word is a problem's code: `FK0101`.
+/// Whether a word is a diagnostic code, such as `FK0101`.
 fn is_code(word: &str) -> bool {
     let digits = word.strip_prefix("FK").unwrap_or_default();
     digits.len() == 4 && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 #[test]
-fn every_code_is_shown_by_a_wrong_project() {
+fn every_code_has_a_test_case() {
     let all: String = cases().into_iter().map(|(_, text)| text).collect();
     let shown = |code: Code| all.contains(&format!("[{code}]"));
     let listed = |code: Code| ELSEWHERE.iter().any(|(elsewhere, _)| *elsewhere == code);
@@ -96,7 +100,7 @@ fn every_code_is_shown_by_a_wrong_project() {
         .collect();
     assert!(
         missing.is_empty(),
-        "no file in tests/diagnostics shows {missing:?}"
+        "no case in tests/diagnostics covers {missing:?}"
     );
     let needless: Vec<Code> = ELSEWHERE
         .iter()
@@ -105,7 +109,7 @@ fn every_code_is_shown_by_a_wrong_project() {
         .collect();
     assert!(
         needless.is_empty(),
-        "shown by a file, so not to be listed: {needless:?}"
+        "covered by a case, so remove from `ELSEWHERE`: {needless:?}"
     );
 }
 
@@ -119,12 +123,12 @@ fn cases() -> Vec<(PathBuf, String)> {
         .collect()
 }
 
-/// A file, taken apart.
+/// A parsed case file.
 struct Case<'a> {
-    /// Everything before the report: what is renewed is only what follows.
+    /// Everything before the report. Blessing only rewrites what follows.
     input: &'a str,
     args: Vec<&'a str>,
-    /// Each with its heading, in order.
+    /// Heading and body of each section, in order.
     sections: Vec<(&'a str, &'a str)>,
 }
 
@@ -135,14 +139,14 @@ impl<'a> Case<'a> {
         let command = head
             .lines()
             .find_map(|line| line.strip_prefix("$ fabkube "))
-            .expect("a line `$ fabkube …`");
+            .expect("missing `$ fabkube …` line");
         let mut sections: Vec<(&str, &str)> = Vec::new();
         let mut rest = &input[head.len()..];
         while let Some((before, after)) = rest.split_once("-- ") {
             assert!(before.trim().is_empty(), "text between sections: {before}");
             let (heading, body) = after
                 .split_once(" --\n")
-                .expect("a heading ends with ` --`");
+                .expect("a heading must end with ` --`");
             let end = body
                 .match_indices("-- ")
                 .map(|(at, _)| at)
@@ -158,7 +162,7 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// The project that it describes.
+    /// Builds the project that the case describes.
     fn project(&self) -> Project {
         let with_stores = self
             .sections
@@ -178,7 +182,7 @@ impl<'a> Case<'a> {
         project
     }
 
-    /// What the help of the report says to do.
+    /// The sections that apply the fix suggested in the report.
     fn remedies(&self) -> Vec<(&'a str, &'a str)> {
         let of_remedy =
             |(heading, body): &(&'a str, &'a str)| Some((heading.strip_prefix(REMEDY)?, *body));
@@ -186,17 +190,19 @@ impl<'a> Case<'a> {
     }
 }
 
-/// What the heading of a section begins with that follows the help of the report.
+/// The heading prefix of sections that apply the suggested fix.
 const REMEDY: &str = "then ";
 
-/// Does to a project what a section says.
+/// Applies a section to a project.
 fn change(project: &Project, heading: &str, body: &str) {
     match heading.split_once(' ') {
         None => project.write(heading, body),
         Some(("patch", file)) => patch(project, file, body),
         Some(("remove", path)) => project.remove(path),
         Some(("copy", paths)) => {
-            let (from, to) = paths.split_once(" to ").expect("copy FROM to TO");
+            let (from, to) = paths
+                .split_once(" to ")
+                .expect("expected `copy FROM to TO`");
             let (from, to) = (project.path().join(from), project.path().join(to));
             std::fs::create_dir_all(to.parent().unwrap()).unwrap();
             std::fs::copy(from, to).unwrap();
@@ -209,13 +215,14 @@ fn change(project: &Project, heading: &str, body: &str) {
         Some(("cut", path)) => cut(
             project,
             path,
-            body.trim().parse().expect("a number of bytes"),
+            body.trim().parse().expect("expected a byte count"),
         ),
-        Some(_) => panic!("no such section: {heading}"),
+        Some(_) => panic!("unknown section: {heading}"),
     }
 }
 
-/// Replaces the lines with `-` by those with `+`; hunks end at empty lines, and lines with a space stay.
+/// Replaces `-` lines with `+` lines. Empty lines separate hunks; lines that start with a space are
+/// context.
 fn patch(project: &Project, file: &str, body: &str) {
     for hunk in body.split("\n\n").filter(|hunk| !hunk.trim().is_empty()) {
         let side = |other: char| -> String {
@@ -224,12 +231,15 @@ fn patch(project: &Project, file: &str, body: &str) {
         };
         let (old, new) = (side('+'), side('-'));
         let count = project.read(file).matches(&old).count();
-        assert_eq!(count, 1, "these lines are {count} times in {file}:\n{old}");
+        assert_eq!(
+            count, 1,
+            "these lines occur {count} times in {file}:\n{old}"
+        );
         project.replace(file, &old, &new);
     }
 }
 
-/// Leaves the first bytes of a file.
+/// Truncates a file to `length` bytes.
 fn cut(project: &Project, file: &str, length: usize) {
     let bytes = std::fs::read(project.path().join(file)).unwrap();
     std::fs::write(project.path().join(file), &bytes[..length]).unwrap();
@@ -243,7 +253,7 @@ fn run(path: &Path, text: &str) -> Result<(), String> {
     let name = path.file_name().unwrap().to_string_lossy();
     if ran.code != 0 && !ran.stdout.is_empty() {
         return Err(format!(
-            "{name}: exit {} and yet something on stdout:\n{}",
+            "{name}: exit {} with output on stdout:\n{}",
             ran.code, ran.stdout
         ));
     }
@@ -271,7 +281,7 @@ fn run(path: &Path, text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Every file with the time of its last change, which no program can set back.
+/// Every file with its ctime, which programs cannot reset.
 fn state(project: &Project) -> BTreeMap<PathBuf, (i64, i64)> {
     let mut found = BTreeMap::new();
     let mut pending = vec![project.path().to_path_buf()];

@@ -1,14 +1,14 @@
-//! Generated pages of docs/ say what the program says.
+//! The generated pages in docs/ match the program.
 
 use crate::support::{compare_with_file, root};
 
 #[test]
-fn the_page_of_commands_is_the_programs_help() {
+fn cli_reference_matches_help() {
     compare_with_file(&root().join("docs/cli.md"), &fabkube::cli::reference());
 }
 
 #[test]
-fn the_page_of_settings_is_the_embedded_file() {
+fn values_reference_matches_embedded_defaults() {
     compare_with_file(
         &root().join("docs/values.md"),
         &fabkube::cli::values_reference(),
@@ -16,7 +16,7 @@ fn the_page_of_settings_is_the_embedded_file() {
 }
 
 #[test]
-fn the_page_of_problems_has_every_code() {
+fn problems_reference_lists_every_code() {
     compare_with_file(
         &root().join("docs/problems.md"),
         &fabkube::cli::problems_reference(),

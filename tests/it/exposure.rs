@@ -1,4 +1,5 @@
-//! Ways in from outside: what each changes in manifests, certificates and blocks. That ports of machines never move is `node_ports`'s.
+//! How each expose type affects manifests, certificates and blocks. `node_ports` tests that node
+//! ports stay stable.
 
 use crate::block;
 use crate::schemas;
@@ -19,7 +20,7 @@ pub fn rendered(project: &Project) -> Objects {
     parsed(&project.run(&[&["render"], WITH_OWN].concat()).ok().stdout)
 }
 
-/// What these values change, but for what follows from keys; and every object that is new, once.
+/// The manifest changes these values cause, ignoring key checksums. New objects are listed by name.
 fn with(values: &str) -> (Project, String) {
     let project = project(values);
     let without_keys = |objects: &Objects| -> Objects {
@@ -47,7 +48,7 @@ fn with(values: &str) -> (Project, String) {
     (project, text)
 }
 
-/// An object of a project's rendering, without its labels, which are its node's.
+/// A rendered object without its labels, which are the same as its node's.
 pub fn object(project: &Project, name: &str) -> String {
     let objects = rendered(project);
     let (_, text) = objects
@@ -77,7 +78,7 @@ pub fn addresses(project: &Project) -> BTreeSet<String> {
 }
 
 #[test]
-fn node_ports_of_orderers_are_what_the_channel_says() {
+fn channel_config_uses_orderer_node_ports() {
     let (project, changed) = with(
         "{nodePorts: {range: 30100-30199}, orderer: {expose: {type: nodePort, host: node.example.net}}}",
     );
@@ -147,7 +148,7 @@ fn node_ports_of_orderers_are_what_the_channel_says() {
 }
 
 #[test]
-fn a_load_balancer_of_each_peer_is_what_other_orgs_are_told() {
+fn peers_advertise_their_load_balancers() {
     let (project, changed) = with(
         "
         peer:
@@ -213,7 +214,7 @@ fn a_load_balancer_of_each_peer_is_what_other_orgs_are_told() {
 }
 
 #[test]
-fn an_ingress_passes_tls_on_to_the_common_name_of_a_node_and_a_gateway_has_a_host_of_its_own() {
+fn ingress_passes_tls_through_to_node_and_gateway_hosts() {
     let (project, changed) = with(
         "
         gateway: {expose: {type: ingress, className: nginx, annotations: {nginx.ingress.kubernetes.io/ssl-passthrough: \"false\"}}}
@@ -282,7 +283,7 @@ fn an_ingress_passes_tls_on_to_the_common_name_of_a_node_and_a_gateway_has_a_hos
 }
 
 #[test]
-fn a_route_belongs_to_a_gateway_of_the_cluster() {
+fn tls_route_attaches_to_a_cluster_gateway() {
     let (project, changed) = with(
         "
         orgs:
@@ -327,7 +328,7 @@ fn a_route_belongs_to_a_gateway_of_the_cluster() {
 }
 
 #[test]
-fn what_is_exposed_later_asks_for_new_certificates_and_an_update_of_channels() {
+fn exposing_later_requires_new_certificates_and_a_channel_update() {
     let project = Project::sample_with_stores();
     project.write(
         "own.yaml",
@@ -368,7 +369,7 @@ fn what_is_exposed_later_asks_for_new_certificates_and_an_update_of_channels() {
 }
 
 #[test]
-fn a_host_outside_means_its_node_in_the_users_files() {
+fn exposed_host_in_configtx_resolves_to_its_node() {
     let project =
         project("{peer: {expose: {type: loadBalancer, domain: org1.example.com, port: 17051}}}");
     project.replace(
@@ -386,7 +387,7 @@ fn a_host_outside_means_its_node_in_the_users_files() {
 }
 
 #[test]
-fn clients_stay_with_one_peer_from_outside_as_from_within() {
+fn session_affinity_applies_to_internal_and_external_services() {
     for kind in ["nodePort", "loadBalancer"] {
         let values = format!(
             "{{gateway: {{expose: {{type: {kind}}}}}, orgs: {{org1.example.com: {{gateway: {{sessionAffinity: ClientIP, \
@@ -404,8 +405,8 @@ fn clients_stay_with_one_peer_from_outside_as_from_within() {
 }
 
 #[test]
-fn a_host_of_its_own_and_one_machine_for_all_are_no_names_of_others() {
-    // Each node has the machine's name by its SANS, and the gateway's.
+fn dedicated_and_shared_hosts_do_not_conflict() {
+    // The peers also list the shared host in their SANS, and the gateway uses it too.
     let project = project(
         "
         peer: {expose: {type: nodePort, host: node.example.net}}
@@ -427,9 +428,10 @@ fn a_host_of_its_own_and_one_machine_for_all_are_no_names_of_others() {
     );
 }
 
-/// One node alone has the machine's name by its SANS, and is dialled there itself: others may be, at ports of theirs.
+/// Only one node lists the host in its SANS and is exposed there. Other nodes can share the host on
+/// their own ports.
 #[test]
-fn a_machine_that_one_node_names_may_be_that_of_others() {
+fn host_in_one_nodes_sans_can_be_shared() {
     let project = project(
         "
         orderer: {expose: {type: nodePort, host: machine1.example.net}}

@@ -1,4 +1,4 @@
-//! Secrets whose contents are in a store outside of the cluster.
+//! Secrets whose contents are kept in an external store.
 
 use crate::support::Project;
 use serde::Deserialize;
@@ -28,7 +28,7 @@ fn of_kind(stream: &str, kind: &str) -> BTreeMap<String, Value> {
 }
 
 #[test]
-fn the_store_has_what_each_external_secret_asks_for() {
+fn store_has_an_entry_for_every_external_secret() {
     let project = Project::other_sample_with_stores("production");
     let secrets = of_kind(&rendered(&project, "only"), "Secret");
     let entries = rendered(&project, "store");
@@ -50,9 +50,10 @@ fn the_store_has_what_each_external_secret_asks_for() {
     }
 }
 
-/// The operator reads the store again when an annotation changes, and the pod restarts when its checksum does.
+/// External Secrets Operator rereads the store when an annotation changes, and the pod restarts
+/// when its checksum changes.
 #[test]
-fn new_contents_reach_the_secret_and_the_pod() {
+fn renewal_updates_the_external_secret_and_the_pod() {
     let project = Project::sample_with_stores();
     let before = rendered(&project, "external");
     project

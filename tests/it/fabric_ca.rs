@@ -1,4 +1,5 @@
-//! The Fabric CA of an org: what it adds to the manifests, where its keys and its password go, and how its certificate is kept.
+//! An org's Fabric CA: the objects it adds, where its keys and password are stored, and the
+//! lifecycle of its TLS certificate.
 
 use crate::support::Project;
 use crate::variants::{Objects, changes, parsed};
@@ -9,7 +10,7 @@ use std::collections::BTreeMap;
 
 const ON: &str = "orgs: {org1.example.com: {ca: {enabled: true}}}\n";
 
-/// The sample with values besides its own.
+/// The sample with these values in `own.yaml`.
 fn with(values: &str) -> Project {
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
@@ -33,7 +34,7 @@ fn objects(project: &Project, more: &[&str]) -> Vec<Value> {
 }
 
 #[test]
-fn a_fabric_ca_is_added_and_nothing_else_changes() {
+fn enabling_a_fabric_ca_changes_nothing_else() {
     let before = render(&with(""), &["--secrets", "omit"]);
     let project = with(ON);
     let shown = changes(&before, &render(&project, &["--secrets", "omit"]));
@@ -53,7 +54,7 @@ fn a_fabric_ca_is_added_and_nothing_else_changes() {
 }
 
 #[test]
-fn settings_resolve_from_all_pods_to_the_cas_of_an_org() {
+fn settings_cascade_from_global_to_an_orgs_ca() {
     let project = with("ca: {enabled: true}\norgs: {example.com: {ca: {enabled: false}}}\n");
     let before = render(&project, &["--secrets", "omit"]);
     assert!(
@@ -127,7 +128,7 @@ fn settings_resolve_from_all_pods_to_the_cas_of_an_org() {
 }
 
 #[test]
-fn the_image_is_of_the_line_that_goes_with_fabric() {
+fn image_tag_follows_the_fabric_version() {
     for (version, tag) in [
         ("1.4", "1.4.9"),
         ("2.2", "1.5.21"),
@@ -140,7 +141,7 @@ fn the_image_is_of_the_line_that_goes_with_fabric() {
 }
 
 #[test]
-fn what_it_is_told_besides_holds_and_rolls_its_pod() {
+fn config_overrides_apply_and_restart_the_pod() {
     let project = with(ON);
     let config = |project: &Project| {
         let all = objects(project, &[]);
@@ -177,7 +178,7 @@ fn what_it_is_told_besides_holds_and_rolls_its_pod() {
     assert_ne!(annotations, rolled);
 }
 
-/// The lines of a PEM file that say something.
+/// The base64 lines of a PEM file.
 fn lines(pem: &str) -> impl Iterator<Item = &str> {
     pem.lines().filter(|line| !line.starts_with("-----"))
 }
@@ -186,7 +187,7 @@ fn decoded(value: &Value) -> String {
     String::from_utf8(BASE64_STANDARD.decode(value.as_str().unwrap()).unwrap()).unwrap()
 }
 
-/// Every text of every object, out of its base64, by the object's kind, namespace and name.
+/// The text of every object and its decoded Secret values, each paired with `kind/namespace/name`.
 fn texts(objects: &[Value]) -> Vec<(String, String)> {
     let all = objects.iter().flat_map(|object| {
         let metadata = &object["metadata"];
@@ -210,7 +211,7 @@ fn texts(objects: &[Value]) -> Vec<(String, String)> {
 }
 
 #[test]
-fn the_keys_are_in_one_secret_of_the_orgs_own_namespace_and_the_password_in_two() {
+fn keys_and_password_appear_only_in_the_orgs_ca_secrets() {
     for (values, namespaces) in [
         ("", ["fabric"; 3]),
         ("namespaces: {mode: per-org}\n", ["orderer", "org1", "org2"]),
@@ -239,7 +240,7 @@ fn the_keys_are_in_one_secret_of_the_orgs_own_namespace_and_the_password_in_two(
             for ca in ["ca", "tlsca"] {
                 let key = project.read(&format!("crypto-config/{dir}/{ca}/priv_sk"));
                 for line in lines(&key).filter(|line| line.len() > 60) {
-                    // The first line of every key of a kind begins alike.
+                    // All keys of one type share a prefix, so skip it.
                     assert_eq!(
                         holders(&line[40..]),
                         [format!("Secret/{namespace}/{org}-ca")],
@@ -258,12 +259,12 @@ fn the_keys_are_in_one_secret_of_the_orgs_own_namespace_and_the_password_in_two(
             assert_eq!(holders(&password), expected);
             passwords.insert(password, org);
         }
-        assert_eq!(passwords.len(), 3, "every org has a password of its own");
+        assert_eq!(passwords.len(), 3, "every org must have its own password");
     }
 }
 
 #[test]
-fn a_review_without_keys_sees_the_same() {
+fn redacted_output_is_the_same_without_keys() {
     let project = with(ON);
     let redacted = render(&project, &["--secrets", "redact"]);
     let text: String = redacted.iter().map(|(_, text)| text.as_str()).collect();
@@ -294,7 +295,7 @@ fn a_review_without_keys_sees_the_same() {
 }
 
 #[test]
-fn the_password_is_the_keys_whatever_the_certificate() {
+fn password_survives_ca_certificate_renewal() {
     let project = with(ON);
     let password = |project: &Project| {
         let secret = objects(project, &[])
@@ -317,7 +318,7 @@ fn the_password_is_the_keys_whatever_the_certificate() {
 }
 
 #[test]
-fn its_certificate_is_made_once_renewed_and_left_alone_when_it_is_switched_off() {
+fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
     let project = with(ON);
     render(&project, &[]);
     const PAIR: &str =
@@ -345,7 +346,7 @@ fn its_certificate_is_made_once_renewed_and_left_alone_when_it_is_switched_off()
             .contains("fabric-ca.org1.example.com")
     );
 
-    // Elsewhere it is dialled by another name.
+    // In another namespace, the CA has a different DNS name.
     let moved = ["--set", "namespaces.name=elsewhere,addressing=domain"];
     let warned = project
         .run(

@@ -1,9 +1,9 @@
-//! What users have core.yaml and orderer.yaml say, each as what it changes.
+//! User overrides for core.yaml and orderer.yaml, and how they change the manifests.
 
 use crate::variants::{expect, with_values};
 
 #[test]
-fn own_settings_of_core_yaml_join_from_component_to_node_lists_of_maps_included() {
+fn core_yaml_overrides_merge_from_component_to_node() {
     expect(
         &with_values(
             "
@@ -66,7 +66,7 @@ fn own_settings_of_core_yaml_join_from_component_to_node_lists_of_maps_included(
 }
 
 #[test]
-fn own_settings_of_orderer_yaml_may_be_new_keys() {
+fn orderer_yaml_overrides_can_add_keys() {
     expect(
         &with_values(
             "orderer: {config: {General: {Cluster: {DialTimeout: 10s}, cluster: {sendbuffersize: 50}}, Consensus: {EvictionSuspicion: 20m}}}",
@@ -82,7 +82,7 @@ fn own_settings_of_orderer_yaml_may_be_new_keys() {
 }
 
 #[test]
-fn counterparts_follow_the_users_settings() {
+fn dependent_settings_follow_overrides() {
     let project = crate::support::Project::sample_with_stores();
     let own = "
 peer:

@@ -1,4 +1,4 @@
-//! Settings of the Services over peers, and hosts that pods know, as what they change in the manifests of the sample.
+//! How gateway Service settings and host aliases change the sample's manifests.
 
 use crate::support::Project;
 use crate::variants::{changes, expect, render, sample};
@@ -13,7 +13,7 @@ fn with_values(values: &str) -> String {
 }
 
 #[test]
-fn connections_from_one_address_go_to_one_peer_and_an_org_differs() {
+fn session_affinity_timeout_can_be_set_per_org() {
     expect(
         &with_values(
             "
@@ -37,7 +37,7 @@ fn connections_from_one_address_go_to_one_peer_and_an_org_differs() {
 }
 
 #[test]
-fn one_orgs_gateway_can_do_without() {
+fn session_affinity_can_be_disabled_per_org() {
     expect(
         &with_values(
             "
@@ -56,7 +56,7 @@ fn one_orgs_gateway_can_do_without() {
 }
 
 #[test]
-fn a_list_of_host_aliases_stands_in_place_of_the_one_above_it() {
+fn host_aliases_replace_inherited_ones() {
     expect(
         &with_values(
             "

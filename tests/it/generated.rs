@@ -1,9 +1,9 @@
-//! Networks made up from a seed: the text of their files, always right, never the usual.
-//! What must hold of them is `properties`'s.
+//! Generates the files of valid but unusual networks from a seed. `properties` checks the
+//! invariants that must hold for them.
 
 use std::fmt::Write as _;
 
-/// Numbers that look random and are the same for a seed.
+/// A seeded pseudorandom number generator.
 pub struct Dice(u64);
 
 impl Dice {
@@ -28,15 +28,15 @@ impl Dice {
     }
 }
 
-/// A made-up network.
+/// A generated network.
 pub struct Generated {
     pub crypto_config: String,
     pub configtx: String,
     pub network: Option<String>,
     pub values: String,
-    /// Addresses in it that are machines elsewhere.
+    /// Addresses of hosts outside the cluster.
     pub external: Vec<String>,
-    /// Secrets that the user brings into the cluster.
+    /// Secrets that the user provides.
     pub brought: Vec<&'static str>,
 }
 
@@ -51,7 +51,7 @@ struct Org {
 struct Node {
     hostname: String,
     common_name: String,
-    /// How configtx.yaml may call it.
+    /// The names that configtx.yaml can use for the node.
     names: Vec<String>,
 }
 
@@ -61,7 +61,7 @@ const PORTS: &[u16] = &[
     7050, 7051, 7052, 7053, 7054, 8051, 9443, 9444, 443, 1, 65535,
 ];
 
-/// The network of a seed.
+/// Generates the network for a seed.
 pub fn network(seed: u64) -> Generated {
     let dice = &mut Dice::new(seed);
     let mut orgs: Vec<Org> = Vec::new();
@@ -167,7 +167,7 @@ fn values(orgs: &[Org], dice: &mut Dice) -> String {
     if dice.one_in(2) {
         text.push_str("namespaces: {name: some-namespace}\nclusterDomain: k8s.example\n");
     } else if dice.one_in(2) {
-        // Some orgs together, the others each in a namespace of their own name.
+        // Some orgs share a namespace; the others each get one named after them.
         let mut entries = Vec::new();
         for org in orgs {
             let key = if dice.one_in(2) {
@@ -201,7 +201,7 @@ fn values(orgs: &[Org], dice: &mut Dice) -> String {
                 node.hostname, node.hostname
             )
         };
-        // A CouchDB of the user's for each peer.
+        // An external CouchDB for each peer.
         let external = database == "external" && !org.ordering;
         let nodes: Vec<String> = org.nodes.iter().filter(|_| external).map(own).collect();
         let _ = writeln!(
@@ -215,11 +215,11 @@ fn values(orgs: &[Org], dice: &mut Dice) -> String {
     for feature in ["ca", "cli", "connectionProfile", "networkPolicies"] {
         let _ = writeln!(text, "{feature}: {{enabled: {}}}", dice.one_in(2));
     }
-    text.push_str(&watching(dice));
+    text.push_str(&monitoring(dice));
     text
 }
 
-/// What stands under `defaults`, `peer`, `orderer` and `gateway`.
+/// The values for `defaults`, `peer`, `orderer` and `gateway`.
 fn nodes(database: &str, dice: &mut Dice) -> String {
     let mut text = String::new();
     if database == "external" {
@@ -280,8 +280,8 @@ fn nodes(database: &str, dice: &mut Dice) -> String {
     text
 }
 
-/// Metrics, who is told them, and what is made of them.
-fn watching(dice: &mut Dice) -> String {
+/// The values for monitoring and the operations endpoint.
+fn monitoring(dice: &mut Dice) -> String {
     let mut text = String::from("monitoring:\n");
     for feature in ["serviceMonitor", "prometheusRule", "dashboard"] {
         let _ = writeln!(text, "  {feature}: {{enabled: {}}}", dice.one_in(2));
@@ -312,7 +312,7 @@ fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
         }
     };
     let capabilities = "{V2_0: true}";
-    // A network that was tried on one machine first: a port each.
+    // A network first run on a single machine, with one port per node.
     let loopback = dice.one_in(3);
     let mut text = String::from("Profiles:\n  The_Profile:\n    Policies:\n");
     policies(&mut text, "    ", "");
@@ -330,7 +330,7 @@ fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
         for (j, node) in org.nodes.iter().enumerate() {
             let host = match dice.below(4) {
                 _ if loopback => "127.0.0.1".to_owned(),
-                // A host that only the certificate's path says anything of.
+                // A host that can only be matched to its node by the certificate path.
                 0 => format!("raft-{i}-{j}.dns.example"),
                 _ => node.names[dice.below(node.names.len())].clone(),
             };

@@ -3,7 +3,7 @@
 use crate::support::{Project, root};
 
 #[test]
-fn a_picture_has_every_org_node_channel_and_address() {
+fn graph_shows_orgs_nodes_channels_and_addresses() {
     let project = Project::copy_of(&root().join("samples/founders/harbor"));
     for format in ["svg", "mermaid"] {
         let picture = project.run(&["graph", "-o", format]).ok().stdout;

@@ -1,9 +1,10 @@
-//! Networks that grow: what is there stays as it is, and what is new comes beside it.
+//! Growing a network adds objects and leaves existing ones unchanged.
 
 use crate::support::Project;
 use crate::variants::{changes, expect, parsed, render};
 
-/// The sample that runs, and what `render` says after its files have changed: which objects come, and which lines of others change.
+/// Applies `change` to the deployed sample and returns the added objects and changed lines in the
+/// output of `render`.
 fn grown(change: impl Fn(&Project)) -> String {
     let project = Project::sample_with_stores();
     let before = (
@@ -26,7 +27,7 @@ fn grown(change: impl Fn(&Project)) -> String {
 }
 
 #[test]
-fn another_peer_comes_beside_the_others() {
+fn adding_a_peer_changes_no_existing_object() {
     let change = |project: &Project| {
         project.replace(
             "crypto-config.yaml",
@@ -41,9 +42,9 @@ fn another_peer_comes_beside_the_others() {
         ");
 }
 
-/// Every peer is told with which one gossip begins.
+/// Every peer's configuration names a gossip bootstrap peer.
 #[test]
-fn a_peer_that_is_listed_before_the_others_leaves_the_first_peer_the_first() {
+fn prepending_a_peer_keeps_the_bootstrap_peer() {
     let change = |project: &Project| {
         project.replace(
             "crypto-config.yaml",
@@ -58,9 +59,9 @@ fn a_peer_that_is_listed_before_the_others_leaves_the_first_peer_the_first() {
         ");
 }
 
-/// A loopback anchor peer means the first peer, and channels are not to be told of another.
+/// A loopback anchor peer refers to the first peer. Adding a peer must not cause a channel update.
 #[test]
-fn anchor_peers_stay_when_others_come() {
+fn adding_a_peer_keeps_anchor_peers() {
     let project = Project::sample_with_stores();
     project.run(&["render"]).ok();
     project.replace(
@@ -82,7 +83,7 @@ fn anchor_peers_stay_when_others_come() {
 }
 
 #[test]
-fn another_orderer_comes_beside_the_others() {
+fn adding_an_orderer_changes_no_existing_object() {
     let change = |project: &Project| {
         project.replace(
             "crypto-config.yaml",
@@ -100,7 +101,7 @@ fn another_orderer_comes_beside_the_others() {
 }
 
 #[test]
-fn another_organization_comes_beside_the_others() {
+fn adding_an_org_changes_no_existing_object() {
     let change = |project: &Project| {
         let org = "  - Name: Org3\n    Domain: org3.example.com\n    EnableNodeOUs: true\n    Template: {Count: 1}\n";
         project.write(
@@ -118,7 +119,7 @@ fn another_organization_comes_beside_the_others() {
 }
 
 #[test]
-fn another_channel_and_another_chaincode_change_no_node() {
+fn adding_a_channel_and_a_chaincode_restarts_no_node() {
     let change = |project: &Project| {
         let more = "    - name: second\n      profile: TwoOrgs\n  chaincodes:\n    - {name: basic, image: 'a/b:1', channels: [{name: mychannel}]}\n";
         project.write("network.yaml", &(project.read("network.yaml") + more));
@@ -142,7 +143,7 @@ fn removed_nodes_are_reported_once() {
     };
     let before = rendered().0;
     let keys = project.tree("crypto-config");
-    // A peer of an org, and all of another.
+    // Remove one peer of Org1 and all of Org2.
     let orgs = project.read("crypto-config.yaml");
     let (others, _) = orgs.split_once("  - Name: Org2").unwrap();
     project.write(
@@ -151,7 +152,7 @@ fn removed_nodes_are_reported_once() {
     );
     project.replace("network.yaml", "[Org1, Org2]", "[Org1]");
 
-    // A check writes nothing, so the note comes again.
+    // `check` writes nothing, so `render` repeats the note.
     let checked = project.run(&["check"]).ok().stderr;
     let (after, said) = rendered();
     for said in [checked, said] {
@@ -171,7 +172,7 @@ fn removed_nodes_are_reported_once() {
     assert!(!said.contains("kubectl cannot"), "{said}");
     assert_eq!((again, project.tree("crypto-config")), (after, keys));
 
-    // Another node again is one that is new.
+    // A node that is added back counts as new.
     project.replace(
         "crypto-config.yaml",
         "Count: 1\n    Users",
@@ -186,7 +187,7 @@ fn removed_nodes_are_reported_once() {
     );
 }
 
-/// Another namespace is another deployment of the same files.
+/// A different namespace is a separate deployment of the same files.
 #[test]
 fn a_deployment_in_another_namespace_removes_nothing() {
     let project = Project::sample();
@@ -213,9 +214,9 @@ fn removed_orderers_are_left_to_apply() {
     );
 }
 
-/// The old nodes and their volumes are the user's to delete.
+/// The user has to delete the old nodes and their volumes.
 #[test]
-fn a_new_name_is_warned_of() {
+fn renaming_an_org_causes_a_warning() {
     let project = Project::sample_with_stores();
     project.replace("crypto-config.yaml", "Name: Org2", "Name: Second");
     project.replace("network.yaml", "Org2", "Second");
@@ -228,9 +229,9 @@ fn a_new_name_is_warned_of() {
     );
 }
 
-/// Kubernetes refuses them, so that is said before it does, once.
+/// Kubernetes rejects such changes, so fabkube warns in advance, once.
 #[test]
-fn other_volumes_of_nodes_that_run_are_told() {
+fn volume_changes_of_deployed_nodes_are_reported() {
     let project = Project::sample_with_stores();
     project.write(
         "values.yaml",

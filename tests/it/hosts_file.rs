@@ -1,11 +1,11 @@
-//! The script that keeps the hosts files of pods.
+//! The script that maintains the pods' hosts files.
 
 use crate::support::Project;
 use serde::Deserialize;
 use std::process::Command;
 
 #[test]
-fn a_hosts_file_has_an_address_for_each_host_and_keeps_it_while_dns_is_down() {
+fn hosts_file_lists_every_host_and_survives_a_dns_outage() {
     let project = Project::sample_with_stores();
     let only = ["--set", "addressing=domain", "-s", "ConfigMap/sample-hosts"];
     let stream = project.run(&[&["render", "--frozen"], &only[..]].concat());

@@ -1,4 +1,4 @@
-//! The images of a network in one list, for whoever mirrors them.
+//! `fabkube images`: lists a network's images, for mirroring.
 
 use crate::support::Project;
 
@@ -6,12 +6,16 @@ fn images(project: &Project, values: &str) -> Vec<String> {
     project.write("own.yaml", values);
     let before = project.tree(".");
     let listed = project.run(&["images", "-f", "own.yaml"]).ok().stdout;
-    assert_eq!(project.tree("."), before, "nothing is made for it");
+    assert_eq!(
+        project.tree("."),
+        before,
+        "`images` must not write anything"
+    );
     listed.lines().map(str::to_owned).collect()
 }
 
 #[test]
-fn each_image_is_there_once_and_sorted() {
+fn images_are_unique_and_sorted() {
     let own = "peer: {extraContainers: [{name: a, image: 'logger:1'}], extraInitContainers: [{name: b, image: 'busybox:1'}]}\n";
     let all = [
         "busybox:1",
@@ -27,7 +31,7 @@ fn each_image_is_there_once_and_sorted() {
 }
 
 #[test]
-fn what_only_some_networks_have_and_flows_are_among_them() {
+fn list_includes_optional_components_and_flows() {
     let own = "ca: {enabled: true}\ncli: {enabled: true}\nflow: {image: {registry: tools.corp, repository: curl, tag: v1}}\n";
     let listed = images(&Project::sample_with_stores(), own);
     for image in [
@@ -43,7 +47,7 @@ fn what_only_some_networks_have_and_flows_are_among_them() {
 }
 
 #[test]
-fn they_come_from_the_mirror_as_pods_ask_for_them() {
+fn list_uses_the_configured_registry_and_digests() {
     let digest = format!("sha256:{}", "0a".repeat(32));
     let own = format!(
         "image: {{registry: 'registry.corp:5000/mirror/'}}\norderer: {{image: {{digest: '{digest}'}}}}\n"

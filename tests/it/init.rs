@@ -1,9 +1,9 @@
-//! `fabkube init`: what it writes is a network that works.
+//! `fabkube init` creates a working project.
 
 use crate::support::Project;
 
 #[test]
-fn a_new_network_has_no_problem_and_renders() {
+fn new_project_passes_check_and_is_not_overwritten() {
     for args in [
         &[][..],
         &["--org", "Acme", "--peers", "1", "--orderers", "1"],
@@ -31,7 +31,7 @@ fn a_new_network_has_no_problem_and_renders() {
 }
 
 #[test]
-fn names_that_cannot_be_are_refused_and_nothing_is_written() {
+fn invalid_names_are_rejected_before_writing() {
     let folder = Project::empty();
     for args in [
         &["--org", "A b"][..],
@@ -51,7 +51,7 @@ fn names_that_cannot_be_are_refused_and_nothing_is_written() {
 }
 
 #[test]
-fn an_empty_folder_leads_to_it() {
+fn render_in_an_empty_folder_suggests_init() {
     let said = Project::empty().run(&["render"]).wrong().stderr;
     assert!(said.contains("`fabkube init`"), "{said}");
 }

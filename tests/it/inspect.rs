@@ -1,5 +1,5 @@
-//! Files of channels as JSON, as Fabric's own configtxlator and configtxgen print them: of fixtures, and, where it is present, of the
-//! folder that `FABKUBE_REFERENCE` names.
+//! Compares the JSON for channel artifacts with the output of Fabric's configtxlator and
+//! configtxgen, using the fixtures and, optionally, the folder in `FABKUBE_REFERENCE`.
 
 use crate::support::{Project, compare_with_file, copy_tree, files, path_from, read, root};
 use serde_json::Value;
@@ -17,7 +17,7 @@ fn inspected(file: &Path, options: &[&str]) -> String {
 }
 
 #[test]
-fn every_file_is_printed_byte_for_byte_as_configtxlator_does() {
+fn inspect_matches_configtxlator_byte_for_byte() {
     let dir = root().join(FIXTURES);
     let mut compared = 0;
     for name in files(&dir).into_keys() {
@@ -40,7 +40,7 @@ fn every_file_is_printed_byte_for_byte_as_configtxlator_does() {
 
 #[test]
 #[ignore = "needs FABKUBE_REFERENCE"]
-fn references_say_the_same() {
+fn inspect_matches_reference_files() {
     let reference = path_from("FABKUBE_REFERENCE");
     let mut compared = 0;
     for name in files(&reference).into_keys() {
@@ -62,11 +62,11 @@ fn references_say_the_same() {
         assert!(printed == expected, "{} differs", name.display());
         compared += 1;
     }
-    assert!(compared > 0, "the references have blocks");
+    assert!(compared > 0, "no blocks found in the reference folder");
 }
 
 #[test]
-fn an_organization_is_printed_byte_for_byte_as_configtxgen_does() {
+fn org_matches_configtxgen_byte_for_byte() {
     let fixture = root().join("tests/fixtures/raft-two-orgs");
     let project = Project::copy_of(&fixture);
     for (name, version) in [
@@ -94,9 +94,9 @@ fn an_organization_is_printed_byte_for_byte_as_configtxgen_does() {
 }
 
 #[test]
-fn an_organization_goes_by_any_of_its_names_and_is_found_in_no_profile() {
+fn org_is_found_by_any_name_even_outside_profiles() {
     let project = Project::copy_of(&root().join("tests/fixtures/raft-two-orgs"));
-    // Its keys are cryptogen's, which would keep the hosts of the files.
+    // The keys come from cryptogen, so by default the hosts in the files would be kept.
     project.write("values.yaml", "addressing: service\n");
     let printed = |args: &[&str]| {
         project
@@ -104,13 +104,13 @@ fn an_organization_goes_by_any_of_its_names_and_is_found_in_no_profile() {
             .ok()
             .stdout
     };
-    // Of the ordering org, these are the ID, and the name and domain in crypto-config.yaml.
+    // The orderer org's MSP ID, and its name and domain in crypto-config.yaml.
     let by_name = printed(&["OrdererOrg"]);
     for name in ["OrdererMSP", "Orderer", "example.com"] {
         assert!(printed(&[name]) == by_name, "{name}");
     }
     assert!(printed(&["OrdererOrg", "--profile", "TwoOrgsApplicationGenesis"]) == by_name);
-    // Endpoints as `render` deploys them, unless they are to stay.
+    // Endpoints match what `render` deploys, unless `--as-written` is set.
     assert!(
         by_name.contains(".svc.cluster.local:7050\"")
             && !by_name.contains("orderer0.example.com:7050"),
@@ -118,7 +118,7 @@ fn an_organization_goes_by_any_of_its_names_and_is_found_in_no_profile() {
     );
     assert!(printed(&["OrdererOrg", "--as-written"]).contains("\"orderer0.example.com:7050\""));
 
-    // One that no profile has, and whose MSP is another company's.
+    // An org that is in no profile and whose MSP belongs to another company.
     let msp = "crypto-config/peerOrganizations/org2.example.com/msp";
     copy_tree(&project.path().join(msp), &project.path().join("elsewhere"));
     let third = "  - Name: Third\n    ID: ThirdMSP\n    MSPDir: elsewhere\n    Policies: *OrdererOrgPolicies\n";
@@ -147,7 +147,7 @@ fn a_foreign_organization_is_an_empty_group() {
 }
 
 #[test]
-fn summaries_are_as_their_goldens() {
+fn summaries_match_golden_files() {
     for file in [
         "config.block",
         "trade.block",

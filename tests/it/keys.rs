@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 #[test]
-fn list_prints_every_certificate_that_the_files_name() {
+fn list_prints_every_expected_certificate() {
     let project = Project::sample_with_stores();
     let ran = project.run(&["crypto", "list"]).ok();
     let lines: Vec<&str> = ran.stdout.lines().collect();
@@ -13,7 +13,8 @@ fn list_prints_every_certificate_that_the_files_name() {
         lines[0].starts_with("ORG ") && ran.stderr.is_empty(),
         "{ran:?}"
     );
-    // Of each of three orgs two CAs; three orderers and four peers, one user and three administrators, two certificates each.
+    // The header, two CAs for each of three orgs, and two certificates for each of three orderers,
+    // four peers, two users and three admins.
     assert_eq!(
         lines.len(),
         1 + 3 * 2 + (3 + 4 + 2 + 3) * 2,
@@ -45,7 +46,7 @@ fn list_prints_every_certificate_that_the_files_name() {
 }
 
 #[test]
-fn list_needs_no_private_key_and_says_what_is_not_there() {
+fn list_needs_no_private_keys_and_reports_missing_certificates() {
     let project = Project::sample_with_stores();
     remove_keys(&project, "crypto-config");
     project.remove("crypto-config/peerOrganizations/org2.example.com/users");
@@ -86,7 +87,7 @@ fn list_needs_no_private_key_and_says_what_is_not_there() {
 }
 
 #[test]
-fn list_ends_with_1_where_something_expires() {
+fn list_exits_with_1_if_certificates_are_expiring() {
     let project = Project::sample_with_stores();
     let none = project.run(&["crypto", "list", "--expiring", "30d"]).ok();
     assert_eq!(none.stdout.lines().count(), 1);
@@ -106,7 +107,7 @@ fn list_ends_with_1_where_something_expires() {
 }
 
 #[test]
-fn list_prints_what_it_can_read() {
+fn list_continues_after_an_unreadable_certificate() {
     let project = Project::sample_with_stores();
     let path = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.crt";
     project.write(path, "garbage");
@@ -151,7 +152,7 @@ fn remove_keys(project: &Project, below: &str) {
 }
 
 #[test]
-fn verify_says_of_every_certificate_whether_it_is_right() {
+fn verify_prints_a_verdict_for_every_certificate() {
     let project = Project::sample_with_stores();
     let ran = project.run(&["crypto", "verify"]).ok();
     assert!(
@@ -168,7 +169,7 @@ fn verify_says_of_every_certificate_whether_it_is_right() {
 }
 
 #[test]
-fn verify_puts_a_problem_beside_what_it_is_about() {
+fn verify_shows_each_problem_in_the_affected_row() {
     let project = Project::sample_with_stores();
     let org = "crypto-config/peerOrganizations/org1.example.com";
     project.write(&format!("{PEER}/tls/ca.crt"), "garbage");
@@ -230,11 +231,14 @@ fn verify_puts_a_problem_beside_what_it_is_about() {
         )
     );
     assert_eq!(json["problems"][0]["code"], "FK0342");
-    assert!(project.tree(".") == before, "verifying changed something");
+    assert!(
+        project.tree(".") == before,
+        "`crypto verify` changed the project"
+    );
 }
 
 #[test]
-fn verify_calls_missing_what_a_run_makes_and_wrong_what_it_cannot() {
+fn verify_fails_on_missing_files_only_if_they_cannot_be_generated() {
     let project = Project::sample_with_stores();
     let org = "crypto-config/peerOrganizations/org1.example.com";
     let peer = format!("{org}/peers/peer1.org1.example.com");
@@ -265,7 +269,7 @@ fn verify_calls_missing_what_a_run_makes_and_wrong_what_it_cannot() {
 }
 
 #[test]
-fn verify_asks_for_private_keys_only_where_an_org_has_some() {
+fn verify_requires_private_keys_only_if_the_org_has_some() {
     let project = Project::sample_with_stores();
     remove_keys(&project, "crypto-config/peerOrganizations/org1.example.com");
     let ran = project.run(&["crypto", "verify"]).ok();
@@ -282,7 +286,7 @@ fn verify_asks_for_private_keys_only_where_an_org_has_some() {
 }
 
 #[test]
-fn check_knows_which_keys_render_would_miss() {
+fn check_reports_missing_keys_that_render_needs() {
     let project = Project::sample_with_stores();
     let own = project.read("values.yaml") + "\nca: {enabled: true}\n";
     project.write("values.yaml", &own);
@@ -297,13 +301,13 @@ fn check_knows_which_keys_render_would_miss() {
             "{code}: {render}\n{check}"
         );
     }
-    // A copy for reviews has none at all.
+    // A checkout for review has no private keys at all.
     remove_keys(&project, "crypto-config");
     project.run(&["check"]).ok();
 }
 
 #[test]
-fn renew_issues_again_on_the_same_keys_and_keeps_the_old() {
+fn renew_reuses_keys_and_keeps_old_certificates() {
     let project = Project::sample_with_stores();
     let (lock, old) = (
         project.read("fabkube.lock"),
@@ -346,7 +350,7 @@ fn renew_issues_again_on_the_same_keys_and_keeps_the_old() {
 }
 
 #[test]
-fn a_folder_with_nothing_of_the_network_is_not_right() {
+fn verify_rejects_a_folder_without_the_networks_certificates() {
     let project = Project::sample();
     let ran = project
         .run(&["crypto", "verify", "--crypto-dir", "nowhere"])
@@ -373,7 +377,7 @@ fn a_folder_with_nothing_of_the_network_is_not_right() {
 }
 
 #[test]
-fn a_renewed_certificate_leaves_the_others_of_its_file() {
+fn renew_keeps_other_certificates_in_the_same_file() {
     let project = Project::sample_with_stores();
     let org = "crypto-config/peerOrganizations/org1.example.com";
     let path = format!("{PEER}/tls/server.crt");
@@ -388,7 +392,7 @@ fn a_renewed_certificate_leaves_the_others_of_its_file() {
 }
 
 #[test]
-fn names_go_only_where_that_is_asked_for_and_each_is_told() {
+fn renew_drops_names_only_on_request_and_reports_them() {
     let project = Project::sample_with_stores();
     let renew = |more: &[&str]| {
         let args = ["crypto", "renew", "--node", "org1-peer0"];
@@ -414,7 +418,7 @@ fn names_go_only_where_that_is_asked_for_and_each_is_told() {
 }
 
 #[test]
-fn a_renewed_ca_is_the_same_to_lock_and_blocks_and_what_it_issues_lasts_longer() {
+fn renewing_a_ca_extends_validity_and_keeps_lock_and_blocks_valid() {
     let project = Project::sample_with_stores();
     let (lock, before) = (project.read("fabkube.lock"), not_after(&project));
     let cas = [
@@ -459,7 +463,7 @@ fn a_renewed_ca_is_the_same_to_lock_and_blocks_and_what_it_issues_lasts_longer()
     project.run(&["crypto", "verify"]).ok();
 }
 
-/// When every certificate ends, by its path.
+/// The expiry time of each certificate, by path.
 fn not_after(project: &Project) -> BTreeMap<String, String> {
     let list: Vec<Value> =
         serde_json::from_str(&project.run(&["crypto", "list", "-o", "json"]).ok().stdout).unwrap();
@@ -469,10 +473,10 @@ fn not_after(project: &Project) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// Whoever may write everything cannot see this.
+/// Skipped for users who bypass file permissions, such as root.
 #[cfg(unix)]
 #[test]
-fn a_renewal_that_the_disk_stops_says_what_is_left() {
+fn renew_lists_remaining_certificates_after_a_write_error() {
     use std::os::unix::fs::PermissionsExt;
     let project = Project::sample_with_stores();
     let tls = project.path().join(PEER).join("tls");
@@ -480,7 +484,7 @@ fn a_renewal_that_the_disk_stops_says_what_is_left() {
         |mode: u32| std::fs::set_permissions(&tls, std::fs::Permissions::from_mode(mode)).unwrap();
     set(0o500);
     if std::fs::write(tls.join("try"), "").is_ok() {
-        eprintln!("skipped: this user may write everything");
+        eprintln!("skipped: this user bypasses write permissions");
         return;
     }
     let renew = || project.run(&["crypto", "renew", "--missing-sans", "-n", "other"]);
@@ -505,22 +509,23 @@ fn a_renewal_that_the_disk_stops_says_what_is_left() {
     project.run(&["crypto", "verify", "-n", "other"]).ok();
 }
 
-/// Whoever may read everything cannot see this.
+/// Skipped for users who bypass file permissions, such as root.
 #[cfg(unix)]
 #[test]
-fn keys_of_somebody_else_are_only_asked_for_where_they_are_needed() {
+fn unreadable_keys_are_an_error_only_when_needed() {
     use std::os::unix::fs::PermissionsExt;
     let project = Project::sample_with_stores();
     let key = project.path().join("crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.key");
     std::fs::set_permissions(&key, std::fs::Permissions::from_mode(0o000)).unwrap();
     if std::fs::read(&key).is_ok() {
-        eprintln!("skipped: this user may read everything");
+        eprintln!("skipped: this user bypasses read permissions");
         return;
     }
     project.run(&["render", "--secrets", "redact"]).ok();
     let ran = project.run(&["render"]).wrong();
     assert!(ran.stderr.contains("error[FK0307]"), "{}", ran.stderr);
-    // What would stop `render`, `check` knows; where no key of the org can be read, this is somebody who reviews.
+    // `check` reports what would stop `render`. It only assumes a review checkout if none of the
+    // org's keys is readable.
     assert!(
         project
             .run(&["check"])
@@ -530,10 +535,10 @@ fn keys_of_somebody_else_are_only_asked_for_where_they_are_needed() {
     );
 }
 
-/// What is behind it may be on a disk that is not here now.
+/// The keys may be on a disk that is not mounted right now.
 #[cfg(unix)]
 #[test]
-fn what_cannot_be_looked_at_is_not_made_anew() {
+fn inaccessible_folders_are_not_regenerated() {
     use std::os::unix::fs::{PermissionsExt, symlink};
     for place in [
         "",
@@ -552,10 +557,10 @@ fn what_cannot_be_looked_at_is_not_made_anew() {
                 &["crypto", "verify"],
             ] {
                 let ran = project.run(args);
-                let is_told = ran.stderr.contains(&format!("`crypto-config{place}"))
+                let is_reported = ran.stderr.contains(&format!("`crypto-config{place}"))
                     && ran.stderr.contains(reason);
                 assert!(
-                    ran.code == 2 && is_told && ran.stdout.is_empty(),
+                    ran.code == 2 && is_reported && ran.stdout.is_empty(),
                     "{args:?}: {ran:?}"
                 );
             }
@@ -565,7 +570,7 @@ fn what_cannot_be_looked_at_is_not_made_anew() {
         };
         permit(0o600);
         match std::fs::metadata(folder.join(".")) {
-            Ok(_) => eprintln!("half of it skipped: this user may look everywhere"),
+            Ok(_) => eprintln!("partly skipped: this user bypasses folder permissions"),
             Err(_) => says("ermission denied"),
         }
         permit(0o755);
@@ -581,7 +586,7 @@ fn what_cannot_be_looked_at_is_not_made_anew() {
 
 /// As in Fabric's test-network.
 #[test]
-fn keys_are_found_where_configtx_yaml_names_them() {
+fn keys_are_found_through_paths_in_configtx_yaml() {
     let project = Project::copy_of(&root().join("tests/fixtures/raft-two-orgs"));
     let configtx = project.read("configtx.yaml");
     let there = configtx.replace("crypto-config/", "../organizations/");
@@ -608,7 +613,7 @@ fn keys_are_found_where_configtx_yaml_names_them() {
 }
 
 #[test]
-fn the_line_verified_is_not_written_but_old_lock_files_load() {
+fn obsolete_verified_field_is_accepted_but_not_written() {
     let project = Project::sample();
     project.run(&["crypto", "generate"]).ok();
     let lock = project.read("fabkube.lock");

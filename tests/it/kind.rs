@@ -1,9 +1,9 @@
-//! `fabkube cluster kind`: what is printed, with and without a project.
+//! The output of `fabkube cluster kind`, with and without a project.
 
 use crate::support::Project;
 
 #[test]
-fn a_cluster_of_kind_balances_by_ipvs_without_a_word_and_without_a_project() {
+fn defaults_to_ipvs_and_needs_no_project() {
     let ran = Project::empty().run(&["cluster", "kind"]).ok();
     assert_eq!(
         ran.stdout,
@@ -25,7 +25,7 @@ nodes:
 }
 
 #[test]
-fn everything_that_can_be_said_of_a_cluster_of_kind() {
+fn options_and_cluster_domain_are_applied() {
     let project = Project::empty();
     project.write("values.yaml", "clusterDomain: k8s.example");
     let args = [
@@ -68,7 +68,7 @@ nodes:
 }
 
 #[test]
-fn the_modes_that_leave_it_to_chance_have_no_scheduler_and_no_warning() {
+fn nftables_and_iptables_have_no_scheduler_or_warning() {
     for mode in ["nftables", "iptables"] {
         let ran = Project::empty()
             .run(&["cluster", "kind", "--proxy-mode", mode])

@@ -1,9 +1,10 @@
-//! The order of the modules: each uses only those before it, and each large dependency has one door. And what no function may take.
+//! Architecture rules: each module uses only earlier modules, large dependencies are confined to
+//! specific modules, and no function takes a tuple.
 
 use crate::support::{read, root};
 use std::path::{Path, PathBuf};
 
-/// The modules in the order of the line; `main.rs` and `lib.rs` stand outside it.
+/// The modules in dependency order, excluding `main.rs` and `lib.rs`.
 const LAYERS: &[&str] = &[
     "memo",
     "fs",
@@ -31,8 +32,8 @@ const LAYERS: &[&str] = &[
     "cli",
 ];
 
-/// A dependency, as Rust names it, and the modules that may use it.
-const DOORS: &[(&str, &[&str])] = &[
+/// Crate names and the modules that may use them.
+const ALLOWED_MODULES: &[(&str, &[&str])] = &[
     ("serde_yaml", &["yaml"]),
     ("saphyr_parser", &["yaml"]),
     ("rcgen", &["crypto"]),
@@ -53,7 +54,7 @@ const DOORS: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-fn every_module_uses_only_those_before_it() {
+fn modules_use_only_earlier_modules() {
     let mut wrong = Vec::new();
     for line in lines() {
         for used in LAYERS {
@@ -74,36 +75,36 @@ fn every_module_uses_only_those_before_it() {
     }
     assert!(
         wrong.is_empty(),
-        "arrows that turn round:\n{}",
+        "layering violations:\n{}",
         wrong.join("\n")
     );
 }
 
 #[test]
-fn every_large_dependency_has_one_door() {
+fn large_dependencies_stay_in_their_modules() {
     let mut wrong = Vec::new();
     for line in lines() {
         // A module of rustls, not the crate.
         let text = line.text.replace("rustls::crypto::ring", "");
-        for (dependency, doors) in DOORS {
-            if names(&text, dependency) && !doors.contains(&line.module.as_str()) {
+        for (dependency, allowed) in ALLOWED_MODULES {
+            if names(&text, dependency) && !allowed.contains(&line.module.as_str()) {
                 wrong.push(format!(
                     "{}: `{dependency}` is used outside `{}`",
                     line.place(),
-                    doors.join("`, `")
+                    allowed.join("`, `")
                 ));
             }
         }
     }
     assert!(
         wrong.is_empty(),
-        "doors that stand open:\n{}",
+        "dependencies used outside their allowed modules:\n{}",
         wrong.join("\n")
     );
 }
 
 #[test]
-fn every_module_of_the_program_is_in_the_list() {
+fn every_module_is_listed() {
     let listed: Vec<String> = read(&root().join("src/lib.rs"))
         .lines()
         .filter_map(|line| {
@@ -115,7 +116,7 @@ fn every_module_of_the_program_is_in_the_list() {
     assert_eq!(listed, LAYERS);
 }
 
-/// Whether a line of code has a word, and not as a part of another.
+/// Whether a line of code uses `word` as a whole word, in a path or an import.
 fn names(line: &str, word: &str) -> bool {
     let part = |c: char| c.is_alphanumeric() || c == '_';
     line.match_indices(word)
@@ -126,7 +127,7 @@ fn names(line: &str, word: &str) -> bool {
 }
 
 #[test]
-fn no_import_hides_several_modules_in_braces() {
+fn crate_imports_are_not_grouped() {
     let grouped: Vec<String> = lines()
         .iter()
         .filter(|line| line.text.contains("crate::{"))
@@ -134,7 +135,7 @@ fn no_import_hides_several_modules_in_braces() {
         .collect();
     assert!(
         grouped.is_empty(),
-        "write `use crate::module::…`, so that the arrows can be seen: {grouped:?}"
+        "write `use crate::module::…`, so that dependencies can be checked: {grouped:?}"
     );
 }
 
@@ -146,7 +147,7 @@ fn no_function_takes_a_tuple() {
         let Some((_, name)) = line.text.split_once("fn ") else {
             continue;
         };
-        // No signature has more lines.
+        // No signature is longer than 40 lines.
         let rest = lines[i + 1..].iter().take(40);
         let function: String = std::iter::once(name)
             .chain(rest.map(|next| next.text.as_str()))
@@ -158,7 +159,7 @@ fn no_function_takes_a_tuple() {
     }
     assert!(
         wrong.is_empty(),
-        "separate parameters, or a struct with named fields, say more than a tuple:\n{}",
+        "use separate parameters or a struct with named fields instead of a tuple:\n{}",
         wrong.join("\n")
     );
 }
@@ -184,7 +185,7 @@ impl Line {
     }
 }
 
-/// Every line of code that is no comment.
+/// Every source line that is not a comment.
 fn lines() -> Vec<Line> {
     let src = root().join("src");
     let mut all = Vec::new();
@@ -217,7 +218,7 @@ fn lines() -> Vec<Line> {
     all
 }
 
-/// The steps of `network::resolve`, in its own order. None uses `resolve` itself.
+/// The steps of `network::resolve`, in dependency order. No step may use `resolve` itself.
 const STEPS: &[&str] = &[
     "purpose",
     "others",
@@ -236,7 +237,7 @@ const STEPS: &[&str] = &[
 ];
 
 #[test]
-fn every_step_of_resolve_uses_only_those_before_it() {
+fn resolve_steps_use_only_earlier_steps() {
     let at = |name: &str| STEPS.iter().position(|step| *step == name);
     let mut wrong = Vec::new();
     for line in steps() {
@@ -259,14 +260,15 @@ fn every_step_of_resolve_uses_only_those_before_it() {
     }
     assert!(
         wrong.is_empty(),
-        "imports that point back up:\n{}",
+        "imports of later steps or of `resolve` itself:\n{}",
         wrong.join("\n")
     );
 }
 
-/// Each part of the model is built once: a step that could change one after it was handed on would depend on the order of lines.
+/// Each part of the model is built once. Mutating a finished part would make the result depend on
+/// statement order.
 #[test]
-fn no_step_of_resolve_changes_a_finished_part_of_the_model() {
+fn resolve_steps_do_not_mutate_finished_model_parts() {
     let model: Vec<String> = lines()
         .into_iter()
         .filter(|line| line.path.starts_with("src/network") && !line.path.starts_with(RESOLVE))
@@ -294,14 +296,14 @@ fn no_step_of_resolve_changes_a_finished_part_of_the_model() {
     }
     assert!(
         wrong.is_empty(),
-        "finished parts that are changed:\n{}",
+        "finished parts of the model are mutated:\n{}",
         wrong.join("\n")
     );
 }
 
 const RESOLVE: &str = "src/network/resolve";
 
-/// Every line of `resolve` but for its own module and tests, with its step as the module.
+/// Every line of `resolve` except its `mod.rs` and tests, with `module` set to the step.
 fn steps() -> Vec<Line> {
     let mut in_tests = PathBuf::new();
     let mut all = Vec::new();
@@ -325,7 +327,7 @@ fn steps() -> Vec<Line> {
     all
 }
 
-/// The parts of `channel`, in their order.
+/// The parts of `channel`, in dependency order.
 const CHANNEL: &[&str] = &[
     "file",
     "config::block",
@@ -372,7 +374,7 @@ const CHANNEL: &[&str] = &[
 ];
 
 #[test]
-fn every_part_of_channel_uses_only_those_before_it() {
+fn channel_parts_use_only_earlier_parts() {
     let rank = |path: &str| {
         let contains = |part| format!("{path}::").starts_with(&format!("{part}::"));
         CHANNEL.iter().position(contains)
@@ -398,12 +400,12 @@ fn every_part_of_channel_uses_only_those_before_it() {
     }
     assert!(
         wrong.is_empty(),
-        "imports of later parts, of re-exports, or in or of parts that are not listed:\n{}",
+        "imports that involve later parts, re-exports or unlisted parts:\n{}",
         wrong.join("\n")
     );
 }
 
-/// What the code of a module uses from `channel`, as paths below `channel`.
+/// The items a module uses from `channel`, as paths relative to `channel`.
 fn channel_paths(code: &str, module: &[&str]) -> Vec<String> {
     let mut paths = Vec::new();
     for (start, base) in [("crate::channel::", &[][..]), ("super::", module)] {
@@ -435,7 +437,8 @@ fn channel_paths(code: &str, module: &[&str]) -> Vec<String> {
     paths
 }
 
-/// The types of a function's parameters. The text begins with its name and has no `->`, whose `>` closes nothing.
+/// The parameter types of a function. The text must start with the function name and contain no
+/// `->`, whose `>` would count as a closing bracket.
 fn parameter_types(function: &str) -> impl Iterator<Item = &str> {
     let mut rest = function.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_');
     if rest.starts_with('<') {
@@ -455,7 +458,7 @@ fn is_tuple(of: &str) -> bool {
     of[..at].split_whitespace().all(is_reference) && split(inside(&of[at..]), ',').len() > 1
 }
 
-/// What stands between the bracket that a text begins with and the one that closes it.
+/// The text between the leading bracket and its matching closing bracket.
 fn inside(text: &str) -> &str {
     let mut depth = 0;
     let end = text.find(|c| {
@@ -465,7 +468,7 @@ fn inside(text: &str) -> &str {
     end.map_or("", |end| text.get(1..end).unwrap_or_default())
 }
 
-/// The parts of a text between separators that stand in no brackets.
+/// Splits a text at separators outside brackets.
 fn split(text: &str, separator: char) -> Vec<&str> {
     let mut depth = 0;
     text.split(|c| {

@@ -1,4 +1,4 @@
-//! Commands for a running network, when the cluster cannot be used.
+//! Commands for a running network when the cluster is unusable.
 
 use crate::support::Project;
 use std::io::{BufRead, BufReader, Write};
@@ -14,7 +14,7 @@ fn server(status: u16, body: &'static str) -> String {
             let mut lines = BufReader::new(&stream).lines().map_while(Result::ok);
             let request = lines.next().unwrap_or_default();
             lines.find(String::is_empty);
-            // No restore is unfinished.
+            // No restore is in progress.
             let is_marker = status == 200 && request.contains("/configmaps/sample-restore");
             let (status, body) = match is_marker {
                 true => (
@@ -61,7 +61,7 @@ fn expect(ran: &str, code: char, text: &str) {
 const CLOSED: &str = "127.0.0.1:1";
 
 #[test]
-fn status_says_why_it_sees_no_network() {
+fn status_explains_why_no_network_is_found() {
     let status = |server: &str| run(server, "{}", "status");
     expect(&status(CLOSED), '2', "cannot reach the cluster");
     expect(&status(&server(200, "<html>")), '2', "unexpected answer");
@@ -74,7 +74,7 @@ fn status_says_why_it_sees_no_network() {
 }
 
 #[test]
-fn a_forbidden_port_forward_names_the_missing_right() {
+fn forbidden_port_forward_names_the_missing_permission() {
     expect(
         &run(&server(403, ""), "{}", "channel blocks"),
         '2',

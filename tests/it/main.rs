@@ -1,15 +1,15 @@
-//! Tests of the whole program, in one binary. What one module does is tested beside it.
+//! Integration tests, built as one binary. Unit tests are next to the modules they cover.
 
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::panic,
     clippy::print_stderr,
-    reason = "a test may fail"
+    reason = "tests may panic"
 )]
 #![allow(
     clippy::disallowed_methods,
-    reason = "what fabkube wrote is looked at from outside"
+    reason = "tests inspect fabkube's output files directly"
 )]
 
 mod support;

@@ -1,4 +1,4 @@
-//! How problems are printed, and what users can make of warnings.
+//! Diagnostic output formats, and the options that control warnings.
 
 use crate::support::Project;
 use serde_json::Value;
@@ -37,7 +37,7 @@ fn warnings_can_be_denied_and_allowed() {
 }
 
 #[test]
-fn a_quiet_run_prints_warnings_and_nothing_else() {
+fn quiet_prints_only_warnings() {
     let project = project_with_a_warning();
     let ran = project.run(&["render", "--quiet"]).ok();
     let heads = ran
@@ -48,7 +48,7 @@ fn a_quiet_run_prints_warnings_and_nothing_else() {
 }
 
 #[test]
-fn colors_are_printed_on_demand_only() {
+fn colors_are_printed_only_on_request() {
     let project = project_with_a_warning();
     assert!(!project.run(&["check"]).ok().stdout.contains('\u{1b}'));
     assert!(
@@ -61,7 +61,7 @@ fn colors_are_printed_on_demand_only() {
 }
 
 #[test]
-fn problems_are_printed_for_programs() {
+fn problems_are_printed_in_machine_readable_formats() {
     let project = project_with_a_warning();
     let parsed = |format: &str| -> Value {
         serde_json::from_str(&project.run(&["check", "-o", format]).ok().stdout).unwrap()
@@ -84,7 +84,7 @@ fn problems_are_printed_for_programs() {
 }
 
 #[test]
-fn completions_and_man_pages_know_every_command() {
+fn completions_and_man_pages_cover_commands() {
     let project = Project::empty();
     assert!(
         project

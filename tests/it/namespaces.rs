@@ -1,9 +1,9 @@
-//! Orgs in namespaces of their own: what changes in manifests, blocks and certificates.
+//! Per-org namespaces: their effect on manifests, blocks and certificates.
 
 use crate::support::Project;
 use crate::variants::{changes, expect, parsed};
 
-/// What is rendered of the sample with fresh keys, with what follows from keys left out.
+/// Renders the sample with fresh keys, and drops the checksums that depend on them.
 fn rendered(values: &str) -> (Project, String) {
     let project = Project::sample();
     project.write("own.yaml", values);
@@ -27,7 +27,7 @@ fn rendered(values: &str) -> (Project, String) {
 }
 
 #[test]
-fn objects_addresses_and_blocks_follow_each_org_to_its_namespace() {
+fn objects_and_addresses_use_per_org_namespaces() {
     let (_, usual) = rendered("{}");
     let (project, other) =
         rendered("namespaces: {mode: per-org, of: {Orderer: ord, org2.example.com: 2nd}}");
@@ -115,7 +115,7 @@ fn objects_addresses_and_blocks_follow_each_org_to_its_namespace() {
 }
 
 #[test]
-fn what_is_not_made_is_not_shown_as_labelled() {
+fn show_marks_namespaces_that_fabkube_does_not_create() {
     let shown = |args: &[&str]| {
         Project::sample()
             .run(&[&["show"], args].concat())
@@ -129,7 +129,7 @@ fn what_is_not_made_is_not_shown_as_labelled() {
 }
 
 #[test]
-fn orgs_may_share_a_namespace_and_namesakes_may_not() {
+fn orgs_can_share_a_namespace_unless_their_names_collide() {
     let project = Project::sample();
     let renamed = "orgs: {org1.example.com: {name: bank}, org2.example.com: {name: bank}}\n";
     project.write(
@@ -189,7 +189,7 @@ fn orgs_may_share_a_namespace_and_namesakes_may_not() {
 }
 
 #[test]
-fn a_network_that_moves_needs_names_in_certificates_and_its_block_stays_history() {
+fn changing_namespaces_needs_new_sans_and_keeps_the_genesis_block() {
     let project = Project::sample_with_stores();
     project.replace(
         "values.yaml",
@@ -223,7 +223,7 @@ fn a_network_that_moves_needs_names_in_certificates_and_its_block_stays_history(
 }
 
 #[test]
-fn a_namespace_of_the_clusters_own_is_neither_made_nor_labelled() {
+fn system_namespace_is_not_created_or_labelled() {
     let project = Project::sample();
     let manifests = project.run(&["render", "-n", "kube-system"]).ok().stdout;
     assert!(manifests.contains("namespace: kube-system") && !manifests.contains("kind: Namespace"));

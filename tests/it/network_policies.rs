@@ -1,4 +1,4 @@
-//! Who may reach whom: rendered NetworkPolicies, judged as Kubernetes does, over all samples.
+//! Evaluates the rendered NetworkPolicies of the samples the way Kubernetes does.
 
 use crate::cluster::selects;
 use crate::support::{OWN_IMAGE, Project};
@@ -9,14 +9,14 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-/// A pod, or whatever else a connection comes from.
+/// One end of a connection: a pod or another source of traffic.
 #[derive(Clone, Debug)]
 struct End {
     name: String,
     namespace: String,
     namespace_labels: Value,
     labels: Value,
-    /// By name.
+    /// Port names and numbers.
     ports: Vec<(String, u64)>,
 }
 
@@ -35,7 +35,7 @@ impl End {
     }
 }
 
-/// What is rendered of a sample with network policies and all that dials or is dialled, and the pods of flows.
+/// The pods and policies of a sample, including optional components and flow pods.
 struct Rendered {
     pods: Vec<End>,
     policies: Vec<Value>,
@@ -79,7 +79,7 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
         let mut labels = found.map_or(json!({}), |namespace| {
             namespace["metadata"]["labels"].clone()
         });
-        // Every namespace has it from Kubernetes itself.
+        // Kubernetes adds this label to every namespace.
         labels["kubernetes.io/metadata.name"] = name.into();
         labels
     };
@@ -109,7 +109,8 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
 }
 
 impl Rendered {
-    /// Whether a pod may be reached, as networking.k8s.io/v1 says: policies over a pod add up, and one that no policy is over is open.
+    /// Whether a connection is allowed under networking.k8s.io/v1: policies are additive, and a pod
+    /// that no policy selects accepts all traffic.
     fn lets(&self, from: &End, to: &End, port: u64) -> bool {
         let is_over = |policy: &&Value| {
             policy["metadata"]["namespace"] == to.namespace.as_str()
@@ -167,7 +168,7 @@ fn comes_from(source: &Value, policy: &Value, from: &End) -> bool {
             .is_none_or(|selector| selects(selector, &from.labels))
 }
 
-/// A pod that is none of the network's, of a namespace with only the label that Kubernetes gives.
+/// A pod outside the network, in a namespace that has only Kubernetes' default label.
 fn stranger(namespace: &str, labels: Value) -> End {
     let namespace_labels = json!({"kubernetes.io/metadata.name": namespace});
     End {
@@ -179,7 +180,7 @@ fn stranger(namespace: &str, labels: Value) -> End {
     }
 }
 
-/// A pod of the network, in the namespace of another, that does something else.
+/// A network pod in the same namespace as `node`, but of a different component.
 fn beside(node: &End, component: &str) -> End {
     let mut labels = node.labels.clone();
     labels["app.kubernetes.io/component"] = component.into();
@@ -204,10 +205,10 @@ const SAMPLES: &[&str] = &[
     "docker",
 ];
 
-/// The samples as they are rendered without a word about clients.
+/// The samples rendered with no restriction on clients.
 static OPEN: LazyLock<BTreeMap<&str, Rendered>> = LazyLock::new(|| samples_with(""));
 
-/// The samples with clients in one namespace only.
+/// The samples with clients restricted to one namespace.
 static NARROW: LazyLock<BTreeMap<&str, Rendered>> = LazyLock::new(|| {
     samples_with(
         "clients: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: apps}}}]",
@@ -229,7 +230,7 @@ fn sample(name: &str) -> Project {
     }
 }
 
-/// Which component dials which, and at which of its ports.
+/// Required connections: source component, target component and port name.
 const DIALLED: &[(&str, &str, &str)] = &[
     ("peer", "peer", "grpc"),
     ("peer", "orderer", "grpc"),
@@ -261,14 +262,14 @@ const DIALLED: &[(&str, &str, &str)] = &[
     ("backup", "orderer", "operations"),
 ];
 
-/// What clients call: components and their ports.
+/// The components and ports that clients connect to.
 const CALLED: &[(&str, &str)] = &[("peer", "grpc"), ("orderer", "grpc"), ("ca", "https")];
 
-/// Ports that an org's own peers and chaincodes have to do with, each judged by a test of its own.
+/// Ports used by an org's own peers and chaincodes. Separate tests cover them.
 const OF_CHAINCODES: &[&str] = &["chaincode", "docker"];
 
 #[test]
-fn what_the_network_needs_of_itself_is_let_through() {
+fn required_internal_traffic_is_allowed() {
     let mut seen = std::collections::BTreeSet::new();
     let without_tls = sample("");
     without_tls.replace(
@@ -310,16 +311,16 @@ fn what_the_network_needs_of_itself_is_let_through() {
     assert!(unseen.is_empty(), "no sample has {unseen:?}");
 }
 
-/// With clients narrowed, nobody in the network reaches more than it needs.
+/// When clients are restricted, each component can reach only the ports it needs.
 #[test]
-fn what_the_network_does_not_need_of_itself_is_closed() {
+fn other_internal_traffic_is_denied() {
     for (name, rendered) in NARROW.iter() {
         for (from, to) in rendered
             .pods
             .iter()
             .flat_map(|from| rendered.pods.iter().map(move |to| (from, to)))
         {
-            // Chaincodes that a Docker in a peer's pod runs have that pod's address.
+            // Chaincodes run by a Docker sidecar share the IP address of the peer's pod.
             for (port_name, port) in to
                 .ports
                 .iter()
@@ -338,11 +339,11 @@ fn what_the_network_does_not_need_of_itself_is_closed() {
 }
 
 #[test]
-fn strangers_reach_what_is_for_clients_and_nothing_else() {
+fn outsiders_reach_only_client_ports() {
     for (name, open) in OPEN.iter() {
         let narrow = &NARROW[name];
         for pod in &open.pods {
-            // In another namespace, in the pod's own, and one that calls itself as the network's do.
+            // Outsiders: in another namespace, in the pod's namespace, and with the pod's labels.
             let disguised = End {
                 labels: pod.labels.clone(),
                 ..stranger("elsewhere", json!({}))
@@ -381,7 +382,7 @@ fn strangers_reach_what_is_for_clients_and_nothing_else() {
 }
 
 #[test]
-fn nothing_that_is_not_the_networks_is_closed() {
+fn unrelated_pods_are_not_restricted() {
     for (name, rendered) in OPEN.iter() {
         let namespace = &rendered.pods[0].namespace;
         let theirs = stranger(
@@ -395,9 +396,9 @@ fn nothing_that_is_not_the_networks_is_closed() {
     }
 }
 
-/// A port that a Service offers and that nobody may reach would be a pod that its own policy cuts off.
+/// If a Service port is unreachable from everywhere, the pod's own policy is blocking it.
 #[test]
-fn every_port_is_reached_by_somebody() {
+fn every_port_is_reachable() {
     for (name, rendered) in OPEN.iter() {
         let mut ends = rendered.pods.clone();
         ends.extend([
@@ -406,7 +407,7 @@ fn every_port_is_reached_by_somebody() {
             beside(&rendered.pods[0], "cli"),
         ]);
         for pod in &rendered.pods {
-            // With chaincode as a service, it is peers that dial.
+            // With chaincode as a service, the peer opens the connection.
             for (port_name, port) in pod
                 .ports
                 .iter()
@@ -423,7 +424,7 @@ fn every_port_is_reached_by_somebody() {
 }
 
 #[test]
-fn chaincodes_that_dial_peers_are_let_through_where_they_run() {
+fn chaincode_port_accepts_only_pods_that_run_chaincode() {
     let reached = |values: &str, by: &dyn Fn(&End) -> End| {
         let project = Project::sample_with_stores();
         project.write("more.yaml", values);
@@ -444,9 +445,10 @@ fn chaincodes_that_dial_peers_are_let_through_where_they_run() {
     assert!(reached("", &written) && !reached("", &other));
 }
 
-/// Whoever reaches a Docker has its machine, so it is closed with network policies and without.
+/// Access to a Docker daemon gives control of its host, so it is restricted even when network
+/// policies are disabled.
 #[test]
-fn a_docker_that_peers_share_is_reached_by_them_alone() {
+fn shared_docker_is_reachable_only_from_its_peers() {
     for (enabled, switched) in [(true, ""), (false, "enabled: false")] {
         let project = sample("docker");
         project.replace(
@@ -472,7 +474,7 @@ fn a_docker_that_peers_share_is_reached_by_them_alone() {
             docker,
             port
         ));
-        // Chaincodes in it dial the org's peers.
+        // Its chaincodes connect to the org's peers.
         for peer in rendered.of("peer").filter(|_| enabled) {
             let is_its_own = peer.name == "org2-peer0";
             assert_eq!(
@@ -485,15 +487,15 @@ fn a_docker_that_peers_share_is_reached_by_them_alone() {
     }
 }
 
-/// What the builder for Kubernetes says of every pod that it starts.
+/// The labels that the Kubernetes builder sets on every pod it starts.
 pub const OF_JOBS: [(&str, &str); 2] = [
     ("app.kubernetes.io/component", "chaincode"),
     ("app.kubernetes.io/created-by", "fabric-builder-k8s"),
 ];
 
-/// Such pods are in a namespace of their own.
+/// Chaincode Jobs run in a separate namespace.
 #[test]
-fn chaincodes_that_are_jobs_reach_peers_and_nothing_else() {
+fn chaincode_jobs_reach_the_chaincode_port_of_peers() {
     let rendered = rendered(&sample("k8s"), "");
     let labels = OF_JOBS
         .into_iter()
@@ -508,11 +510,14 @@ fn chaincodes_that_are_jobs_reach_peers_and_nothing_else() {
         assert!(rendered.lets(&job, peer, port) && !rendered.lets(&elsewhere, peer, port));
         assert!(!rendered.lets(&job, peer, peer.port("operations").unwrap()));
     }
-    assert!(!rendered.lets(&elsewhere, &job, 80), "nobody dials them");
+    assert!(
+        !rendered.lets(&elsewhere, &job, 80),
+        "Jobs must be isolated"
+    );
 }
 
 #[test]
-fn a_policy_for_each_component_and_one_that_closes_the_rest() {
+fn renders_a_policy_per_component_and_a_default_deny() {
     expect(
         &with_values("networkPolicies: {enabled: true}"),
         "NetworkPolicy/sample-default-deny NetworkPolicy/sample-orderers NetworkPolicy/org1-peers NetworkPolicy/org2-peers\n(new)",

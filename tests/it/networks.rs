@@ -1,10 +1,10 @@
-//! Addresses, ports, names and growth: the sample with something else in its files, as what changes in its manifests.
+//! How changes to addresses, ports, names and network size affect the sample's manifests.
 
 use crate::support::Project;
 use crate::variants::{Objects, changes, expect, parsed, render, sample};
 
 #[test]
-fn domain_addressing_keeps_the_hosts_of_the_files_and_gives_pods_a_file_of_them() {
+fn domain_addressing_keeps_host_names_and_mounts_a_hosts_file() {
     let project = Project::sample_with_stores();
     project.write("own.yaml", "addressing: domain");
     let ran = project
@@ -40,7 +40,7 @@ fn domain_addressing_keeps_the_hosts_of_the_files_and_gives_pods_a_file_of_them(
     ] {
         assert!(before.contains(part), "{before}");
     }
-    // Growth restarts nobody: no pod has the hosts themselves.
+    // Adding an org restarts nothing, because pod specs do not contain the host list.
     let more = "PeerOrgs:\n  - {Name: Org3, Domain: org3.example.com, EnableNodeOUs: true, Template: {Count: 1}}";
     project.replace("crypto-config.yaml", "PeerOrgs:", more);
     project.run(&["crypto", "generate", "-f", "own.yaml"]).ok();
@@ -48,7 +48,7 @@ fn domain_addressing_keeps_the_hosts_of_the_files_and_gives_pods_a_file_of_them(
 }
 
 #[test]
-fn a_port_of_the_users_leads_to_grpc_and_what_is_in_its_way_moves() {
+fn custom_port_maps_to_grpc_and_moves_conflicting_ports() {
     let project = Project::sample_with_stores();
     project.replace(
         "configtx.yaml",
@@ -99,7 +99,7 @@ fn a_port_of_the_users_leads_to_grpc_and_what_is_in_its_way_moves() {
     );
 }
 
-/// A project of its own keys, with what follows from keys left out.
+/// Renders the changed sample with fresh keys, and drops the checksums that depend on them.
 fn fresh(change: impl Fn(&Project), more: &[&str]) -> (Project, String) {
     let project = Project::sample();
     change(&project);
@@ -114,7 +114,7 @@ fn fresh(change: impl Fn(&Project), more: &[&str]) -> (Project, String) {
 }
 
 #[test]
-fn a_namespace_a_cluster_domain_and_the_name_of_an_org_are_followed_by_every_name() {
+fn names_follow_namespace_cluster_domain_and_org_name() {
     let (_, usual) = fresh(|_| {}, &[]);
     let own = "clusterDomain: k8s.test\norgs: {org1.example.com: {name: acme}}\n";
     let (project, other) = fresh(
@@ -152,7 +152,7 @@ fn a_namespace_a_cluster_domain_and_the_name_of_an_org_are_followed_by_every_nam
 }
 
 #[test]
-fn a_loopback_network_becomes_one_of_services() {
+fn loopback_addresses_become_service_addresses() {
     let loopback = |project: &Project| {
         for i in 0..3 {
             let (consenter, port) = (
@@ -206,7 +206,8 @@ fn a_loopback_network_becomes_one_of_services() {
     );
 }
 
-/// All objects, Secrets too, of the sample with its stores after a change that makes more.
+/// Applies a change that grows the sample. Returns the manifest diff, including Secrets, and
+/// stderr.
 fn grown(change: impl Fn(&Project)) -> (String, String) {
     let project = Project::sample_with_stores();
     let before = parsed(&project.run(&["render"]).ok().stdout);
@@ -216,7 +217,7 @@ fn grown(change: impl Fn(&Project)) -> (String, String) {
 }
 
 #[test]
-fn one_more_peer_changes_no_object_that_is_there() {
+fn adding_a_peer_changes_no_existing_object() {
     let (changes, _) = grown(|project| {
         project.replace(
             "crypto-config.yaml",
@@ -234,7 +235,7 @@ fn one_more_peer_changes_no_object_that_is_there() {
 }
 
 #[test]
-fn one_more_orderer_that_is_no_consenter_changes_no_object_that_is_there() {
+fn adding_a_non_consenter_orderer_changes_no_existing_object() {
     let (changes, _) = grown(|project| {
         project.replace(
             "crypto-config.yaml",
@@ -252,7 +253,7 @@ fn one_more_orderer_that_is_no_consenter_changes_no_object_that_is_there() {
 }
 
 #[test]
-fn one_more_channel_is_one_more_block_and_no_other_object() {
+fn adding_a_channel_only_generates_its_block() {
     let (changes, stderr) = grown(|project| {
         project.replace(
             "network.yaml",
@@ -269,7 +270,7 @@ fn one_more_channel_is_one_more_block_and_no_other_object() {
 }
 
 #[test]
-fn one_more_org_changes_no_object_that_is_there() {
+fn adding_an_org_changes_no_existing_object() {
     let more = "PeerOrgs:\n  - {Name: Org3, Domain: org3.example.com, EnableNodeOUs: true, Template: {Count: 1}}";
     let (changes, _) = grown(|project| project.replace("crypto-config.yaml", "PeerOrgs:", more));
     let (names, what) = changes.trim_end().rsplit_once('\n').unwrap();
@@ -279,9 +280,9 @@ fn one_more_org_changes_no_object_that_is_there() {
     );
 }
 
-/// Fabric verifies the same members by any of them, and some files name a node's.
+/// Any of an org's MSP folders validates the same members, and some configs point to a node's.
 #[test]
-fn the_msp_of_a_node_means_that_of_its_org() {
+fn node_or_user_msp_dir_resolves_to_the_org_msp() {
     let project = Project::sample_with_stores();
     project.replace(
         "configtx.yaml",

@@ -1,11 +1,11 @@
-//! `EnableNodeOUs` is set when the channels run already.
+//! Enabling `EnableNodeOUs` on a network whose channels already exist.
 
 use crate::support::{Project, copy_tree, root};
 
 const ADMIN: &str =
     "crypto-config/peerOrganizations/org1.example.com/users/Admin@org1.example.com/msp";
 
-/// The sample without roles, whose owner now sets `EnableNodeOUs`.
+/// The sample, rendered without NodeOUs and then switched to `EnableNodeOUs`.
 pub fn switched_on() -> Project {
     let project = Project::sample();
     let with = project.read("crypto-config.yaml");
@@ -17,7 +17,7 @@ pub fn switched_on() -> Project {
     project
 }
 
-/// Policies without roles, which no certificate has yet.
+/// Rewrites policies to require `member`, because no certificate has a role yet.
 fn ask_for_members(project: &Project) {
     let policies = project.read("configtx.yaml");
     let of_members = policies
@@ -27,7 +27,7 @@ fn ask_for_members(project: &Project) {
 }
 
 #[test]
-fn each_command_says_what_comes_next() {
+fn each_command_suggests_the_next_step() {
     let project = switched_on();
     let said = project.run(&["check"]).ok().stdout;
     assert_eq!(
@@ -40,7 +40,7 @@ fn each_command_says_what_comes_next() {
     copy_tree(&project.path().join(ADMIN), old.path());
 
     let said = project.run(&["crypto", "renew", "--node-ous"]).ok().stderr;
-    // Certificates, and `config.yaml` of 3 organizations.
+    // The certificates, plus the `config.yaml` of 3 organizations.
     assert_eq!(said.matches("\nrenewed ").count(), 14, "{said}");
     assert!(
         said.contains("`fabkube apply`, which restarts the nodes one by one"),
@@ -75,7 +75,7 @@ fn each_command_says_what_comes_next() {
         said.contains("FK0335") && said.contains("first deploy"),
         "{said}"
     );
-    // The channel knows the old certificates, and the orderer the new ones.
+    // The channel config still has the old certificates, while the orderer has the new ones.
     let said = project
         .run(&[&sign[..], &["--envelope"]].concat())
         .ok()
@@ -98,12 +98,12 @@ fn each_command_says_what_comes_next() {
 const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
 
 #[test]
-fn a_killed_run_is_continued() {
+fn killed_run_is_resumed() {
     let project = switched_on();
     let msp = project.path().join(ORG).join("msp");
     let (listed, config) = (msp.join("admincerts"), format!("{ORG}/msp/config.yaml"));
     let renew = ["crypto", "renew", "--node-ous"];
-    // Another CA that issues identities, and other settings.
+    // Add a second identity CA and unrelated settings.
     let other = "crypto-config/peerOrganizations/org2.example.com/msp/cacerts";
     let other = project.read(&format!("{other}/ca.org2.example.com-cert.pem"));
     project.write(&format!("{ORG}/msp/cacerts/other.pem"), &other);
@@ -121,7 +121,7 @@ fn a_killed_run_is_continued() {
     );
     assert!(!listed.exists());
 
-    // Killed before the last step, with and without an older file.
+    // Simulate a kill before the last step, with and without an old `config.yaml`.
     project.write(&config, &off);
     let said = project.run(&renew).ok().stderr;
     assert!(
@@ -137,7 +137,7 @@ fn a_killed_run_is_continued() {
 }
 
 #[test]
-fn no_administrator_loses_its_rights() {
+fn renewal_fails_if_an_admin_would_lose_its_rights() {
     let project = switched_on();
     let user = "users/User1@org1.example.com/msp/signcerts/User1@org1.example.com-cert.pem";
     let user = project.read(&format!("{ORG}/{user}"));
@@ -158,7 +158,7 @@ fn no_administrator_loses_its_rights() {
 }
 
 #[test]
-fn old_channels_come_first() {
+fn renewal_fails_with_old_channel_capabilities() {
     let project = switched_on();
     let policies = project.read("configtx.yaml");
     project.write(
@@ -170,7 +170,7 @@ fn old_channels_come_first() {
 }
 
 #[test]
-fn other_companies_import_the_new_msp() {
+fn other_parties_import_the_new_msp() {
     let [harbor, mill] =
         ["harbor", "mill"].map(|name| Project::copy_of(&root().join("samples/parties").join(name)));
     let with = harbor.read("crypto-config.yaml");

@@ -1,4 +1,5 @@
-//! Node ports: that they never move, whatever comes, goes or is lost. What is made of them is `exposure`'s.
+//! Node ports stay stable when nodes are added or removed, or the lock file is lost. `exposure`
+//! tests the objects that use them.
 
 use crate::block;
 use crate::exposure::{WITH_OWN, addresses, object, project, rendered};
@@ -10,7 +11,7 @@ fn set<const N: usize>(list: [&str; N]) -> BTreeSet<String> {
 }
 
 #[test]
-fn consenters_without_tls_for_clients_have_a_node_port_of_their_own() {
+fn consenters_get_a_separate_node_port_without_client_tls() {
     let project = project("{orderer: {expose: {type: nodePort, host: 192.0.2.1}}}");
     project.write(
         "network.yaml",
@@ -41,7 +42,7 @@ fn consenters_without_tls_for_clients_have_a_node_port_of_their_own() {
     );
 }
 
-/// Which node port each external Service has.
+/// The node port of each external Service.
 fn node_ports(project: &Project) -> BTreeSet<String> {
     let of = |(name, text): &(String, String)| {
         let port = text
@@ -56,7 +57,7 @@ fn node_ports(project: &Project) -> BTreeSet<String> {
 }
 
 #[test]
-fn a_node_port_stays_when_nodes_come_go_and_change_places() {
+fn node_ports_are_stable_when_nodes_change() {
     let project = project("{peer: {expose: {type: nodePort}}}");
     let first = [
         "org1-peer0 30000",
@@ -65,7 +66,7 @@ fn a_node_port_stays_when_nodes_come_go_and_change_places() {
         "org2-peer1 30003",
     ];
     assert_eq!(node_ports(&project), set(first));
-    // An org before the others, and one peer less after them.
+    // Add an org at the start, and remove the last peer.
     project.replace(
         "crypto-config.yaml",
         "PeerOrgs:\n",
@@ -78,13 +79,13 @@ fn a_node_port_stays_when_nodes_come_go_and_change_places() {
         node_ports(&project),
         set(["zero-peer0 30004", first[0], first[1], first[2]])
     );
-    // The one that went comes back.
+    // Restore the removed peer.
     project.write("crypto-config.yaml", &crypto_config);
     assert_eq!(
         node_ports(&project),
         set(["zero-peer0 30004", first[0], first[1], first[2], first[3]])
     );
-    // The range is another one, and a port is declared.
+    // Change the range, and set one port explicitly.
     project.write(
         "own.yaml",
         "{nodePorts: {range: 31000-31010}, peer: {expose: {type: nodePort}}, gateway: {expose: {type: nodePort}}, \
@@ -110,7 +111,7 @@ fn a_node_port_stays_when_nodes_come_go_and_change_places() {
             .map(str::to_owned)
             .collect()
     );
-    // No longer declared: it has the port that it had before.
+    // Without the explicit port, the peer gets its previous one back.
     project.write("own.yaml", "{peer: {expose: {type: nodePort}}}");
     assert_eq!(
         node_ports(&project),
@@ -119,7 +120,7 @@ fn a_node_port_stays_when_nodes_come_go_and_change_places() {
 }
 
 #[test]
-fn a_run_that_writes_nothing_allots_nothing_and_says_so() {
+fn read_only_runs_do_not_allocate_ports() {
     let project = project("{orderer: {expose: {type: nodePort, host: 192.0.2.1}}}");
     let folder = ["render", "--output-dir", "out"];
     project.run(&[&folder[..], WITH_OWN].concat()).ok();
@@ -131,7 +132,7 @@ fn a_run_that_writes_nothing_allots_nothing_and_says_so() {
     let (ports, end) = ports.split_once('#').unwrap();
     assert_eq!(ports.lines().count(), 6, "{ports}");
 
-    // Cut off, it would have ports move.
+    // A truncated lock file is rejected, because ports could change.
     project.write("fabkube.lock", made);
     let refused = project
         .run(&[&["render"], WITH_OWN].concat())
@@ -141,7 +142,7 @@ fn a_run_that_writes_nothing_allots_nothing_and_says_so() {
         refused.contains("FK0113") && refused.contains("its last line is missing"),
         "{refused}"
     );
-    // As a lock is that was written before nodes were exposed.
+    // Simulate a lock file written before any node was exposed.
     let made = format!("{made}#{end}");
     project.write("fabkube.lock", &made);
     for option in ["--frozen", "--check"] {
@@ -177,7 +178,7 @@ fn a_run_that_writes_nothing_allots_nothing_and_says_so() {
 }
 
 #[test]
-fn a_block_made_by_itself_keeps_its_ports() {
+fn channel_genesis_records_its_ports_in_the_lock() {
     let project = project("{peer: {expose: {type: nodePort, host: node.example.net}}}");
     let own = ["-f", "values.yaml", "-f", "own.yaml"];
     project
@@ -233,7 +234,7 @@ fn a_block_made_by_itself_keeps_its_ports() {
 }
 
 #[test]
-fn ports_whose_lock_is_gone_are_not_allotted_again_without_a_word() {
+fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
     let project = project(
         "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: nodePort}}}",
     );
@@ -276,7 +277,7 @@ fn ports_whose_lock_is_gone_are_not_allotted_again_without_a_word() {
         );
         assert!(!project.path().join("fabkube.lock").exists());
     }
-    // Whoever knows the ports can declare them.
+    // Users who know the ports can set them explicitly.
     let orderers: String = (0..3)
         .map(|number| format!("orderer{number}: {{expose: {{nodePort: 3000{number}}}}}, "))
         .collect();
@@ -287,7 +288,7 @@ fn ports_whose_lock_is_gone_are_not_allotted_again_without_a_word() {
         ),
     );
     assert_eq!(node_ports(&project), set(first));
-    // Or gives them up.
+    // Or they can have the ports allocated again.
     project.remove("fabkube.lock");
     project.write("own.yaml", "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: nodePort}}}");
     project
@@ -300,7 +301,7 @@ fn ports_whose_lock_is_gone_are_not_allotted_again_without_a_word() {
 }
 
 #[test]
-fn hosts_of_the_files_leave_the_keys_alone_to_show_that_a_lock_was_there() {
+fn lost_lock_is_detected_from_keys_with_domain_addressing() {
     let project = project("{addressing: domain, gateway: {expose: {type: nodePort}}}");
     rendered(&project);
     project.remove("fabkube.lock");
@@ -313,7 +314,7 @@ fn hosts_of_the_files_leave_the_keys_alone_to_show_that_a_lock_was_there() {
 }
 
 #[test]
-fn ports_that_a_killed_run_wrote_down_before_its_first_key_are_those_of_the_next() {
+fn ports_recorded_by_a_killed_run_are_reused() {
     let project = project("{gateway: {expose: {type: nodePort}}}");
     project.write(
         "fabkube.lock",
@@ -326,7 +327,7 @@ fn ports_that_a_killed_run_wrote_down_before_its_first_key_are_those_of_the_next
 }
 
 #[test]
-fn what_is_not_allotted_yet_is_shown_as_such() {
+fn show_marks_unallocated_ports() {
     let values = "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: nodePort}}, \
                   orgs: {example.com: {nodes: {orderer0: {expose: {port: 443}}, orderer1: {expose: {nodePort: 30007}}}}}}";
     let project = project(values);

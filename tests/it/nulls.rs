@@ -1,4 +1,5 @@
-//! Every setting of values.yaml without a value, and with null, over what other files say. What a null leaves is `input/values/nulls`'s.
+//! Overrides every values.yaml setting with an empty value and with null. `input/values/nulls`
+//! covers the value that remains after a null.
 
 use crate::support::{Project, read, root};
 use crate::variants::{self, expect, with_values};
@@ -11,14 +12,14 @@ use rayon::prelude::*;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// What a network is, whatever it is rendered to, and what is said of it.
+/// The resolved network, before rendering, and its diagnostics.
 #[derive(Debug, PartialEq)]
 struct Resolved {
     network: Option<Value>,
     said: Vec<String>,
 }
 
-/// A sample with one more values file; what is wrong has a line in a file of the user's.
+/// Resolves a sample with an extra values file. Every error must point to a line in a user file.
 fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     let folder = if sample.is_empty() {
         Project::sample()
@@ -51,7 +52,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     }
 }
 
-/// The way to every section and every setting of the file, of an org and of a node.
+/// The path of every section and setting, including those of one org and one node.
 fn paths(org: &str, node: &str) -> Vec<Vec<String>> {
     fn below(
         schema: &Value,
@@ -82,7 +83,7 @@ fn paths(org: &str, node: &str) -> Vec<Vec<String>> {
     found
 }
 
-/// A file that gives each of these settings the same value.
+/// A values file that sets all of these paths to the same value.
 fn file(paths: &[&[String]], value: &str) -> String {
     let mut below: BTreeMap<&str, Vec<&[String]>> = BTreeMap::new();
     for (key, rest) in paths.iter().filter_map(|path| path.split_first()) {
@@ -98,7 +99,7 @@ fn file(paths: &[&[String]], value: &str) -> String {
     format!("{{{}}}", entries.join(", "))
 }
 
-/// The file without a setting; the file where it has none.
+/// Removes a setting from the file. Returns the file unchanged if the setting is absent.
 fn without(values: &str, path: &[String]) -> String {
     let mut tree: serde_yaml::Value = serde_yaml::from_str(values).unwrap();
     let (last, above) = path.split_last().unwrap();
@@ -116,8 +117,9 @@ fn without(values: &str, path: &[String]) -> String {
 }
 
 #[test]
-fn a_setting_without_a_value_says_nothing_and_null_takes_back_what_is_said() {
-    // All of them over the sample, and over others what they say, and what the sample has no use for.
+fn empty_value_is_ignored_and_null_unsets() {
+    // Test every setting on the main sample, Kafka's on `kafka`, and the explicit ones on
+    // `production`.
     for (sample, org, node) in [
         ("", "org1.example.com", "peer0"),
         ("kafka", "org1.example.com", "peer0"),
@@ -136,7 +138,7 @@ fn a_setting_without_a_value_says_nothing_and_null_takes_back_what_is_said() {
             .iter()
             .map(Vec::as_slice)
             .partition(|path| without(&values, path) != values);
-        // All at once, but no section together with what is in it.
+        // Set all paths of one depth at once, so a section is never set together with its keys.
         let deepest = paths.iter().map(Vec::len).max().unwrap();
         (1..=deepest).into_par_iter().for_each(|depth| {
             let at_depth = |paths: &[&[String]], value| {
@@ -166,9 +168,9 @@ fn a_setting_without_a_value_says_nothing_and_null_takes_back_what_is_said() {
     }
 }
 
-/// The manifests themselves, with every setting at once.
+/// Compares the rendered manifests, with all sections and their keys empty at once.
 #[test]
-fn a_file_of_keys_without_values_changes_no_manifest() {
+fn empty_keys_change_no_manifest() {
     let folder = Project::sample_with_stores();
     let empty = schema().unwrap();
     let sections = empty["properties"]
@@ -191,7 +193,7 @@ fn a_file_of_keys_without_values_changes_no_manifest() {
 }
 
 #[test]
-fn a_null_takes_the_more_general_entry_of_a_map_away() {
+fn null_removes_an_inherited_map_entry() {
     expect(
         &with_values(
             "
@@ -233,7 +235,7 @@ fn a_null_takes_the_more_general_entry_of_a_map_away() {
 }
 
 #[test]
-fn the_command_line_takes_back_what_files_say() {
+fn null_on_the_command_line_unsets_file_values() {
     let folder = Project::sample_with_stores();
     folder.write("more.yaml", "peer: {storage: {size: 5Gi}}");
     let set = "peer.storage.size=null,orgs.org1\\.example\\.com.nodes.peer0.resources=null,couchdb.resources.requests.cpu=null";
@@ -259,7 +261,7 @@ fn the_command_line_takes_back_what_files_say() {
 }
 
 #[test]
-fn network_yaml_says_nothing_by_keys_without_values_either() {
+fn empty_keys_in_network_yaml_are_ignored() {
     let folder = Project::sample_with_stores();
     let network = folder.read("network.yaml");
     folder.write(
@@ -267,7 +269,7 @@ fn network_yaml_says_nothing_by_keys_without_values_either() {
         &format!("{}tlsEnabled: \n", folder.read("values.yaml")),
     );
     assert_eq!(&variants::render(&folder, &[]), variants::sample());
-    // What values say stays, and is no contradiction.
+    // Empty keys neither override values.yaml nor conflict with it.
     let (values, section) = (
         folder.read("values.yaml").replace("network:\n", ""),
         network.replace("network:\n", ""),
@@ -283,9 +285,9 @@ fn network_yaml_says_nothing_by_keys_without_values_either() {
     assert!(folder.run(&["check"]).stdout.contains("FK0112"));
 }
 
-/// Whoever begins with all defaults in a file of his own has said nothing by them.
+/// Starting from a copy of the defaults must not cause warnings about settings with no effect.
 #[test]
-fn copied_defaults_are_no_settings_that_do_nothing() {
+fn copied_defaults_cause_no_warnings() {
     let folder = Project::sample_with_stores();
     folder.write("all.yaml", &folder.run(&["values"]).ok().stdout);
     let said = folder.run(&["check", "-f", "all.yaml"]).ok().stdout;

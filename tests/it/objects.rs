@@ -1,4 +1,4 @@
-//! Kubernetes' objects with the fields that tests read. `schemas` knows all the others.
+//! Kubernetes types with only the fields that tests read. `schemas` validates the rest.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -142,7 +142,7 @@ macro_rules! objects {
 
 objects! { ConfigMap Job PersistentVolumeClaim Secret Service StatefulSet }
 
-/// A port by its number or by its name.
+/// A port number or name.
 #[derive(Clone, Debug, Deserialize, PartialEq)]
 #[serde(untagged)]
 pub enum IntOrString {
@@ -156,7 +156,7 @@ impl Default for IntOrString {
     }
 }
 
-/// Bytes, written as base64 in manifests.
+/// Bytes, base64-encoded in manifests.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ByteString(pub Vec<u8>);

@@ -1,4 +1,5 @@
-//! Manifests for OpenShift, whose SCC `restricted-v2` assigns the IDs of pods and refuses others.
+//! Manifests for OpenShift, whose `restricted-v2` SCC assigns user and group IDs to pods and
+//! rejects any others.
 
 use crate::support::{OWN_IMAGE, Project};
 
@@ -36,7 +37,7 @@ fn no_pod_has_a_fixed_user_or_group() {
             assert!(plain.contains(id), "{sample}: {id}");
             assert!(!adapted.contains(id), "{sample}: {id}");
         }
-        // All else that `restricted-v2` asks for is still there.
+        // The other settings that `restricted-v2` requires are kept.
         for kept in ["runAsNonRoot: true", "type: RuntimeDefault", "- ALL"] {
             let count = |text: &str| text.matches(kept).count();
             assert_eq!(count(&plain), count(&adapted), "{sample}: {kept}");

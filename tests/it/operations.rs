@@ -1,10 +1,10 @@
-//! Logs, metrics and what watches them, each setting as what it changes in the manifests of the sample.
+//! How the logging, metrics and monitoring settings change the sample's manifests.
 
 use crate::support::{Project, root};
 use crate::variants::{expect, parsed, render, with_values};
 use serde_json::Value;
 
-/// One object of the sample with other values.
+/// Renders the sample with extra values and returns one object.
 fn object(values: &str, name: &str) -> Value {
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
@@ -20,7 +20,7 @@ fn object(values: &str, name: &str) -> Value {
 }
 
 #[test]
-fn metrics_go_where_each_node_is_told() {
+fn metrics_provider_is_set_per_node() {
     expect(
         &with_values(
             "
@@ -46,9 +46,9 @@ fn metrics_go_where_each_node_is_told() {
     );
 }
 
-/// What StatsD's names begin with may be said otherwise, since nothing depends on it.
+/// The StatsD prefix can be overridden, because nothing depends on it.
 #[test]
-fn a_prefix_of_the_users_takes_the_place_of_the_nodes_name() {
+fn custom_statsd_prefix_replaces_the_node_name() {
     let values = "orgs: {org1.example.com: {nodes: {peer0: {
         metrics: {provider: statsd, statsd: {address: 'a:1'}}, config: {metrics: {statsd: {prefix: mine}}}}}}}";
     let changed = with_values(values);
@@ -59,7 +59,7 @@ fn a_prefix_of_the_users_takes_the_place_of_the_nodes_name() {
 }
 
 #[test]
-fn logs_are_told_from_component_to_org_to_node() {
+fn log_settings_resolve_from_component_to_org_to_node() {
     expect(
         &with_values(
             "
@@ -103,7 +103,7 @@ fn logs_are_told_from_component_to_org_to_node() {
 }
 
 #[test]
-fn the_operations_port_speaks_tls_and_probes_with_it() {
+fn operations_tls_applies_to_port_and_probes() {
     expect(
         &with_values("operations: {tls: {enabled: true}}"),
         r#"
@@ -141,7 +141,7 @@ fn the_operations_port_speaks_tls_and_probes_with_it() {
 }
 
 #[test]
-fn prometheus_may_have_a_certificate_of_another_ca() {
+fn prometheus_can_use_a_certificate_from_another_ca() {
     let values = "{operations: {tls: {enabled: true, clientSecret: prometheus}}, monitoring: {serviceMonitor: {enabled: true}}}";
     let tls = &object(values, "ServiceMonitor/org1-peers")["spec"]["endpoints"][0]["tlsConfig"];
     let secret = |name: &str, key: &str| serde_json::json!({ "name": name, "key": key });
@@ -155,7 +155,7 @@ fn prometheus_may_have_a_certificate_of_another_ca() {
         .iter()
         .find(|volume| volume["name"] == "operations")
         .unwrap();
-    // The CA alone: Prometheus' key is no node's business.
+    // Only the CA certificate is mounted: nodes must not see Prometheus' key.
     assert_eq!(
         volume["secret"]["items"],
         serde_json::json!([{ "key": "ca.crt", "path": "ca.crt" }])
@@ -168,7 +168,7 @@ fn prometheus_may_have_a_certificate_of_another_ca() {
     assert_eq!(clients["value"], "/etc/hyperledger/operations/ca.crt");
 }
 
-/// Whatever watches the network, nothing that runs in it changes.
+/// Enabling monitoring does not change any workload.
 #[test]
 fn monitoring_adds_objects_and_changes_none() {
     expect(
@@ -183,7 +183,7 @@ fn monitoring_adds_objects_and_changes_none() {
 }
 
 #[test]
-fn a_servicemonitor_finds_the_services_of_nodes_alone() {
+fn service_monitors_select_only_node_services() {
     let values = "monitoring: {serviceMonitor: {enabled: true, interval: 30s, scrapeTimeout: 10s, labels: {release: prometheus}}}";
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
@@ -222,7 +222,7 @@ fn a_servicemonitor_finds_the_services_of_nodes_alone() {
             .any(|port| port["name"] == "operations");
         assert_eq!(by, usize::from(is_nodes), "{}", service["metadata"]["name"]);
         found.extend(is_nodes.then_some(()));
-        // What time series are called by is there.
+        // The Service has every label that the relabelings read.
         let relabelings = monitors[0]["spec"]["endpoints"][0]["relabelings"]
             .as_array()
             .unwrap();
@@ -257,9 +257,9 @@ fn a_servicemonitor_finds_the_services_of_nodes_alone() {
     );
 }
 
-/// As `crypto list` says them.
+/// The expiry times must match those from `crypto list`.
 #[test]
-fn alarms_know_every_node_and_when_its_certificates_end() {
+fn rules_record_every_node_and_certificate_expiry() {
     let values = "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true, certificateDays: 45}}";
     let rule = object(values, "PrometheusRule/org1-peers");
     let rules = rule["spec"]["groups"][0]["rules"].as_array().unwrap();
@@ -321,9 +321,9 @@ fn alarms_know_every_node_and_when_its_certificates_end() {
     assert!(network.to_string().contains("/ 86400 < 45"), "{network}");
 }
 
-/// Its operations port speaks plain HTTP, whatever those of nodes speak.
+/// The CA's operations port uses plain HTTP, even when the nodes use TLS on theirs.
 #[test]
-fn a_fabric_ca_is_watched_too() {
+fn fabric_ca_is_monitored() {
     let watching = "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}, operations: {tls: {enabled: true}}";
     let values = format!("{{{watching}, orgs: {{org1.example.com: {{ca: {{enabled: true}}}}}}}}");
     let project = Project::sample();
@@ -376,9 +376,9 @@ fn a_fabric_ca_is_watched_too() {
     );
 }
 
-/// Brokers keep all of the channels, and only the kubelet is asked.
+/// Brokers store all channel data. Their volumes are monitored only through kubelet metrics.
 #[test]
-fn volumes_of_kafka_are_watched_too() {
+fn kafka_volumes_are_monitored() {
     let project = Project::copy_of(&root().join("samples/kafka"));
     project.write(
         "own.yaml",
@@ -402,7 +402,7 @@ fn volumes_of_kafka_are_watched_too() {
 }
 
 #[test]
-fn a_network_in_several_namespaces_is_one_to_alarms() {
+fn alerts_cover_all_namespaces_of_a_network() {
     let values = "{namespaces: {mode: per-org}, monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}}";
     let project = Project::sample();
     project.write("own.yaml", values);
@@ -422,7 +422,7 @@ fn a_network_in_several_namespaces_is_one_to_alarms() {
 }
 
 #[test]
-fn the_dashboard_is_json_and_its_braces_are_grafanas() {
+fn dashboard_is_valid_json_and_keeps_grafana_placeholders() {
     let map = object(
         "monitoring: {serviceMonitor: {enabled: true}, dashboard: {enabled: true, labels: {team: ops}}}",
         "ConfigMap/sample-dashboard",
@@ -453,7 +453,7 @@ fn the_dashboard_is_json_and_its_braces_are_grafanas() {
             let [ox, oy, ow, oh] = place(other);
             assert!(
                 x >= ox + ow || ox >= x + w || y >= oy + oh || oy >= y + h,
-                "{} lies over {}",
+                "{} overlaps {}",
                 panel["title"],
                 other["title"]
             );

@@ -1,18 +1,20 @@
-//! Every command in README.md and docs/ runs, and prints what the page says.
+//! Runs every command in README.md and docs/, and checks that it prints what the page shows.
 //!
-//! A page starts in the folder of a network that was rendered, with a copy of `samples`. In a `console` block, lines after `$ ` are commands, lines
-//! after `> ` continue them, and the rest is their output; `…` stands for anything. Every line of an `sh` block is a command. A block such as
-//! `yaml values.yaml` is written to that file. A command fails if and only if its output has a line that starts with `error`.
+//! Each page starts in a rendered project that contains a copy of `samples`. In a `console` block,
+//! a line starting with `$ ` is a command, a line starting with `> ` continues it, and the rest is
+//! its output; `…` matches anything. Every line of an `sh` block is a command. A block such as
+//! `yaml values.yaml` is written to that file. A command must fail if and only if its output has a
+//! line that starts with `error`.
 //!
-//! Programs that fabkube does not bring along have stand-ins that do nothing. Where `KUBECONFIG` names a cluster, pages that begin with
-//! nothing use those on the PATH instead, one after another.
+//! External programs are replaced by stubs that do nothing. If `KUBECONFIG` is set, the pages that
+//! start from scratch use the real programs on the PATH instead, and run one at a time.
 
 use crate::support::{Project, copy_tree, read, root, write_program};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
 
-/// One test for each page that people write.
+/// Defines one test for each handwritten page.
 macro_rules! pages {
     ($($name:ident $file:literal)*) => {
         $(#[test]
@@ -59,7 +61,7 @@ pages! {
     versions "docs/versions.md"
 }
 
-/// Pages that a test generates from the program, which runs nothing of them.
+/// Generated pages. Their commands are not run.
 const GENERATED: &[&str] = &[
     "docs/SUMMARY.md",
     "docs/cli.md",
@@ -76,10 +78,10 @@ fn every_page_is_listed() {
     }
 }
 
-/// Pages that begin with nothing. Guides assume a network that runs already.
+/// Pages that start from scratch. Guides assume a running network.
 const ON_CLUSTER: &[&str] = &["README.md", "docs/tutorial.md"];
 
-/// Programs that pages use and fabkube does not bring along.
+/// External programs that the pages use.
 const OUTSIDE: &[&str] = &[
     "argo",
     "cargo",
@@ -113,11 +115,11 @@ const LIVE: &[&str] = &[
 
 const NO_CLUSTER: &str = "no cluster is configured";
 
-/// A command of a page, or a file that it has the reader write.
+/// A command on a page, or a file that the reader is asked to write.
 struct Step {
     line: usize,
     script: String,
-    /// What the page shows as its output.
+    /// The output shown on the page.
     output: Option<String>,
 }
 
@@ -191,7 +193,7 @@ fn run_page(file: &str) {
     }
 }
 
-/// Writes a stand-in for each program that is not used, and returns their names.
+/// Writes a stub for each program that should not really run, and returns their names.
 fn write_stand_ins(dir: &Path, has_cluster: bool) -> Vec<&'static str> {
     let is_installed = |name: &str| {
         std::env::split_paths(&std::env::var_os("PATH").unwrap()).any(|dir| dir.join(name).exists())
@@ -208,7 +210,7 @@ fn write_stand_ins(dir: &Path, has_cluster: bool) -> Vec<&'static str> {
     written
 }
 
-/// Whether a script has the name as a word of its own.
+/// Whether the script contains the name as a whole word.
 fn calls(script: &str, name: &str) -> bool {
     script
         .split(|c: char| !(c.is_ascii_alphanumeric() || "-_./".contains(c)))
@@ -219,7 +221,7 @@ fn shows_an_error(output: &str) -> bool {
     output.lines().any(|line| line.starts_with("error"))
 }
 
-/// Whether text is what a page shows, where `…` stands for anything.
+/// Whether the text matches the output shown on a page, where `…` matches anything.
 fn is_like(text: &str, shown: &str) -> bool {
     let mut rest = text.trim_end();
     let mut parts = shown
@@ -241,7 +243,7 @@ fn is_like(text: &str, shown: &str) -> bool {
     rest.is_empty() || last.is_some_and(|part| part.is_empty() || text.trim_end().ends_with(part))
 }
 
-/// What a page has its reader do, in order.
+/// The steps of a page, in order.
 fn steps(page: &str) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     let mut lines = page.lines().enumerate();
@@ -276,7 +278,7 @@ fn steps(page: &str) -> Vec<Step> {
     steps
 }
 
-/// The commands of a terminal session, with what each printed.
+/// The commands of a terminal session, each with its output.
 fn console(first_line: usize, block: &[&str]) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     for (i, line) in block.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! What parties of a consortium tell each other, and what is refused of it. Real programs are in `conformance::parties`.
+//! Export and import between the parties of a consortium. `conformance::parties` tests them with
+//! real Fabric binaries.
 
 use crate::schemas;
 use crate::support::{Project, root};
@@ -10,7 +11,7 @@ fn party(name: &str) -> Project {
     Project::copy_of(&root().join("samples/parties").join(name))
 }
 
-/// Harbor with its channel, and what it tells.
+/// Harbor's rendered project and its export.
 fn harbor() -> (Project, String) {
     let harbor = party("harbor");
     harbor.run(&["render"]).ok();
@@ -19,7 +20,7 @@ fn harbor() -> (Project, String) {
 }
 
 #[test]
-fn each_party_renders_what_it_runs_and_knows_every_name_in_the_channel() {
+fn each_party_renders_its_own_nodes_and_knows_all_channel_hosts() {
     let (harbor, exported) = harbor();
     let mill = party("mill");
     assert_eq!(
@@ -36,7 +37,7 @@ fn each_party_renders_what_it_runs_and_knows_every_name_in_the_channel() {
     assert!(mill.run(&["render"]).wrong().stderr.contains("FK0408"));
     mill.write("harbor.yaml", &exported);
     let imported = mill.run(&["import", "harbor.yaml"]).ok();
-    // What is printed is what the sample has.
+    // The printed snippet matches the sample's configtx.yaml.
     let configtx = mill.read("configtx.yaml");
     let missing: Vec<&str> = imported
         .stdout
@@ -92,7 +93,7 @@ fn each_party_renders_what_it_runs_and_knows_every_name_in_the_channel() {
 }
 
 #[test]
-fn what_others_say_is_doubted() {
+fn import_rejects_invalid_exports() {
     let (harbor, exported) = harbor();
     let key = harbor
         .tree("crypto-config")
@@ -138,14 +139,14 @@ fn what_others_say_is_doubted() {
             "FK0914",
         ),
         (exported.replace("name: trade", "name: other"), "FK0405"),
-        // The certificates are of another network than the block.
+        // The certificates and the block come from different networks.
         (
             exported.replace(&block(&exported), &block(&other)),
             "FK0407",
         ),
         (exported.replace("kind: Party", "kind: Wedding"), "FK0914"),
         (exported.replace("mspId: ", "msp: "), "FK0104"),
-        // What no orderer would take a channel with.
+        // An orderer would reject a channel with this MSP config.
         (
             exported.replace("        NodeOUs:\n", "        [NodeOUs:\n"),
             "`msp/config.yaml` cannot be read",
@@ -162,7 +163,7 @@ fn what_others_say_is_doubted() {
         assert!(refused.contains(code), "{code} is not in\n{refused}");
         assert!(mill.tree("crypto-config").is_empty() && mill.tree("channel-artifacts").is_empty());
     }
-    // Another block of a known channel, and other certificates of a known org.
+    // A different block for a known channel, and different certificates for a known org.
     let mill = party("mill");
     mill.write("first.yaml", &exported);
     mill.run(&["import", "first.yaml"]).ok();
@@ -173,7 +174,7 @@ fn what_others_say_is_doubted() {
             && refused.contains("a different `ordererOrganizations/"),
         "{refused}"
     );
-    // A block alone, which knows somebody else under the name of an org that was told of before.
+    // An export with only a block, which has different certificates for an org imported earlier.
     std::fs::remove_file(mill.path().join("channel-artifacts/trade.block")).unwrap();
     let (begin, _) = other.split_once("organizations:").unwrap();
     mill.write("third.yaml", &format!("{begin}{}", block(&other)));
@@ -184,9 +185,9 @@ fn what_others_say_is_doubted() {
     );
 }
 
-/// Two who have the same certificates may still have begun a channel each, and no block is ever replaced.
+/// Two projects with the same certificates can each create the channel. A block is never replaced.
 #[test]
-fn another_first_block_is_refused_whatever_certificates_it_has() {
+fn import_rejects_a_different_genesis_block() {
     let harbor = party("harbor");
     harbor.run(&["crypto", "generate"]).ok();
     let twin = Project::copy_of(harbor.path());
@@ -220,9 +221,9 @@ fn another_first_block_is_refused_whatever_certificates_it_has() {
     assert_eq!(mill.tree("channel-artifacts"), blocks);
 }
 
-/// A first block has its addresses for ever.
+/// The addresses in a genesis block are permanent.
 #[test]
-fn a_node_that_nobody_can_dial_is_warned_of_before_a_channel_begins() {
+fn genesis_warns_about_unreachable_nodes() {
     let (harbor, mill) = (party("harbor"), party("mill"));
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
     mill.run(&["crypto", "generate"]).ok();
@@ -252,7 +253,7 @@ fn a_node_that_nobody_can_dial_is_warned_of_before_a_channel_begins() {
 }
 
 #[test]
-fn certificates_that_others_renewed_take_the_place_of_the_old() {
+fn import_replaces_renewed_certificates() {
     let (harbor, exported) = harbor();
     let mill = party("mill");
     mill.write("old.yaml", &exported);
@@ -280,9 +281,9 @@ fn certificates_that_others_renewed_take_the_place_of_the_old() {
     );
 }
 
-/// Others are told node ports before anything is deployed.
+/// Node ports are exported before anything is deployed.
 #[test]
-fn node_ports_are_told_and_stay() {
+fn exported_node_ports_are_stable() {
     let founder = Project::copy_of(&root().join("samples/founders/harbor"));
     let values = founder
         .read("values.yaml")
@@ -295,7 +296,7 @@ fn node_ports_are_told_and_stay() {
 }
 
 #[test]
-fn a_ca_that_has_ended_is_nobodys() {
+fn import_rejects_an_expired_ca() {
     let project = party("mill");
     let certificate = include_str!("../fixtures/expired-ca.pem")
         .lines()
@@ -314,9 +315,9 @@ fn a_ca_that_has_ended_is_nobodys() {
     );
 }
 
-/// As PIVT's networks across clusters do, whose DNS leads to load balancers.
+/// Like PIVT's multi-cluster networks, where DNS points to load balancers.
 #[test]
-fn nodes_known_by_their_domains_are_dialled_by_them() {
+fn domain_addressing_exports_domain_names() {
     let founder = Project::copy_of(&root().join("samples/founders/harbor"));
     let values = founder
         .read("values.yaml")
@@ -332,7 +333,8 @@ fn nodes_known_by_their_domains_are_dialled_by_them() {
     assert!(!exported.stderr.contains("FK0911"), "{}", exported.stderr);
 }
 
-/// Harbor with other values, and Mill with what Harbor then tells of its nodes: what Mill has for each of them, by name.
+/// Exports Harbor with the given values and imports it into Mill. Returns Mill and its rendered
+/// objects.
 fn mill_beside(values: &str, told: &[&str]) -> (Project, Objects) {
     let harbor = party("harbor");
     harbor.write("values.yaml", values);
@@ -344,7 +346,7 @@ fn mill_beside(values: &str, told: &[&str]) -> (Project, Objects) {
     harbor.run(&["render"]).ok();
     let exported = harbor.run(&[&["export"], told].concat()).ok().stdout;
     let mill = party("mill");
-    // Who comes from PIVT has these.
+    // Projects migrated from PIVT have this section.
     let external = "ExternalPeerOrgs: [{Name: Harbor, Domain: harbor.example.com}]\n";
     mill.write(
         "crypto-config.yaml",
@@ -357,7 +359,8 @@ fn mill_beside(values: &str, told: &[&str]) -> (Project, Objects) {
         &by_common_names(&mill.read("configtx.yaml")),
     );
     let rendered = mill.run(&["render", "--secrets", "omit"]).ok();
-    // Who shares the file means the same by it: the channel has the addresses that Harbor's nodes have.
+    // A shared configtx.yaml resolves the same way for both parties: the channel has the addresses
+    // of Harbor's nodes.
     assert!(!rendered.stderr.contains("Orderer"), "{}", rendered.stderr);
     let objects = parsed(&rendered.stdout);
     for (name, text) in &objects {
@@ -367,7 +370,7 @@ fn mill_beside(values: &str, told: &[&str]) -> (Project, Objects) {
     (mill, objects)
 }
 
-/// What a cloud gave to Services that asked for load balancers.
+/// LoadBalancer Services with the addresses that a cloud provider assigned.
 const SERVICES: &str = r#"{"kind": "List", "items": [
     {"metadata": {"name": "harbororderer-orderer0-external", "namespace": "fabric"},
      "spec": {"type": "LoadBalancer", "ports": [{"name": "grpc", "port": 7050, "nodePort": 31000}]},
@@ -382,7 +385,7 @@ const SERVICES: &str = r#"{"kind": "List", "items": [
      "spec": {"type": "LoadBalancer", "ports": [{"name": "grpc", "port": 7051, "nodePort": 31003}]},
      "status": {"loadBalancer": {"ingress": [{}]}}}]}"#;
 
-/// configtx.yaml as all can share it, whatever the clusters: with the common names of nodes.
+/// Rewrites configtx.yaml to use the nodes' common names, so parties in any cluster can share it.
 pub fn by_common_names(configtx: &str) -> String {
     let orderers = ["0", "1", "2"]
         .iter()
@@ -398,9 +401,9 @@ pub fn by_common_names(configtx: &str) -> String {
         .replace("mill-peer0.", "peer0.")
 }
 
-/// A network that began alone, with addresses of its own cluster.
+/// A network that started with one party, and so uses in-cluster addresses.
 #[test]
-fn names_of_services_lead_to_the_clusters_where_they_are() {
+fn service_names_route_to_the_remote_cluster() {
     let values = "network: {name: harbor}\npeer: {expose: {type: nodePort}}\norderer: {expose: {type: nodePort}}\n";
     let (mill, objects) = mill_beside(
         values,
@@ -429,7 +432,8 @@ fn names_of_services_lead_to_the_clusters_where_they_are() {
         EndpointSlice/harbor-peer1-external addressType: IPv4 ports: - name: grpc port: 31003 protocol: TCP endpoints: - addresses: - "203.0.113.7"
         "#,
     );
-    // Where a node has moved is said; a file that says nothing of nodes moves none, and two that say different things are no answer.
+    // A new address is reported, a file without nodes changes no address, and conflicting files are
+    // rejected.
     let (told, known) = (mill.read("harbor.yaml"), mill.read("fabkube.lock"));
     mill.write(
         "moved.yaml",
@@ -456,7 +460,7 @@ fn names_of_services_lead_to_the_clusters_where_they_are() {
     mill.write("silent.yaml", &serde_yaml::to_string(&silent).unwrap());
     mill.run(&["import", "silent.yaml"]).ok();
     assert_eq!(mill.read("fabkube.lock"), known);
-    // Nobody takes the place of a Service of Kubernetes, nor that of a third.
+    // An import cannot take over a Kubernetes system Service or another node's Service.
     mill.write(
         "changed.yaml",
         &told.replace("harbor-peer1.fabric.svc", "kube-dns.kube-system.svc"),
@@ -480,7 +484,7 @@ fn names_of_services_lead_to_the_clusters_where_they_are() {
             .stderr
             .contains("FK0916")
     );
-    // Mill's own node of such a name would be dialled in Harbor's place.
+    // A Mill node with the same name would receive the traffic meant for Harbor's.
     mill.replace(
         "values.yaml",
         "network: {name: mill}",
@@ -491,7 +495,7 @@ fn names_of_services_lead_to_the_clusters_where_they_are() {
         refused.contains("have the name `harbor-peer0.fabric`"),
         "{refused}"
     );
-    // What Harbor says later mends it.
+    // A later export from Harbor fixes it.
     let lines = told
         .lines()
         .filter(|line| !line.starts_with("        at: "));
@@ -503,9 +507,9 @@ fn names_of_services_lead_to_the_clusters_where_they_are() {
     assert!(!mill.read("fabkube.lock").contains(" at: "));
 }
 
-/// As PIVT's clusters, whose names no public DNS has.
+/// Like PIVT's clusters, whose host names are not in public DNS.
 #[test]
-fn names_of_domains_lead_there_by_the_hosts_files_of_pods() {
+fn domain_names_resolve_through_host_aliases() {
     let values = "network: {name: harbor}\naddressing: domain\npeer: {expose: {type: loadBalancer}}\norderer: {expose: {type: loadBalancer}}\n";
     let (_, objects) = mill_beside(values, &["--services", "services.json"]);
     let aliases = |text: &str| {
@@ -519,7 +523,7 @@ fn names_of_domains_lead_there_by_the_hosts_files_of_pods() {
         .iter()
         .filter_map(|(name, text)| Some((name.as_str(), aliases(text)?)))
         .collect();
-    // Kubernetes tells entries apart by their addresses.
+    // Kubernetes keys `hostAliases` entries by IP address.
     let orderers = r#"- ip: "198.51.100.4" hostnames: - orderer0.orderers.harbor.example.com - orderer2.orderers.harbor.example.com"#;
     assert_eq!(
         led,
@@ -528,9 +532,9 @@ fn names_of_domains_lead_there_by_the_hosts_files_of_pods() {
     );
 }
 
-/// Two of two are a majority, so that no transaction of one alone counts.
+/// A majority of two orgs means both, so one org's endorsement is not enough.
 #[test]
-fn a_transaction_is_endorsed_by_others_where_it_has_to_be() {
+fn other_parties_endorse_when_the_policy_requires_it() {
     let harbor = Project::other_sample_with_stores("parties/harbor");
     harbor.replace("configtx.yaml", "Organizations: [*Harbor]", BOTH);
     let network = harbor.read("network.yaml");

@@ -1,4 +1,4 @@
-//! What users add to pods, each as what it changes.
+//! How pod customizations change the manifests.
 
 use crate::support::{Project, read, root};
 use crate::variants::{expect, with_values};
@@ -11,7 +11,7 @@ use rayon::prelude::*;
 use std::collections::BTreeSet;
 
 #[test]
-fn variables_volumes_and_containers_are_added_as_they_are_written() {
+fn extra_env_volumes_and_containers_are_added_verbatim() {
     expect(
         &with_values(
             "
@@ -73,7 +73,7 @@ fn variables_volumes_and_containers_are_added_as_they_are_written() {
 }
 
 #[test]
-fn a_node_with_an_hsm_gets_its_token_and_no_private_key() {
+fn hsm_node_gets_token_settings_and_no_private_key() {
     expect(
         &with_values(
             "
@@ -139,7 +139,7 @@ fn a_node_with_an_hsm_gets_its_token_and_no_private_key() {
 }
 
 #[test]
-fn pods_are_labelled_annotated_and_placed() {
+fn labels_annotations_and_scheduling_settings_are_applied() {
     expect(
         &with_values(
             "
@@ -201,7 +201,7 @@ fn pods_are_labelled_annotated_and_placed() {
 }
 
 #[test]
-fn peers_get_the_time_to_end_that_is_said_closest_to_them() {
+fn most_specific_termination_grace_period_wins() {
     expect(
         &with_values(
             "
@@ -225,7 +225,7 @@ fn peers_get_the_time_to_end_that_is_said_closest_to_them() {
 }
 
 #[test]
-fn nodes_keep_apart_as_much_as_is_wished() {
+fn pod_anti_affinity_is_configurable() {
     expect(
         &with_values("peer: {podAntiAffinity: none}"),
         "
@@ -293,7 +293,7 @@ fn nodes_keep_apart_as_much_as_is_wished() {
 }
 
 #[test]
-fn the_namespace_allows_what_its_pods_need() {
+fn pod_security_level_matches_the_pods() {
     expect(
         &with_values(
             "orgs: {example.com: {nodes: {orderer0: {extraContainers: [{name: shell, image: 'shell:1'}]}}}}",
@@ -313,9 +313,9 @@ fn the_namespace_allows_what_its_pods_need() {
     );
 }
 
-/// The list of names in the program is the list of names in the templates.
+/// The reserved names in the code must cover every name that the templates use.
 #[test]
-fn every_name_that_a_pod_has_is_taken() {
+fn built_in_pod_names_are_reserved() {
     let golden = root().join("tests/golden/samples/fabric");
     let mut settings = BTreeSet::new();
     for (component, node) in [("peer", "org1-peer0"), ("orderer", "orderer-orderer0")] {

@@ -1,4 +1,5 @@
-//! The manifests of `render --populate`, and the note about changes that kubectl cannot apply. `conformance::populate` runs the Jobs.
+//! The manifests of `render --populate`, and the note about changes that kubectl cannot apply.
+//! `conformance::populate` runs the Jobs.
 
 use crate::agents::large_network;
 use crate::cluster::Cluster;
@@ -23,7 +24,7 @@ fn pod(job: &Value) -> &Value {
 }
 
 #[test]
-fn jobs_are_valid_and_restricted_and_their_scripts_are_clean() {
+fn jobs_are_valid_restricted_and_pass_shell_checks() {
     let old = Project::copy_of(&root().join("samples/solo"));
     old.write("chaincode/basic/main.go", "package main\n");
     let chaincodes =
@@ -101,9 +102,9 @@ fn is_clean(script: &str) {
     );
 }
 
-/// A Job cannot be changed, so its name follows from what it does.
+/// Jobs are immutable, so their names are derived from their content.
 #[test]
-fn names_of_jobs_change_with_their_content() {
+fn job_names_change_with_their_content() {
     let project = Project::other_sample_with_stores("chaincode");
     let names = |args: &[&str]| -> BTreeSet<String> {
         let stream = project
@@ -126,9 +127,9 @@ fn names_of_jobs_change_with_their_content() {
     assert!(first.is_disjoint(&names(&["--set", "flow.resources.limits.memory=1Gi"])));
 }
 
-/// Argo CD and Flux would create Jobs of a folder again when Kubernetes has deleted them.
+/// Argo CD and Flux would recreate the Jobs in a folder after Kubernetes deletes them.
 #[test]
-fn jobs_are_deleted_unless_they_are_in_a_folder() {
+fn jobs_have_a_ttl_unless_written_to_a_folder() {
     let project = Project::other_sample_with_stores("chaincode");
     let render = ["render", "--frozen", "--secrets", "omit", "--populate"];
     let stream = project.run(&render).ok().stdout;
@@ -167,7 +168,7 @@ fn an_org_without_a_runtime_approves_chaincodes_too() {
     assert_eq!(Vec::from_iter(lines), [2, 2]);
 }
 
-/// Kubernetes keeps no object of more than 1.5 MB.
+/// Kubernetes cannot store objects larger than 1.5 MB.
 #[test]
 fn objects_of_a_large_network_stay_small() {
     let cluster = populated(&large_network(), &["--secrets", "omit"]);

@@ -1,10 +1,10 @@
-//! Connection profiles: what is printed, and what is in the manifests.
+//! Connection profiles, as printed by `profile` and as rendered into manifests.
 
 use crate::support::Project;
 use crate::variants::{changes, expect, parsed, render, sample};
 use serde_json::{Value, json};
 
-/// A profile with the root certificates as a word.
+/// The connection profile, with peer and orderer root certificates replaced by `PEM`.
 fn profile(project: &Project, more: &[&str]) -> Value {
     let mut profile: Value =
         serde_json::from_str(&project.run(&[&["profile"], more].concat()).ok().stdout).unwrap();
@@ -28,7 +28,7 @@ fn node(url: &str) -> Value {
 }
 
 #[test]
-fn a_profile_has_the_gateway_first_every_peer_of_the_org_and_the_orderers_of_its_channels() {
+fn profile_lists_gateway_org_peers_and_channel_orderers() {
     let all = json!({ "endorsingPeer": true, "chaincodeQuery": true, "ledgerQuery": true, "eventSource": true, "discover": true });
     let expected = json!({
         "name": "sample-org1",
@@ -61,7 +61,7 @@ fn a_profile_has_the_gateway_first_every_peer_of_the_org_and_the_orderers_of_its
 }
 
 #[test]
-fn from_outside_nodes_and_the_gateway_are_dialled_at_their_hosts() {
+fn outside_profile_uses_external_addresses() {
     let project = Project::sample();
     project.write(
         "values.yaml",
@@ -96,7 +96,7 @@ fn from_outside_nodes_and_the_gateway_are_dialled_at_their_hosts() {
 }
 
 #[test]
-fn yaml_says_what_json_says_and_neither_has_a_key() {
+fn yaml_and_json_match_and_contain_no_private_key() {
     let project = Project::sample_with_stores();
     let [json, yaml] = ["json", "yaml"].map(|form| {
         project
@@ -112,7 +112,7 @@ fn yaml_says_what_json_says_and_neither_has_a_key() {
 }
 
 #[test]
-fn peers_before_the_gateway_and_without_tls_are_dialled_one_by_one() {
+fn old_peers_have_no_gateway_and_use_grpc_without_tls() {
     let project = Project::other_sample_with_stores("solo");
     let before = profile(&project, &["--org", "Org1"]);
     assert!(!before.to_string().contains("gateway"), "{before:#}");
@@ -134,7 +134,7 @@ fn peers_before_the_gateway_and_without_tls_are_dialled_one_by_one() {
 }
 
 #[test]
-fn manifests_have_what_the_command_prints() {
+fn config_maps_match_the_printed_profile() {
     let project = Project::sample_with_stores();
     let objects = render(&project, &["--set", "connectionProfile.enabled=true"]);
     let new: Vec<String> = changes(sample(), &objects)
@@ -159,7 +159,7 @@ fn manifests_have_what_the_command_prints() {
             assert_eq!(object["data"][format!("connection.{form}")], json!(printed));
         }
     }
-    // Without private keys the same is rendered.
+    // Redacting Secrets does not change these objects.
     let redacted = project
         .run(&[
             "render",
@@ -178,7 +178,7 @@ fn manifests_have_what_the_command_prints() {
 }
 
 #[test]
-fn a_profile_says_where_users_enrol() {
+fn profile_includes_the_ca_when_enabled() {
     let project = Project::sample();
     project
         .run(&["crypto", "generate", "--set", "ca.enabled=true"])

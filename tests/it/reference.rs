@@ -1,5 +1,6 @@
-//! Networks that others wrote for Fabric's own tools, where `FABKUBE_REFERENCE` names a folder that has them: each renders as it is.
-//! Of these and of some that are here, no host of a channel is unknown to the cluster.
+//! Third-party networks written for Fabric's own tools must render unchanged. `FABKUBE_REFERENCE`
+//! names their folder. For these and some of our own networks, every channel host must resolve in
+//! the cluster.
 
 use crate::objects::{Service, StatefulSet};
 use crate::support::{Project, files, path_from, root};
@@ -12,7 +13,7 @@ use std::path::Path;
 
 #[test]
 #[ignore = "needs FABKUBE_REFERENCE"]
-fn a_reference_network_renders_and_every_host_of_its_channels_is_known_to_the_cluster() {
+fn reference_networks_render_and_their_channel_hosts_resolve() {
     let networks = [
         ("pivt-simple", "1.4.12"),
         ("pivt-scaled-kafka", "1.4.12"),
@@ -29,7 +30,7 @@ fn a_reference_network_renders_and_every_host_of_its_channels_is_known_to_the_cl
 }
 
 #[test]
-fn every_host_of_the_channels_of_own_networks_is_known_to_the_cluster() {
+fn channel_hosts_of_own_networks_resolve() {
     for folder in [
         "tests/fixtures/bft-four-orgs",
         "samples/kafka",
@@ -41,7 +42,8 @@ fn every_host_of_the_channels_of_own_networks_is_known_to_the_cluster() {
     }
 }
 
-/// Each is a Service, or one of the pods that a Service names, or in the hosts files of pods.
+/// Asserts that each host is a Service, a pod behind a Service, or an entry in the pods' hosts
+/// files.
 fn every_host_is_known(name: &str, project: &Project, network: &Network) {
     let rendered = project.run(&["render"]).ok();
     let names = names(&rendered.stdout);
@@ -64,7 +66,7 @@ fn every_host_is_known(name: &str, project: &Project, network: &Network) {
         "{name}: {brokers:?}"
     );
     for (namespace, broker) in brokers {
-        // As the pods of orderers resolve it.
+        // Apply the DNS search path of an orderer pod.
         let searched = [
             "",
             ".cluster.local",
@@ -81,7 +83,7 @@ fn every_host_is_known(name: &str, project: &Project, network: &Network) {
     }
 }
 
-/// Puts the inputs that lie in a folder into a project.
+/// Copies a folder's top-level YAML files into a project.
 fn inputs(folder: &Path, project: &Project) {
     let inputs = files(folder)
         .into_iter()
@@ -101,7 +103,7 @@ fn network(project: &Project) -> Network {
     network.unwrap()
 }
 
-/// Every host that a channel's configuration has.
+/// Every host in the channel configurations.
 fn hosts(network: &Network) -> BTreeSet<String> {
     let configs = || network.channels.iter().map(|channel| &channel.config);
     let consenters = configs()
@@ -126,7 +128,7 @@ fn hosts(network: &Network) -> BTreeSet<String> {
     all.map(|address| address.deployed().host.clone()).collect()
 }
 
-/// Every host of a broker that a channel names, with each namespace that has orderers to dial it.
+/// Every broker host in the channels, paired with each namespace that has orderers.
 fn brokers(network: &Network) -> BTreeSet<(String, String)> {
     let orderers = network
         .orgs
@@ -158,7 +160,7 @@ fn brokers(network: &Network) -> BTreeSet<(String, String)> {
         .collect()
 }
 
-/// The DNS names that a stream makes: of Services, and of pods before that of the Service of their StatefulSet.
+/// The DNS names that the manifests create for Services and StatefulSet pods.
 fn names(stream: &str) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for document in serde_yaml::Deserializer::from_str(stream)

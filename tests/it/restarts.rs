@@ -1,11 +1,12 @@
-//! docs/production.md says what restarts when something is switched on: its last column is held against the manifests.
+//! docs/production.md lists the nodes that each setting restarts. This checks that column against
+//! the manifests.
 
 use crate::support::{Project, read, root};
 use crate::variants::{Objects, render, sample};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Each row by its setting, and what switches it on; where it is a setting of nodes, for one of them.
+/// Each row's setting, and the values that enable it. Node settings are applied to one node.
 const SETTINGS: &[(&str, &str)] = &[
     (
         "`nodeSelector`, `tolerations`, `affinity`, `topologySpreadConstraints`",
@@ -46,14 +47,14 @@ gateway: {expose: {type: loadBalancer, domain: a.example.org}}",
 const OF_NODES: &str = "nodes with this setting";
 
 #[test]
-fn what_is_switched_on_restarts_what_the_page_says() {
+fn settings_restart_the_documented_nodes() {
     let page = read(&root().join("docs/production.md"));
     let rows: BTreeMap<&str, &str> = page.lines().filter_map(row).collect();
     let settings: BTreeSet<&str> = SETTINGS.iter().map(|(setting, _)| *setting).collect();
     assert_eq!(
         rows.keys().copied().collect::<BTreeSet<_>>(),
         settings,
-        "each row has its settings here"
+        "SETTINGS must match the table's rows"
     );
     for (setting, values) in SETTINGS {
         let said = rows[setting];
@@ -77,7 +78,7 @@ fn what_is_switched_on_restarts_what_the_page_says() {
     }
 }
 
-/// The first and the last cell of a row with four, unless it is a heading.
+/// The first and last cell of a four-column row, unless it is the header.
 fn row(line: &str) -> Option<(&str, &str)> {
     let cells: Vec<&str> = line
         .strip_prefix("| ")?
@@ -91,7 +92,8 @@ fn row(line: &str) -> Option<(&str, &str)> {
     }
 }
 
-/// The nodes whose pods are others with these values: certificates that then lack a name are renewed, as a user would.
+/// The nodes whose pod templates change with these values. Certificates that lack a new name are
+/// renewed first, as a user would do.
 fn restarted(values: &str) -> Vec<String> {
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
@@ -122,7 +124,7 @@ fn restarted(values: &str) -> Vec<String> {
         .collect()
 }
 
-/// What nodes' pods are made of.
+/// The pod template of each StatefulSet.
 fn pods(objects: &Objects) -> BTreeMap<String, Value> {
     let sets = objects
         .iter()

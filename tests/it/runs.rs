@@ -1,4 +1,4 @@
-//! The store of keys among several runs: at once, and after a kill.
+//! The key store under concurrent and killed runs.
 
 use crate::support::{Project, files};
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// Enough orgs that making their keys takes a while.
+/// Enough orgs that generating their keys takes a while.
 fn project() -> Project {
     project_of(12)
 }
@@ -42,13 +42,14 @@ fn generate(project: &Project) -> Command {
     command(project, &["crypto", "generate"])
 }
 
-/// How many runs are killed, at moments all over a run; `FABKUBE_KILLS=200` for whoever wants to be sure.
+/// The number of runs to kill, at points spread over a run. Set `FABKUBE_KILLS=200` for a thorough
+/// test.
 fn kills() -> u32 {
     std::env::var("FABKUBE_KILLS").map_or(9, |kills| kills.parse().unwrap())
 }
 
-/// Starts a run and kills it some time after it has begun, or after it has come to what is waited for; gives whether it was at work
-/// until then.
+/// Starts a run, waits until `begun` is true, and kills it after the delay. Returns whether it was
+/// still running.
 fn kill(mut command: Command, begun: impl Fn() -> bool, after: Duration) -> bool {
     let mut child = command.stderr(Stdio::null()).spawn().unwrap();
     while !begun() && child.try_wait().unwrap().is_none() {
@@ -59,7 +60,8 @@ fn kill(mut command: Command, begun: impl Fn() -> bool, after: Duration) -> bool
     !child.wait().unwrap().success()
 }
 
-/// Every certificate that is made with a key has it beside it, and nothing else is in the store.
+/// Asserts that every certificate generated with a key has that key, and that the store has no
+/// stray files.
 fn is_sound(tree: &BTreeMap<PathBuf, Vec<u8>>) {
     for path in tree.keys() {
         let name = path.to_str().unwrap();
@@ -75,13 +77,13 @@ fn is_sound(tree: &BTreeMap<PathBuf, Vec<u8>>) {
             Some("pem" | "yaml" | "crt") => continue,
             Some("key") => continue,
             None if name.ends_with("priv_sk") => continue,
-            _ => panic!("{name} is in the store"),
+            _ => panic!("unexpected file in the store: {name}"),
         };
         assert!(tree.contains_key(&key), "{name} has no key");
     }
 }
 
-/// A run adds nothing, and the store holds nothing but the tree.
+/// Asserts that another run adds nothing, and that the store has no leftover files.
 fn is_complete(project: &Project) {
     let before = project.tree("crypto-config");
     let said = project.run(&["crypto", "generate"]).ok().stderr;
@@ -96,7 +98,7 @@ fn is_complete(project: &Project) {
 }
 
 #[test]
-fn a_killed_run_leaves_what_the_next_completes() {
+fn a_killed_run_is_completed_by_the_next() {
     let whole = project();
     let begun = Instant::now();
     assert!(
@@ -115,7 +117,7 @@ fn a_killed_run_leaves_what_the_next_completes() {
         orgs.is_ok_and(|mut orgs| orgs.next().is_some())
     };
     for part in 0..=kills {
-        // The first kill comes with the first keys, the others at any time.
+        // Kill the first run as soon as keys appear, and the others after increasing delays.
         killed += u32::from(kill(
             generate(&project),
             || part > 0 || has_org(),
@@ -134,10 +136,10 @@ fn a_killed_run_leaves_what_the_next_completes() {
         }
     }
     eprintln!(
-        "{killed} of {} runs were killed, {half_done} times with some of the keys made",
+        "{killed} of {} runs were killed, {half_done} times with only some keys generated",
         kills + 1
     );
-    assert!(half_done > 0, "no kill came while keys were made");
+    assert!(half_done > 0, "no run was killed while generating keys");
     project.run(&["crypto", "generate"]).ok();
     is_complete(&project);
     let paths = |project: &Project| {
@@ -149,7 +151,7 @@ fn a_killed_run_leaves_what_the_next_completes() {
     assert_eq!(paths(&project), paths(&whole));
 }
 
-/// The certificates that are not kept, by path; those in a folder of administrators may become more.
+/// The current certificates by path, without backups. `admincerts` folders may gain entries.
 fn certificates(tree: &BTreeMap<PathBuf, Vec<u8>>) -> BTreeMap<&Path, &[u8]> {
     let is_kept = |path: &Path| {
         path.iter()
@@ -163,7 +165,7 @@ fn certificates(tree: &BTreeMap<PathBuf, Vec<u8>>) -> BTreeMap<&Path, &[u8]> {
         .collect()
 }
 
-/// Whether a certificate lies where its holder has it, and not where others know it by.
+/// Whether the path is the holder's own certificate, not a copy that others use.
 fn is_own_place(path: &Path) -> bool {
     let folder = path.parent().and_then(Path::file_name).unwrap();
     let is_pair = |name: &str| path.file_name().unwrap() == name;
@@ -175,7 +177,7 @@ fn is_own_place(path: &Path) -> bool {
 }
 
 #[test]
-fn a_killed_renewal_loses_nothing_and_the_next_completes_it() {
+fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
     let project = project_of(5);
     assert!(
         generate(&project)
@@ -184,7 +186,7 @@ fn a_killed_renewal_loses_nothing_and_the_next_completes_it() {
             .unwrap()
             .success()
     );
-    // Names that no certificate has yet, an administrator that `admincerts` names, and a CA that stands in many files.
+    // Renew for new SANs, an admin listed in `admincerts`, and a CA that is copied to many files.
     let renew = |namespace: u32| {
         let namespace = format!("n{namespace}");
         let args = [
@@ -203,7 +205,7 @@ fn a_killed_renewal_loses_nothing_and_the_next_completes_it() {
         ];
         command(&project, &[&args[..], &named].concat())
     };
-    // Copies of the CA are replaced first, after all that is kept.
+    // Copies of the CA are replaced first, once all backups are written.
     let first =
         project.path().join("crypto-config/peerOrganizations/org2.example.com/msp/tlscacerts/tlsca.org2.example.com-cert.pem");
     let first = || std::fs::read(&first).unwrap();
@@ -237,16 +239,16 @@ fn a_killed_renewal_loses_nothing_and_the_next_completes_it() {
         let mut changed = 0;
         for (path, bytes) in &old {
             let fingerprint = |bytes: &[u8]| {
-                fabkube::crypto::key_fingerprint(bytes).expect("a whole certificate")
+                fabkube::crypto::key_fingerprint(bytes).expect("a valid certificate")
             };
             let now = new
                 .get(path)
-                .unwrap_or_else(|| panic!("{} is gone", path.display()));
+                .unwrap_or_else(|| panic!("{} is missing", path.display()));
             assert_eq!(fingerprint(now), fingerprint(bytes), "{}", path.display());
-            // A copy may be of a killed run, whose certificate never came to its own place.
+            // A copy may come from a killed run that never replaced the holder's own certificate.
             assert!(
                 contents.contains(bytes) || !is_own_place(path),
-                "{} is kept nowhere",
+                "{} has no backup",
                 path.display()
             );
             changed += usize::from(now != bytes);
@@ -275,7 +277,7 @@ fn a_killed_renewal_loses_nothing_and_the_next_completes_it() {
     );
     assert!(
         half_done > 0,
-        "no kill came while certificates were replaced"
+        "no run was killed while replacing certificates"
     );
     assert!(
         renew(kills)
@@ -310,7 +312,7 @@ fn a_killed_renewal_loses_nothing_and_the_next_completes_it() {
 
 #[cfg(unix)]
 #[test]
-fn runs_at_once_make_one_set_of_keys() {
+fn concurrent_runs_generate_one_set_of_keys() {
     let project = project();
     let store = project.path().join("crypto-config");
     std::fs::create_dir(&store).unwrap();
@@ -319,7 +321,7 @@ fn runs_at_once_make_one_set_of_keys() {
     let children: Vec<_> = (0..3)
         .map(|_| generate(&project).stderr(Stdio::piped()).spawn().unwrap())
         .collect();
-    // All three are at the door before any may go in.
+    // Wait until all three are blocked on the lock before releasing it.
     let waiting: Vec<_> = children
         .into_iter()
         .map(|mut child| {
@@ -352,7 +354,7 @@ fn runs_at_once_make_one_set_of_keys() {
 }
 
 #[test]
-fn growth_is_told_and_touches_nothing() {
+fn growth_is_reported_and_keeps_existing_files() {
     let project = project();
     generate(&project).stderr(Stdio::null()).status().unwrap();
     let before = project.tree("crypto-config");
@@ -389,7 +391,7 @@ fn growth_is_told_and_touches_nothing() {
 
 #[cfg(unix)]
 #[test]
-fn a_run_waits_for_another_and_says_so() {
+fn run_reports_that_it_is_waiting_for_the_lock() {
     let project = project();
     let store = project.path().join("crypto-config");
     std::fs::create_dir(&store).unwrap();
@@ -401,7 +403,7 @@ fn a_run_waits_for_another_and_says_so() {
     stderr.read_line(&mut said).unwrap();
     assert!(said.starts_with("waiting for another fabkube"), "{said}");
     assert!(is_empty(&store));
-    // What makes nothing waits for nobody.
+    // Read-only commands do not wait for the lock.
     assert_eq!(project.run(&["render", "--frozen"]).code, 1);
     project.run(&["check"]).ok();
     drop(other);
@@ -415,7 +417,7 @@ fn is_empty(dir: &Path) -> bool {
 }
 
 #[test]
-fn node_ports_are_written_down_before_the_first_key() {
+fn node_ports_are_recorded_before_the_first_key() {
     let project = project();
     project.write("values.yaml", "gateway: {expose: {type: nodePort}}\n");
     let render = ["render", "--secrets", "omit"];

@@ -1,15 +1,15 @@
-//! The golden trees: every sample, rendered frozen over a fixture store of keys for tests alone.
+//! Golden tests: every sample is rendered with `--frozen`, using test-only keys from a fixture.
 
 use crate::support::{Project, blessing, compare_with_file, files, root};
 use std::path::Path;
 
 #[test]
-fn the_sample_renders_as_its_golden_tree_says() {
+fn main_sample_matches_golden_files() {
     renders_as(&Project::sample_with_stores(), "samples");
 }
 
 #[test]
-fn the_sample_of_namespaces_renders_as_its_golden_tree_says() {
+fn namespaces_sample_matches_golden_files() {
     renders_as(
         &Project::other_sample_with_stores("namespaces"),
         "namespaces",
@@ -17,7 +17,7 @@ fn the_sample_of_namespaces_renders_as_its_golden_tree_says() {
 }
 
 #[test]
-fn the_sample_with_everything_renders_as_its_golden_tree_says() {
+fn production_sample_matches_golden_files() {
     renders_as(
         &Project::other_sample_with_stores("production"),
         "production",
@@ -25,38 +25,39 @@ fn the_sample_with_everything_renders_as_its_golden_tree_says() {
 }
 
 #[test]
-fn the_sample_of_bft_renders_as_its_golden_tree_says() {
+fn bft_sample_matches_golden_files() {
     renders_as(&Project::other_sample_with_stores("bft"), "bft");
 }
 
 #[test]
-fn the_sample_of_solo_renders_as_its_golden_tree_says() {
+fn solo_sample_matches_golden_files() {
     renders_as(&Project::other_sample_with_stores("solo"), "solo");
 }
 
 #[test]
-fn the_sample_of_kafka_renders_as_its_golden_tree_says() {
+fn kafka_sample_matches_golden_files() {
     renders_as(&Project::other_sample_with_stores("kafka"), "kafka");
 }
 
 #[test]
-fn the_sample_of_chaincodes_renders_as_its_golden_tree_says() {
+fn chaincode_sample_matches_golden_files() {
     renders_as(&Project::other_sample_with_stores("chaincode"), "chaincode");
 }
 
 #[test]
-fn the_sample_of_jobs_renders_as_its_golden_tree_says() {
+fn k8s_sample_matches_golden_files() {
     renders_as(&Project::other_sample_with_stores("k8s"), "k8s");
 }
 
 #[test]
-fn the_sample_of_dockers_renders_as_its_golden_tree_says() {
+fn docker_sample_matches_golden_files() {
     renders_as(&Project::other_sample_with_stores("docker"), "docker");
 }
 
-/// Two companies, of which one joined the other's channel, and three that began one together: each party renders its own nodes alone.
+/// In `parties`, one company joined another's channel; in `founders`, three created one together.
+/// Each party renders only its own nodes.
 #[test]
-fn each_party_renders_as_its_golden_tree_says() {
+fn party_samples_match_golden_files() {
     for party in [
         "parties/harbor",
         "parties/mill",
@@ -68,7 +69,7 @@ fn each_party_renders_as_its_golden_tree_says() {
     }
 }
 
-/// Renders a project and compares what comes out, file by file.
+/// Renders a project and compares each file with its golden file.
 fn renders_as(project: &Project, golden: &str) {
     project
         .run(&["render", "--frozen", "--output-dir", "out"])
@@ -89,13 +90,13 @@ fn renders_as(project: &Project, golden: &str) {
             .collect();
         assert!(
             left.is_empty(),
-            "golden files that are not rendered any more: {left:?}"
+            "golden files that are no longer rendered: {left:?}"
         );
     }
 }
 
 #[test]
-fn a_second_render_is_the_same_and_touches_nothing() {
+fn second_render_is_identical_and_writes_nothing() {
     let project = Project::sample();
     let first = project.run(&["render"]).ok();
     let times = |project: &Project| -> Vec<_> {

@@ -1,4 +1,4 @@
-//! What `fabkube schema` prints, read as JSON Schema: it takes what fabkube takes, and not what fabkube refuses.
+//! The JSON Schema from `fabkube schema` accepts and rejects the same values as fabkube.
 
 use crate::support::{Project, files, read, root};
 use fabkube::diag::{Code, Problems};
@@ -14,21 +14,22 @@ fn value(text: &str) -> Value {
     serde_yaml::from_str(text).unwrap()
 }
 
-/// What the schema says against some values.
+/// The schema violations in these values.
 fn objections(values: &Value) -> Vec<String> {
     let mut wrong = Vec::new();
     validate(values, &schema().unwrap(), "", &mut wrong);
     wrong
 }
 
-/// Notes where the value at a path breaks a schema, which has only the keywords that `is_well_formed` allows.
+/// Records schema violations at and below a path. Supports only the keywords that `is_well_formed`
+/// allows.
 fn validate(value: &Value, schema: &Value, path: &str, wrong: &mut Vec<String>) {
     let is_of = |name: &Value| match name.as_str().unwrap() {
         "object" => value.is_object(),
         "array" => value.is_array(),
         "string" => value.is_string(),
         "number" => value.is_number(),
-        // JSON Schema takes 1.0 for an integer, too.
+        // JSON Schema also treats 1.0 as an integer.
         "integer" => value.as_f64().is_some_and(|number| number.fract() == 0.0),
         "boolean" => value.is_boolean(),
         "null" => value.is_null(),
@@ -37,12 +38,12 @@ fn validate(value: &Value, schema: &Value, path: &str, wrong: &mut Vec<String>) 
     if let Some(types) = schema.get("type")
         && !types.as_array().unwrap().iter().any(is_of)
     {
-        wrong.push(format!("{path}: {value} is none of {types}"));
+        wrong.push(format!("{path}: {value} is not one of {types}"));
     }
     if let Some(words) = schema.get("enum")
         && !words.as_array().unwrap().contains(value)
     {
-        wrong.push(format!("{path}: {value} is none of {words}"));
+        wrong.push(format!("{path}: {value} is not one of {words}"));
     }
     for (key, value) in value.as_object().into_iter().flatten() {
         let path = format!("{path}/{key}");
@@ -87,7 +88,7 @@ fn is_well_formed(schema: &Value) -> bool {
 }
 
 #[test]
-fn it_is_a_schema_of_draft_7() {
+fn schema_is_valid_draft_7() {
     assert!(is_well_formed(&schema().unwrap()));
     let printed = Project::empty().run(&["schema"]).ok().stdout;
     assert_eq!(
@@ -97,7 +98,7 @@ fn it_is_a_schema_of_draft_7() {
 }
 
 #[test]
-fn the_embedded_file_and_the_values_of_all_samples_are_valid() {
+fn defaults_and_sample_values_are_valid() {
     assert_eq!(objections(&value(DEFAULTS)), Vec::<String>::new());
     let samples = root().join("samples");
     let all = files(&samples)
@@ -116,7 +117,7 @@ fn the_embedded_file_and_the_values_of_all_samples_are_valid() {
 }
 
 #[test]
-fn what_fabkube_takes_is_valid() {
+fn values_that_fabkube_accepts_are_valid() {
     for values in [
         "{}",
         "peer: {nodeSelector: , priorityClassName: , extraEnv: }",
@@ -138,9 +139,9 @@ fn what_fabkube_takes_is_valid() {
     }
 }
 
-/// At every level, the same values that fabkube refuses.
+/// The schema and fabkube reject the same values, at every nesting level.
 #[test]
-fn a_misspelt_key_and_a_wrong_type_are_not_valid() {
+fn misspelt_keys_and_wrong_types_are_invalid() {
     for (values, code) in [
         ("peeer: {}", Code::FK0104),
         ("peer: {storge: {size: 5Gi}}", Code::FK0104),
@@ -234,7 +235,7 @@ fn schema_and_fabkube_accept_the_same_choices() {
 }
 
 #[test]
-fn defaults_and_comments_are_those_of_the_embedded_file() {
+fn defaults_and_descriptions_come_from_the_embedded_file() {
     let schema = schema().unwrap();
     let at = |path: &str| {
         let pointer: String = path
@@ -277,7 +278,7 @@ fn defaults_and_comments_are_those_of_the_embedded_file() {
             (Some(default), Some(comment))
         );
     }
-    // What another level says first, and nobody's default.
+    // These keys inherit their description from another level. Org and node keys have no default.
     for (path, comment) in [
         (
             "orderer.podAntiAffinity",
@@ -308,7 +309,7 @@ fn defaults_and_comments_are_those_of_the_embedded_file() {
     }
 }
 
-/// Whoever points at a key in an editor is told what it is for. Items of lists are Kubernetes' own.
+/// Editors show the description on hover. List items are Kubernetes types and are not checked.
 #[test]
 fn every_key_is_described() {
     fn undescribed(schema: &Value, path: &str) -> Vec<String> {

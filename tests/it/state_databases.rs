@@ -1,10 +1,10 @@
-//! What peers keep their state in, each choice as what it changes.
+//! How the choice of state database changes the manifests.
 
 use crate::support::Project;
 use crate::variants::{expect, parsed, with_values};
 
-/// Changes without the lines that go.
-fn what_comes(changes: &str) -> String {
+/// A diff without its removed lines.
+fn without_removals(changes: &str) -> String {
     changes
         .lines()
         .filter(|line| !line.starts_with("- "))
@@ -12,7 +12,7 @@ fn what_comes(changes: &str) -> String {
         .collect()
 }
 
-/// Objects of one node, as text.
+/// One node's objects, as text.
 fn of_node(node: &str, values: &str) -> String {
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
@@ -32,7 +32,7 @@ fn of_node(node: &str, values: &str) -> String {
 fn a_peer_with_leveldb_has_no_couchdb() {
     let values = "orgs: {org2.example.com: {nodes: {peer1: {stateDatabase: leveldb}}}}";
     expect(
-        &what_comes(&with_values(values)),
+        &without_removals(&with_values(values)),
         "
         ConfigMap/org2-peer1
         StatefulSet/org2-peer1
@@ -61,9 +61,9 @@ const EXTERNAL: &str = "
 ";
 
 #[test]
-fn an_external_couchdb_has_a_secret_of_the_users() {
+fn external_couchdb_uses_an_existing_secret() {
     expect(
-        &what_comes(&with_values(EXTERNAL)),
+        &without_removals(&with_values(EXTERNAL)),
         "
         ConfigMap/org2-peer0 ConfigMap/org2-peer1
         StatefulSet/org2-peer0
@@ -88,7 +88,7 @@ fn an_external_couchdb_has_a_secret_of_the_users() {
 }
 
 #[test]
-fn a_choice_of_the_org_is_taken_back_by_a_node() {
+fn node_can_override_the_state_database() {
     let all = with_values(
         "{peer: {stateDatabase: leveldb}, orgs: {org1.example.com: {nodes: {peer0: {stateDatabase: couchdb}}}}}",
     );

@@ -1,4 +1,4 @@
-//! Projects in temporary folders, and running fabkube on them.
+//! Helpers to create temporary projects and run fabkube on them.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
@@ -6,20 +6,21 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
 
-/// The folder of the package.
+/// The package root.
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// fabkube, as a copy: the system maps a file that was written at once faster than one that a linker wrote piece by piece, so that
-/// each run takes a twelfth less time.
+/// A copy of the fabkube binary. The OS maps a file written in one go faster than one the linker
+/// wrote in pieces, which makes each run about 8% faster.
 fn program() -> &'static Path {
     static COPY: OnceLock<PathBuf> = OnceLock::new();
     COPY.get_or_init(|| {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
         let copy = folder.join("fabkube");
         let new = folder.join(format!("fabkube.{}", std::process::id()));
-        // Another process writes it: a program that this one has open for writing cannot be started.
+        // Copy in a child process: a binary cannot be run while this process has it open for
+        // writing.
         let mut command = Command::new("cp");
         command.arg(env!("CARGO_BIN_EXE_fabkube")).arg(&new);
         assert!(command.status().unwrap().success());
@@ -28,13 +29,13 @@ fn program() -> &'static Path {
     })
 }
 
-/// A project folder of its own, gone when the test ends.
+/// A temporary project folder, deleted when the test ends.
 pub struct Project {
     dir: tempfile::TempDir,
 }
 
 impl Project {
-    /// The four files of `samples/`, without any key.
+    /// The four input files of `samples/`, without keys.
     pub fn sample() -> Self {
         let project = Self::empty();
         for name in [
@@ -48,14 +49,14 @@ impl Project {
         project
     }
 
-    /// The sample with the stores of the fixture: keys and blocks for tests alone.
+    /// The sample with its fixture's test-only keys and blocks.
     pub fn sample_with_stores() -> Self {
         let project = Self::sample();
         copy_tree(&root().join("tests/fixtures/samples"), project.path());
         project
     }
 
-    /// A sample of its own, `samples/NAME`, with the stores of its fixture.
+    /// The sample in `samples/NAME`, with its fixture's keys and blocks.
     pub fn other_sample_with_stores(name: &str) -> Self {
         let project = Self::copy_of(&root().join("samples").join(name));
         copy_tree(&root().join("tests/fixtures").join(name), project.path());
@@ -69,7 +70,7 @@ impl Project {
         project
     }
 
-    /// In memory where the system has a folder for that: the tests write tens of thousands of small files.
+    /// An empty project, in memory if possible: the tests write tens of thousands of small files.
     pub fn empty() -> Self {
         let in_memory = tempfile::tempdir_in("/dev/shm");
         Self {
@@ -87,7 +88,7 @@ impl Project {
         std::fs::write(path, text).unwrap();
     }
 
-    /// Replaces text in a file, which must be in it.
+    /// Replaces text in a file. Panics if the text is not found.
     pub fn replace(&self, name: &str, old: &str, new: &str) {
         let text = self.read(name);
         assert!(text.contains(old), "`{old}` is not in {name}");
@@ -117,13 +118,13 @@ impl Project {
         Ran::new(output)
     }
 
-    /// Every file below a folder of the project, with its bytes.
+    /// The contents of every file under a project folder.
     pub fn tree(&self, name: &str) -> BTreeMap<PathBuf, Vec<u8>> {
         files(&self.path().join(name))
     }
 }
 
-/// What a run printed, and how it ended.
+/// The output and exit code of a run.
 #[derive(Debug)]
 pub struct Ran {
     pub code: i32,
@@ -140,14 +141,14 @@ impl Ran {
         }
     }
 
-    /// The run must have ended with 0.
+    /// Asserts exit code 0.
     #[track_caller]
     pub fn ok(self) -> Self {
         assert_eq!(self.code, 0, "{}{}", self.stdout, self.stderr);
         self
     }
 
-    /// The run must have said that the input is wrong, and printed no product.
+    /// Asserts exit code 1, which means invalid input.
     #[track_caller]
     pub fn wrong(self) -> Self {
         assert_eq!(self.code, 1, "{}{}", self.stdout, self.stderr);
@@ -155,12 +156,12 @@ impl Ran {
     }
 }
 
-/// Text of a file that must be there.
+/// Reads a file that must exist.
 pub fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|e| panic!("{}: {e}", path.display()))
 }
 
-/// Every file below a folder, by its path below it; none where the folder is not there.
+/// Every file under a folder, by relative path. Empty if the folder does not exist.
 pub fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
     let mut pending = vec![dir.to_path_buf()];
@@ -183,7 +184,7 @@ pub fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     found
 }
 
-/// Copies a folder; the copies can be written.
+/// Copies a folder. The copies are writable.
 pub fn copy_tree(from: &Path, to: &Path) {
     for (path, bytes) in files(from) {
         let target = to.join(path);
@@ -192,19 +193,19 @@ pub fn copy_tree(from: &Path, to: &Path) {
     }
 }
 
-/// Writes a program, a shell script, that stands in for a real one where its folder is in the `PATH`.
+/// Writes an executable shell script, which replaces a real program if its folder is on the `PATH`.
 pub fn write_program(path: &Path, script: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(path, script).unwrap();
     std::fs::set_permissions(path, PermissionsExt::from_mode(0o755)).unwrap();
 }
 
-/// Whether golden files are to be renewed rather than compared: `BLESS=1`, which is what `just bless` sets.
+/// Whether to update golden files instead of comparing them. `just bless` sets `BLESS=1`.
 pub fn blessing() -> bool {
     std::env::var_os("BLESS").is_some_and(|value| value == "1")
 }
 
-/// Compares text with a file, or renews the file.
+/// Compares text with a golden file, or updates the file when blessing.
 #[track_caller]
 pub fn compare_with_file(path: &Path, actual: &str) {
     if blessing() {
@@ -216,14 +217,14 @@ pub fn compare_with_file(path: &Path, actual: &str) {
     if expected != actual {
         let diff = similar::TextDiff::from_lines(expected.as_str(), actual);
         panic!(
-            "{} differs (`just bless` renews it):\n{}",
+            "{} differs (`just bless` updates it):\n{}",
             path.display(),
             diff.unified_diff().header("golden", "actual")
         );
     }
 }
 
-/// The arguments that give flows and the operator an image of fabkube.
+/// Arguments that set the fabkube image for flows and the operator.
 pub const OWN_IMAGE: &[&str] = &[
     "--set",
     "fabkube.image.repository=fabkube,fabkube.image.tag=dev",

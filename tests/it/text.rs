@@ -15,7 +15,7 @@ fn quoted() -> String {
     format!("\"{}\"", escaped.collect::<String>())
 }
 
-/// The variables of the first container, as the kubelet passes them. None may refer to another.
+/// The first container's environment, as the kubelet passes it. No variable may refer to another.
 fn env(object: &Value) -> BTreeMap<&str, String> {
     let all = &object["spec"]["template"]["spec"]["containers"][0]["env"];
     let mut env = BTreeMap::new();
@@ -37,7 +37,7 @@ fn rendered(project: &Project) -> Cluster {
 }
 
 #[test]
-fn arguments_of_chaincodes() {
+fn chaincode_arguments_are_preserved() {
     let project = Project::sample_with_stores();
     let chaincode = format!(
         "  chaincodes: [{{name: a, image: 'a:1', initRequired: true, initArguments: [{}], channels: [{{name: mychannel}}]}}]\n",
@@ -56,7 +56,7 @@ fn arguments_of_chaincodes() {
 }
 
 #[test]
-fn settings_of_nodes() {
+fn node_settings_are_preserved() {
     let project = Project::sample_with_stores();
     let hsm = format!("{{library: /hsm.so, pinSecret: pin, label: {}}}", quoted());
     project.write("own.yaml", &format!("peer: {{hsm: {hsm}}}"));
@@ -67,7 +67,7 @@ fn settings_of_nodes() {
 }
 
 #[test]
-fn msp_ids_in_the_shell_of_cli_pods() {
+fn msp_ids_are_quoted_in_cli_pod_scripts() {
     let project = Project::sample();
     let org = "PeerOrgs:\n  - {Name: \"A`B's\", Domain: ab.example.com, Template: {Count: 1}}\n";
     project.replace("crypto-config.yaml", "PeerOrgs:\n", org);

@@ -1,4 +1,4 @@
-//! Config updates at the command line: files that are written, and signatures that others verify.
+//! Config updates on the command line: output files, and signatures verified with OpenSSL.
 
 use crate::support::Project;
 use prost::Message;
@@ -21,7 +21,7 @@ struct Signature {
     signature: Vec<u8>,
 }
 
-/// An envelope or a payload: what is inside is its first or second field.
+/// An envelope or a payload, whose content is in the first or second field respectively.
 #[derive(Clone, PartialEq, Message)]
 struct Pair {
     #[prost(bytes, tag = "1")]
@@ -30,7 +30,7 @@ struct Pair {
     second: Vec<u8>,
 }
 
-/// A project whose files have moved on from its block.
+/// A project whose configtx.yaml has changed since its block was generated.
 fn changed() -> Project {
     let project = Project::sample_with_stores();
     project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
@@ -45,7 +45,7 @@ fn changed() -> Project {
 const UPDATE: [&str; 4] = ["channel", "update", "--from", "current.block"];
 
 #[test]
-fn an_update_is_written_once_and_its_difference_is_printed() {
+fn update_prints_its_diff_and_never_overwrites_a_file() {
     let project = changed();
     let before = project.tree(".");
     let printed = project.run(&UPDATE).ok();
@@ -81,7 +81,7 @@ fn an_update_is_written_once_and_its_difference_is_printed() {
 }
 
 #[test]
-fn updates_of_several_consenters_are_numbered() {
+fn multi_step_consenter_updates_are_numbered() {
     let project = changed();
     let text = project.read("configtx.yaml");
     let (first, last) = (
@@ -110,7 +110,7 @@ fn updates_of_several_consenters_are_numbered() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn signatures_of_every_kind_of_key_verify_with_openssl() {
+fn signatures_of_every_key_type_verify_with_openssl() {
     let project = changed();
     project
         .run(&[&UPDATE[..], &["-o", "update.pb"]].concat())
@@ -181,7 +181,7 @@ fn signatures_of_every_kind_of_key_verify_with_openssl() {
             );
         }
     }
-    // Another one signs, and sends it in an envelope: the first signature stays.
+    // A second org signs and wraps the update in an envelope. The first signature is kept.
     let sign = [
         "channel",
         "sign",
@@ -215,7 +215,7 @@ fn signatures_of_every_kind_of_key_verify_with_openssl() {
     )
     .unwrap();
     assert_eq!(inside.signatures.len(), 2);
-    // An envelope is signed as an envelope, and nobody twice.
+    // Signing an envelope produces an envelope, and no identity can sign twice.
     project
         .run(&[
             "channel",
@@ -248,7 +248,7 @@ fn signatures_of_every_kind_of_key_verify_with_openssl() {
     assert!(again.stderr.contains("FK0435"), "{}", again.stderr);
 }
 
-/// An MSP folder with a new key and its certificate.
+/// Creates an MSP folder with a new key and certificate. Returns whether it succeeded.
 fn identity(project: &Project, msp: &str, generate: &[&str]) -> bool {
     for folder in ["signcerts", "keystore"] {
         std::fs::create_dir_all(project.path().join(msp).join(folder)).unwrap();
@@ -317,7 +317,7 @@ fn verify(project: &Project, msp: &str, message: &[u8], signature: &[u8]) {
     } else {
         openssl(project, &ecdsa)
     };
-    assert!(good, "openssl does not verify the signature of {msp}");
+    assert!(good, "openssl rejects the signature of {msp}");
 }
 
 fn openssl(project: &Project, args: &[&str]) -> bool {
@@ -328,7 +328,7 @@ fn openssl(project: &Project, args: &[&str]) -> bool {
         .is_ok_and(|output| output.status.success())
 }
 
-/// Whether the second number of a signature is below half the order: that begins with 7f on both curves.
+/// Whether the signature's S is below half the curve order, which starts with 7f on both curves.
 fn is_low(der: &[u8]) -> bool {
     let r = usize::from(der[3]);
     let s = &der[4 + r..];
@@ -338,7 +338,7 @@ fn is_low(der: &[u8]) -> bool {
 }
 
 #[test]
-fn a_failed_signature_leaves_the_file_as_it_is() {
+fn failed_signing_leaves_the_file_unchanged() {
     let project = changed();
     project
         .run(&[&UPDATE[..], &["-o", "update.pb"]].concat())
@@ -358,7 +358,7 @@ fn a_failed_signature_leaves_the_file_as_it_is() {
         .wrong();
     assert!(
         said.stderr.contains("FK0434") && said.stderr.contains("FK0306"),
-        "both are said:\n{}",
+        "expected both errors:\n{}",
         said.stderr
     );
     assert!(project.tree(".") == before);

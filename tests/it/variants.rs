@@ -1,4 +1,5 @@
-//! Settings, each as what it changes in the manifests of the sample. Other files than values.yaml are `networks`'s.
+//! How settings in values.yaml change the sample's manifests. `networks` covers the other input
+//! files.
 
 use crate::schemas;
 use crate::support::Project;
@@ -6,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::OnceLock;
 
-/// The objects of a stream in its order: `Kind/name`, and their text.
+/// The objects of a YAML stream, in order: `Kind/name` and text.
 pub type Objects = Vec<(String, String)>;
 
 pub fn parsed(stream: &str) -> Objects {
@@ -18,7 +19,7 @@ pub fn parsed(stream: &str) -> Objects {
             value["metadata"]["name"].as_str().unwrap()
         )
     };
-    // At the lines that part documents, and not at the end of a PEM file's first line.
+    // Split at document separators, but not at the dashes that end a PEM header.
     let stream = format!("\n{}", stream.trim_end());
     stream
         .split("\n---\n")
@@ -27,7 +28,7 @@ pub fn parsed(stream: &str) -> Objects {
         .collect()
 }
 
-/// The sample as it is, without Secrets.
+/// The unmodified sample, without Secrets.
 pub fn sample() -> &'static Objects {
     static SAMPLE: OnceLock<Objects> = OnceLock::new();
     SAMPLE.get_or_init(|| render(&Project::sample_with_stores(), &[]))
@@ -42,7 +43,7 @@ pub fn render(project: &Project, more: &[&str]) -> Objects {
     )
 }
 
-/// What differs: the lines of each object; objects with the same differences together.
+/// The changed lines of each object. Objects with identical changes are grouped.
 pub fn changes(old: &Objects, new: &Objects) -> String {
     let (before, after): (BTreeMap<_, _>, BTreeMap<_, _>) =
         (old.iter().cloned().collect(), new.iter().cloned().collect());
@@ -81,7 +82,7 @@ fn difference(old: &str, new: &str) -> String {
         .collect()
 }
 
-/// The sample with other values, as what changes; every object of it is one that Kubernetes reads.
+/// The changes that these values cause in the sample. Also checks every object against its schema.
 pub fn with_values(values: &str) -> String {
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
@@ -90,7 +91,7 @@ pub fn with_values(values: &str) -> String {
         schemas::check(&serde_yaml::from_str(text).unwrap())
             .unwrap_or_else(|reason| panic!("{name}: {reason}"));
     }
-    // Which checksums change is what matters.
+    // Only the fact that a checksum changed matters, not its value.
     let known = |line: &str| {
         line.split_once(": \"")
             .filter(|(key, _)| key.contains("checksum/"))
@@ -114,7 +115,7 @@ pub fn expect(actual: &str, expected: &str) {
 }
 
 #[test]
-fn the_sample_is_no_variant_of_itself() {
+fn unmodified_sample_has_no_changes() {
     expect(
         &changes(sample(), &render(&Project::sample_with_stores(), &[])),
         "",
@@ -122,7 +123,7 @@ fn the_sample_is_no_variant_of_itself() {
 }
 
 #[test]
-fn a_size_of_storage_resolves_from_component_to_org_to_node() {
+fn storage_size_resolves_from_component_to_org_to_node() {
     expect(
         &with_values(
             "
@@ -149,7 +150,7 @@ fn a_size_of_storage_resolves_from_component_to_org_to_node() {
 }
 
 #[test]
-fn a_node_selector_of_a_node_joins_those_above_it_and_tolerations_replace_them() {
+fn node_selectors_merge_and_tolerations_replace() {
     expect(
         &with_values(
             "
@@ -194,7 +195,7 @@ fn a_node_selector_of_a_node_joins_those_above_it_and_tolerations_replace_them()
 }
 
 #[test]
-fn resources_of_a_node_replace_key_by_key() {
+fn resources_are_overridden_key_by_key() {
     expect(
         &with_values(
             "
@@ -228,7 +229,7 @@ fn resources_of_a_node_replace_key_by_key() {
 }
 
 #[test]
-fn images_come_from_a_registry_with_a_tag_or_a_digest_and_pull_secrets() {
+fn image_registry_tag_digest_and_pull_secrets_are_applied() {
     expect(
         &with_values(
             "
@@ -265,7 +266,7 @@ fn images_come_from_a_registry_with_a_tag_or_a_digest_and_pull_secrets() {
 }
 
 #[test]
-fn orderers_may_roll() {
+fn orderers_can_use_rolling_updates() {
     expect(
         &with_values("orderer: {rollout: rolling, logSpec: debug}"),
         "
@@ -279,7 +280,7 @@ fn orderers_may_roll() {
 }
 
 #[test]
-fn a_namespace_that_is_there_already_is_not_made() {
+fn namespace_creation_can_be_disabled() {
     expect(
         &with_values("namespaces: {create: false}"),
         "Namespace/fabric\n(gone)",
@@ -287,7 +288,7 @@ fn a_namespace_that_is_there_already_is_not_made() {
 }
 
 #[test]
-fn set_wins_over_every_file_and_the_version_is_the_default_tag() {
+fn set_overrides_files_and_fabric_version_is_the_default_tag() {
     let project = Project::sample_with_stores();
     let args = [
         "--set",

@@ -1,16 +1,16 @@
-//! What a Fabric version, a chaincode runtime and a network without TLS change, and what they leave as it is.
+//! How the Fabric version, the chaincode runtime and disabling TLS change the manifests.
 
 use crate::support::{Project, root};
 use crate::variants::{Objects, changes, expect, parsed, render};
 
-/// Another sample with the stores of its fixture, without Secrets.
+/// Renders another sample with its fixture's keys and blocks, without Secrets.
 fn of_sample(name: &str, values: &str) -> Objects {
     let project = Project::other_sample_with_stores(name);
     project.write("own.yaml", values);
     render(&project, &["-f", "values.yaml", "-f", "own.yaml"])
 }
 
-/// The same without checksums, which follow from the rest.
+/// Drops the checksums, which are derived from the rest.
 fn plain(objects: Objects) -> Objects {
     let lines = |text: String| {
         text.lines()
@@ -24,7 +24,7 @@ fn plain(objects: Objects) -> Objects {
         .collect()
 }
 
-/// What one setting changes in a sample.
+/// The changes that these values cause in a sample.
 fn change(name: &str, values: &str) -> String {
     changes(
         &plain(of_sample(name, "{}")),
@@ -33,7 +33,7 @@ fn change(name: &str, values: &str) -> String {
 }
 
 #[test]
-fn a_peer_without_docker_leaves_everything_else_as_it_is() {
+fn runtime_none_only_removes_docker_from_peers() {
     expect(
         &change("solo", "chaincode: {runtime: none}"),
         r#"
@@ -131,7 +131,7 @@ fn a_peer_without_docker_leaves_everything_else_as_it_is() {
 }
 
 #[test]
-fn a_later_fabric_begins_with_the_same_block() {
+fn newer_fabric_bootstraps_from_the_same_genesis_block() {
     let project = Project::other_sample_with_stores("solo");
     let (old, new) = (
         render(&project, &["-s", "orderer/*"]),
@@ -196,7 +196,7 @@ fn a_later_fabric_begins_with_the_same_block() {
 }
 
 #[test]
-fn docker_beside_peers_is_for_peers_and_their_namespace() {
+fn dind_makes_only_peer_namespaces_privileged() {
     let project = Project::sample_with_stores();
     project.replace(
         "values.yaml",
@@ -216,7 +216,7 @@ fn docker_beside_peers_is_for_peers_and_their_namespace() {
 }
 
 #[test]
-fn without_tls_consenters_have_a_port_of_their_own() {
+fn consenters_get_a_separate_port_without_tls() {
     let rendered = |network: &str| {
         let project = Project::sample();
         project.write(
@@ -296,7 +296,7 @@ fn without_tls_consenters_have_a_port_of_their_own() {
 }
 
 #[test]
-fn the_genesis_block_is_in_every_namespace_of_orderers_and_in_no_other() {
+fn genesis_block_is_only_in_orderer_namespaces() {
     let project = Project::copy_of(&root().join("samples/solo"));
     project.replace(
         "values.yaml",
@@ -315,7 +315,7 @@ fn the_genesis_block_is_in_every_namespace_of_orderers_and_in_no_other() {
         secret.contains("name: solo-genesis\n") && secret.contains("namespace: ord\n"),
         "{secret}"
     );
-    // A block is public: a review sees it as it is.
+    // Blocks are public, so they are not redacted.
     let block = std::fs::read(project.path().join("channel-artifacts/genesis.block")).unwrap();
     use base64::Engine as _;
     assert!(

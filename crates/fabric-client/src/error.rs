@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn statuses_say_whether_to_try_again() {
+    fn statuses_determine_whether_to_retry() {
         let of = Error::from_status;
         assert!(matches!(
             of(405, "cannot join: channel already exists"),
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn the_refusal_of_one_orderer_proves_nothing() {
+    fn rejection_by_one_orderer_is_transient() {
         let value = Some(gateway::ErrorDetail {
             address: "orderer0".into(),
             message: "channel does not exist".into(),

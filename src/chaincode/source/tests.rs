@@ -45,7 +45,7 @@ const INDEX: (&str, &str) = (
 );
 
 #[test]
-fn a_go_chaincode_is_its_module_without_hidden_folders() {
+fn go_package_contains_the_module_without_hidden_folders() {
     let files = [
         ("go.mod", "// x\nmodule example.com/cc // y\n"),
         ("main.go", ""),
@@ -70,7 +70,7 @@ fn a_go_chaincode_is_its_module_without_hidden_folders() {
 }
 
 #[test]
-fn a_go_chaincode_may_be_a_package_of_its_module() {
+fn go_chaincode_can_be_a_subpackage_of_its_module() {
     let dir = folder(&[
         ("go.mod", "module example.com/m"),
         ("lib/l.go", ""),
@@ -85,7 +85,7 @@ fn a_go_chaincode_may_be_a_package_of_its_module() {
 
 /// Fabric 1.4 builds folders below `src` by their import path.
 #[test]
-fn fabric_1_4_has_go_sources_by_their_import_path() {
+fn fabric_1_4_stores_go_sources_by_import_path() {
     let dir = folder(&[
         ("store/main.go", ""),
         ("store/README.md", ""),
@@ -113,7 +113,7 @@ fn fabric_1_4_has_go_sources_by_their_import_path() {
 }
 
 #[test]
-fn no_package_holds_the_keys_of_a_network() {
+fn packages_never_contain_network_keys() {
     const KEY: (&str, &str) = ("crypto-config/peerOrganizations/a.com/ca/priv_sk", "key");
     let dir = folder(&[
         ("go.mod", "module m"),
@@ -130,7 +130,7 @@ fn no_package_holds_the_keys_of_a_network() {
 
 #[cfg(unix)]
 #[test]
-fn a_module_is_looked_for_where_the_folder_really_is() {
+fn module_lookup_uses_the_canonical_path() {
     let dir = folder(&[
         ("outer/go.mod", "module outer"),
         ("m/go.mod", "module m"),
@@ -147,7 +147,7 @@ fn a_module_is_looked_for_where_the_folder_really_is() {
 }
 
 #[test]
-fn what_is_installed_or_built_stays_out() {
+fn dependencies_and_build_output_are_excluded() {
     let dir = folder(&[
         ("package.json", "{}"),
         ("index.js", ""),
@@ -167,7 +167,7 @@ fn what_is_installed_or_built_stays_out() {
 }
 
 #[test]
-fn a_folder_that_cannot_be_built_is_a_problem() {
+fn unbuildable_folder_is_reported() {
     let dir = folder(&[("a.txt", ""), ("META-INF/b.json", "{}")]);
     for &language in Language::ALL {
         assert!(
@@ -189,7 +189,7 @@ fn a_folder_that_cannot_be_built_is_a_problem() {
 
 /// The package depends only on the files, not on the path of their folder.
 #[test]
-fn a_folder_may_be_named_from_here() {
+fn source_path_can_be_relative() {
     let files = [
         ("go.mod", "module m"),
         ("main.go", ""),

@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn changed_elements_get_the_next_version_and_others_are_only_named() {
+    fn changed_elements_get_a_new_version_and_others_are_only_referenced() {
         let old = ConfigGroup {
             version: 5,
             groups: [org(2, "Stays"), org(2, "Goes")].into(),

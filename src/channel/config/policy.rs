@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_identity_is_written_though_its_number_is_zero() {
+    fn identity_index_zero_is_still_encoded() {
         let policy = new_policy(&network::Policy::parse("Signature", "OR('A.member')").unwrap());
         assert_eq!(
             hex::encode(policy.value),
@@ -338,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn an_implicit_meta_policy_leaves_out_its_default() {
+    fn implicit_meta_policy_omits_the_default_rule() {
         let any = new_policy(&network::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
         assert_eq!(
             (any.r#type, hex::encode(any.value)),
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quorum_of_bft_outvotes_every_third() {
+    fn bft_policy_requires_a_quorum_of_consenters() {
         let quorum = |total: usize| {
             let policy = bft_block_validation(&vec![Consenter::default(); total]);
             let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn a_policy_that_accepts_all_has_an_empty_gate() {
+    fn accept_all_policy_has_an_empty_gate() {
         assert_eq!(hex::encode(accept_all().value), "12021200");
     }
 }

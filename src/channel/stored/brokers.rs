@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn brokers_can_be_added_but_those_of_the_block_must_stay() {
+    fn brokers_can_be_added_but_not_removed() {
         assert!(messages(&OF_BLOCK, &OF_BLOCK, "").is_empty());
         assert!(messages(&OF_BLOCK[..2], &OF_BLOCK, "").is_empty());
         assert!(messages(&OF_BLOCK, &OF_BLOCK[..1], "kafka: {replicas: 3}").is_empty());
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn another_kafka_does_not_fit_the_block() {
+    fn different_kafka_cluster_conflicts_with_the_block() {
         for (in_block, in_files) in [
             ("kafka-0.kafka.fabric:9092", "kafka-0.kafka.kafka:9092"),
             ("kafka-0.kafka.fabric:9092", "kafka-0.kafka.fabric:9093"),

@@ -30,7 +30,7 @@ fn a_genesis_block_needs_a_valid_channel_name() {
 }
 
 #[test]
-fn a_block_of_configtxgen_works_if_its_hosts_resolve() {
+fn configtxgen_block_works_if_its_hosts_resolve() {
     let network = raft_two_orgs();
     let problems = judged(&network, &reference_block());
     assert_eq!(codes(&problems), [Code::FK0417]);

@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn content_counts_only_with_a_new_version() {
+    fn content_is_ignored_without_a_new_version() {
         let base = group(&raft_two_orgs(), Hosts::AsWritten);
         let mut update = delta::config_update("mychannel", &base, &without_org2(&base)).unwrap();
         // It looks as if it also changed a policy, which the read set has with the same version.

@@ -46,7 +46,7 @@ fn signatures_are_low_s() {
 }
 
 #[test]
-fn a_leaf_never_begins_before_its_authority() {
+fn leaf_validity_never_starts_before_its_ca() {
     let (org, certificate, issuer, key) = org();
     assert!(leaf(&org, &issuer, Usage::Tls).not_before >= certificate.not_before);
     let profile = Profile::of_authority(&org, Usage::Identity);
@@ -72,7 +72,7 @@ fn validity_begins_five_minutes_before_the_nearest_minute() {
 }
 
 #[test]
-fn a_new_key_has_cryptogens_form() {
+fn new_key_uses_cryptogen_format() {
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
     let der = pem::parse(key.pem()).unwrap().into_contents();
     // PKCS#8 v0, an ECPrivateKey inside without parameters, and the public key.
@@ -90,7 +90,7 @@ fn a_new_key_has_cryptogens_form() {
 }
 
 #[test]
-fn key_identifiers_are_whole_hashes_and_leaves_have_only_their_authoritys() {
+fn key_identifiers_are_full_hashes_and_leaves_only_have_an_aki() {
     let (org, certificate, issuer, _) = org();
     let id = Sha256::digest(&certificate.public_key).to_vec();
     assert_eq!(

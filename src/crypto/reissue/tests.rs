@@ -20,7 +20,7 @@ fn authority(org: &Org, authority: Usage) -> (Certificate, PrivateKey) {
 }
 
 #[test]
-fn a_renewed_certificate_keeps_key_subject_and_names_and_takes_those_of_today() {
+fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     let mut org = org();
     let (ca, ca_key) = authority(&org, Usage::Tls);
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
@@ -81,7 +81,7 @@ fn a_renewed_certificate_keeps_key_subject_and_names_and_takes_those_of_today() 
 const OF_FABRIC_CA: &str = include_str!("of_fabric_ca.pem");
 
 #[test]
-fn a_certificate_of_fabric_ca_keeps_its_attributes_and_names_when_it_gets_a_role() {
+fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
     let org = org();
     let (ca, ca_key) = authority(&org, Usage::Identity);
     let old = Certificate::parse(OF_FABRIC_CA.as_bytes()).unwrap();
@@ -112,7 +112,7 @@ fn a_certificate_of_fabric_ca_keeps_its_attributes_and_names_when_it_gets_a_role
 }
 
 #[test]
-fn an_authority_is_issued_again_on_its_own_key_alone() {
+fn ca_is_reissued_only_with_its_own_key() {
     let org = org();
     let (ca, ca_key) = authority(&org, Usage::Identity);
     let profile = Profile::of_authority(&org, Usage::Identity);

@@ -54,7 +54,7 @@ fn a_key_without_a_certificate_gets_one() {
 }
 
 #[test]
-fn a_public_file_that_is_missing_is_added() {
+fn missing_public_file_is_added() {
     let case = Case::made();
     let before = case.files();
     for file in [
@@ -84,7 +84,7 @@ fn a_secret_is_not_printed() {
 }
 
 #[test]
-fn what_is_made_in_memory_leaves_no_file() {
+fn in_memory_generation_writes_no_files() {
     let mut case = Case::empty();
     case.generate = Generate::InMemory;
     assert_eq!(case.generate().made().len(), 18);
@@ -92,7 +92,7 @@ fn what_is_made_in_memory_leaves_no_file() {
 }
 
 #[test]
-fn a_store_that_another_tool_filled_is_read_as_it_is() {
+fn store_from_another_tool_is_read_unchanged() {
     let mut case = Case::made();
     let rename = |from: &str, to: &str| std::fs::rename(case.path(from), case.path(to)).unwrap();
     let org = "peerOrganizations/org1.example.com";

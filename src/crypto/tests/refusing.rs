@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn the_ca_that_is_remembered_may_be_any_of_the_msp() {
+fn locked_ca_can_be_any_ca_in_the_msp() {
     let mut case = Case::made();
     let other = Case::of(&vec![]);
     other.generate();
@@ -45,7 +45,7 @@ fn the_ca_that_is_remembered_may_be_any_of_the_msp() {
 }
 
 #[test]
-fn a_private_key_in_a_file_of_certificates_goes_nowhere() {
+fn private_key_in_a_certificate_file_is_never_published() {
     let org = "peerOrganizations/org1.example.com";
     for (certificate, key) in [
         (
@@ -82,7 +82,7 @@ fn a_private_key_in_a_file_of_certificates_goes_nowhere() {
 }
 
 #[test]
-fn a_pinned_key_may_be_an_orderers_that_left_the_network() {
+fn pinned_key_can_belong_to_a_removed_orderer() {
     let mut case = Case::made();
     let pem = fs::read(&case.path(&format!("{ORDERER}/tls/server.crt"))).unwrap();
     let fingerprint = key_fingerprint(&pem).unwrap();
@@ -98,7 +98,7 @@ fn a_pinned_key_may_be_an_orderers_that_left_the_network() {
 }
 
 #[test]
-fn damaged_files_are_problems_and_no_panics() {
+fn damaged_files_are_reported_without_panicking() {
     for file in [
         format!("{PEER}/msp/signcerts/peer0.org1.example.com-cert.pem"),
         format!("{PEER}/msp/keystore/priv_sk"),
@@ -130,7 +130,7 @@ fn damaged_files_are_problems_and_no_panics() {
 }
 
 #[test]
-fn a_wrong_signature_is_found() {
+fn invalid_signature_is_detected() {
     let case = Case::made();
     damage_signature(&case, &format!("{PEER}/tls/server.crt"));
     assert_eq!(case.codes(), [Code::FK0309]);

@@ -48,7 +48,7 @@ fn dated(member: &str) -> String {
 }
 
 #[test]
-fn all_that_ends_soon_is_renewed_but_cas_and_no_key_changes() {
+fn expiring_leaf_certificates_are_renewed_with_the_same_keys() {
     let case = Case::made();
     let before = case.files();
     let renewed = renew(&case, &EXPIRING).unwrap();
@@ -104,7 +104,7 @@ fn admincerts(files: &BTreeMap<PathBuf, (Vec<u8>, std::time::SystemTime)>) -> Ve
 }
 
 #[test]
-fn an_administrators_new_certificate_comes_beside_the_old_where_channels_know_that() {
+fn admin_renewal_keeps_the_old_certificate_in_admincerts() {
     let (case, admin) = without_node_ous();
     let before = case.files();
     let name = std::slice::from_ref(&admin);
@@ -141,7 +141,7 @@ fn an_administrators_new_certificate_comes_beside_the_old_where_channels_know_th
 }
 
 #[test]
-fn an_administrator_that_stands_second_in_a_file_is_found() {
+fn admin_certificate_is_found_second_in_a_file() {
     let (case, admin) = without_node_ous();
     let user = fs::read(&case.path(&format!(
         "{ORG}/users/User1@org1.example.com/msp/signcerts/User1@org1.example.com-cert.pem"
@@ -154,7 +154,7 @@ fn an_administrator_that_stands_second_in_a_file_is_found() {
 }
 
 #[test]
-fn what_fabkube_issued_is_told_from_what_cryptogen_did() {
+fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
     let issued = |case: &Case| {
         issued(
             &case.network,

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_swapped_or_missing_part_is_found() {
+    async fn swapped_or_missing_part_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::folder(dir.path()).unwrap();
         let index = save(&store, "monday").await.unwrap();

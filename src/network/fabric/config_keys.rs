@@ -109,7 +109,7 @@ mod tests {
     const V25: FabricVersion = FabricVersion::new(2, 5, 16);
 
     #[test]
-    fn a_path_is_a_key_a_section_or_unknown() {
+    fn path_is_classified_as_key_section_or_unknown() {
         let core = Keys::of(Role::Peer, V25).unwrap();
         for (path, fit) in [
             ("peer.gossip.pullInterval", Fit::Key),
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_has_keys_of_its_own_or_none_that_are_listed() {
+    fn known_keys_depend_on_the_version() {
         let fit = |version: FabricVersion, path: &[&str]| {
             Keys::of(Role::Orderer, version).map(|keys| keys.fit(path))
         };
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn every_line_of_the_lists_is_a_key_and_its_ranges() {
+    fn every_key_list_line_has_a_key_and_version_ranges() {
         for line in CORE.lines().chain(ORDERER.lines()) {
             let mut words = line.split(' ');
             let key = words.next().unwrap_or_default();
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_found_below_a_section_and_elsewhere() {
+    fn keys_are_found_by_section_and_by_name() {
         let core = Keys::of(Role::Peer, V25).unwrap();
         assert_eq!(core.below(&["peer", "limits"]), ["concurrency"]);
         assert_eq!(

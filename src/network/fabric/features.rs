@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn features_begin_with_a_release_and_end_with_one() {
+    fn features_are_limited_to_their_release_ranges() {
         let of = |version: &str| version.parse::<FabricVersion>().unwrap().features();
         assert!(
             of("1.4").genesis_method
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn docker_is_no_newer_than_peers_can_speak_with() {
+    fn docker_version_is_compatible_with_the_peer() {
         let tag = |version: &str| version.parse::<FabricVersion>().unwrap().docker_tag();
         assert_eq!([tag("1.4"), tag("2.4.0")], ["20.10.24-dind"; 2]);
         assert_eq!(

@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_logger_has_its_own_level_or_that_of_all() {
+    fn logger_uses_its_own_level_or_the_default() {
         for (spec, prints) in [
             ("", false),
             ("DEBUG", true),

@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_are_powers_of_1024_and_octal_is_octal() {
+    fn sizes_use_powers_of_1024_and_support_octal() {
         for (text, bytes) in [
             ("99 MB", 103_809_024),
             ("512KB", 524_288),
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn durations_read_and_print_as_in_go() {
+    fn durations_parse_and_print_like_go() {
         for (text, printed) in [
             ("120s", "2m0s"),
             ("0.5s", "500ms"),

@@ -327,7 +327,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_of_releases_means_its_newest_patch() {
+    fn release_line_resolves_to_its_latest_patch() {
         assert_eq!("2.5".parse(), Ok(FabricVersion::new(2, 5, 16)));
         assert_eq!("2.5.4".parse(), Ok(FabricVersion::new(2, 5, 4)));
         assert_eq!("2.4".parse(), Ok(FabricVersion::new(2, 4, 9)));
@@ -341,14 +341,14 @@ mod tests {
     }
 
     #[test]
-    fn a_patch_may_be_later_than_those_that_are_known() {
+    fn unknown_newer_patch_is_accepted() {
         let known = |text: &str| text.parse::<FabricVersion>().unwrap().known_before();
         assert_eq!(known("3.1.99"), Some(WITH_BFT));
         assert_eq!([known("3.1"), known("2.5.16"), known("1.3.0")], [None; 3]);
     }
 
     #[test]
-    fn what_is_asked_for_has_the_usual_release_or_the_newest_or_none() {
+    fn suggested_release_supports_all_requested_features() {
         let [resources, kafka, bft] = [
             with_key("Resources"),
             with_orderer_type("kafka"),
@@ -371,13 +371,13 @@ mod tests {
     }
 
     #[test]
-    fn nobody_has_what_is_misspelt_or_of_another_level() {
+    fn no_release_supports_misspelt_or_misplaced_features() {
         assert_eq!(with_capability(Level::Orderer, "V2_5"), None);
         assert_eq!(with_orderer_type("Solo"), None);
     }
 
     #[test]
-    fn an_orderer_has_an_address_where_nobody_says_one_before_2_2() {
+    fn orderer_address_has_a_default_before_2_2() {
         let addresses = |version: &str| {
             version
                 .parse::<FabricVersion>()

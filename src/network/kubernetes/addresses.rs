@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_host_is_only_a_name_or_an_address() {
+    fn host_must_be_a_bare_name_or_ip_address() {
         assert!(
             ["a", "a_b.c-d", "10.0.0.1", "::1"]
                 .into_iter()
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn loopback_is_known_in_every_spelling() {
+    fn loopback_is_recognized_in_every_spelling() {
         assert!(
             ["localhost", "127.0.0.1", "127.0.1.1", "::1", "0.0.0.0"]
                 .into_iter()

@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tag_of_fabrics_own_images_names_a_release_or_none() {
+    fn release_is_parsed_from_official_image_tags() {
         for (tag, named) in [
             ("3.1.5", Some("3.1.5")),
             ("3.1", Some("3.1")),
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn docker_hub_has_no_registry_within_it() {
+    fn docker_hub_names_cannot_contain_a_registry() {
         for (text, registry, within) in [
             (
                 "ghcr.io/x/fabric-peer",

@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_container_is_as_restricted_as_its_security_context() {
+    fn security_context_determines_the_container_level() {
         for (context, level) in [
             ("", Baseline),
             ("allowPrivilegeEscalation: false", Baseline),
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_container_needs_the_level_of_all_that_it_asks_for() {
+    fn container_level_covers_all_its_settings() {
         for (context, container, level) in [
             ("", "", Restricted),
             ("runAsUser: 5", "", Restricted),
@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn an_annotation_may_take_apparmor_away() {
+    fn annotation_can_disable_apparmor() {
         for (profile, level) in [
             ("unconfined", Privileged),
             ("runtime/default", Restricted),
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn a_volume_needs_the_level_of_its_source() {
+    fn volume_source_determines_its_level() {
         for (source, level) in [
             ("emptyDir: {}", Restricted),
             ("hostPath:", Restricted),

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_of_others_are_known_by_name_and_by_a_host_of_their_own() {
+    fn external_nodes_are_matched_by_name_or_unique_host() {
         let node = |address: &str| ToldNode {
             address: address.to_owned(),
             at: None,

@@ -140,7 +140,7 @@ fn node<'n>(network: &'n Network, name: &str) -> &'n Node {
 }
 
 #[test]
-fn a_host_means_a_node_by_each_of_its_names() {
+fn host_matches_a_node_by_any_of_its_names() {
     let table = [
         ("one.ord.test", Some("one.ord.test")),
         ("ONE.ord.test", Some("one.ord.test")),
@@ -176,7 +176,7 @@ fn a_host_means_a_node_by_each_of_its_names() {
 }
 
 #[test]
-fn a_host_that_one_consenter_has_means_it_at_other_ports_too() {
+fn consenter_host_matches_on_other_ports_too() {
     let consenters = [
         ("raft.far.test:7059", "one.ord.test"),
         ("many.far.test:1", "two.ord.test"),
@@ -209,7 +209,7 @@ fn addressing_in_values_overrides_pivts_switch() {
 }
 
 #[test]
-fn an_org_has_the_msp_id_of_its_folder_or_of_its_name() {
+fn msp_id_comes_from_the_org_folder_or_name() {
     let (network, _) = resolved(&configtx(&["one:7050"], CONSENTERS, &[]), "");
     let ids: Vec<_> = network
         .orgs
@@ -232,7 +232,7 @@ fn an_org_has_the_msp_id_of_its_folder_or_of_its_name() {
 }
 
 #[test]
-fn a_certificate_has_cryptogens_names_first_and_every_name_once() {
+fn sans_start_with_cryptogen_names_and_are_unique() {
     let (network, _) = resolved(&configtx(&["one:7050"], CONSENTERS, &[]), "");
     let expected = [
         "one.ord.test",
@@ -304,7 +304,7 @@ fn domain_addressing_keeps_hosts_that_dns_can_resolve() {
 }
 
 #[test]
-fn a_bare_service_name_is_only_known_in_its_own_namespace() {
+fn bare_service_name_only_resolves_in_its_own_namespace() {
     let values = "{addressing: domain, namespaces: {mode: per-org}}";
     let (network, _) = resolved(&configtx(&["ord-one:7050"], CONSENTERS, &[]), values);
     assert_eq!(

@@ -25,7 +25,7 @@ fn orderer(case: &Case) -> Result<&str, String> {
 }
 
 #[test]
-fn the_saved_orderer_has_all_blocks_and_rather_does_not_lead() {
+fn backup_prefers_an_up_to_date_orderer_that_is_not_the_leader() {
     let (mut case, _) = saved();
     assert_eq!(orderer(&case), Ok("o1"));
     case.ledger("o1").height -= 1;
@@ -36,7 +36,7 @@ fn the_saved_orderer_has_all_blocks_and_rather_does_not_lead() {
 }
 
 #[test]
-fn the_next_node_stops_when_the_last_one_is_back() {
+fn next_node_stops_only_after_the_previous_one_is_back() {
     let (mut case, _) = saved();
     let before = case.observed.clone();
     assert_eq!(wait_to_stop(&case.desired, &case.observed, &before), None);
@@ -47,7 +47,7 @@ fn the_next_node_stops_when_the_last_one_is_back() {
 }
 
 #[test]
-fn a_peer_that_the_backup_lacks_goes_back_with_the_orderers() {
+fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
     let (mut case, mut index) = saved();
     index.volumes.retain(|it| it.owner != "a/a1-0");
     assert_eq!(targets(&case.desired, &index).unwrap().len(), 7);
@@ -67,7 +67,7 @@ fn a_later_orderer_gets_no_raft_log() {
 }
 
 #[test]
-fn orderers_do_not_go_back_without_those_of_other_companies() {
+fn orderers_are_not_restored_without_those_of_other_companies() {
     let (mut case, index) = saved();
     case.desired.channels[0].has_other_consenters = true;
     assert_eq!(
@@ -103,7 +103,7 @@ fn a_changed_or_truncated_index_is_refused() {
 }
 
 #[test]
-fn no_node_keeps_blocks_that_the_orderers_forget() {
+fn restore_refuses_to_leave_nodes_ahead_of_the_orderers() {
     let (mut case, index) = saved();
     let removed = case.desired.nodes.pop().unwrap();
     let found = case.observed.workloads.get_mut(&removed.key).unwrap();

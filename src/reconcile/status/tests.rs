@@ -278,7 +278,7 @@ fn the_leader_can_belong_to_another_company() {
 }
 
 #[test]
-fn orderers_that_cannot_be_asked_are_not_down() {
+fn unqueryable_orderers_are_not_reported_as_down() {
     let mut case = healthy();
     for name in ORDERERS {
         case.node(name).ledgers = Err(Error::NoRoute("forbidden".into()));
@@ -338,7 +338,7 @@ fn an_expired_certificate_is_reported_once() {
 }
 
 #[test]
-fn another_network_gets_no_advice_to_deploy() {
+fn deploying_is_not_suggested_for_another_network() {
     let mut case = healthy();
     case.observed.workloads.remove(&key("server"));
     case.expect("Unhealthy; NotDeployed server");

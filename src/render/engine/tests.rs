@@ -49,7 +49,7 @@ fn rendered(text: &str, value: &str) -> Result<Vec<Object>, String> {
 const OBJECT: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\n";
 
 #[test]
-fn no_value_breaks_out_of_its_place() {
+fn values_cannot_inject_yaml() {
     for value in [
         "plain",
         "a: b",

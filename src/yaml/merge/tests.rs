@@ -69,7 +69,7 @@ fn a_merge_above_a_key_reads_the_same_everywhere() {
 }
 
 #[test]
-fn of_a_list_of_merged_maps_the_first_wins() {
+fn first_map_in_a_merge_list_wins() {
     for dialect in DIALECTS {
         let (node, _) = merged(
             "a: &a {k: a}\nb: &b {k: b, l: b}\nx: {<<: [*a, *b]}\n",
@@ -80,7 +80,7 @@ fn of_a_list_of_merged_maps_the_first_wins() {
 }
 
 #[test]
-fn a_merge_of_a_merge_brings_both() {
+fn nested_merges_include_both_maps() {
     for dialect in DIALECTS {
         let (node, _) = merged(
             "a: &a {k: a, m: a}\nb: &b {<<: *a, k: b}\nx: {<<: *b}\n",
@@ -91,7 +91,7 @@ fn a_merge_of_a_merge_brings_both() {
 }
 
 #[test]
-fn merges_are_shallow_but_into_structs_of_yaml_v2() {
+fn merges_are_shallow_except_into_yaml_v2_structs() {
     let text = "a: &a {ca: {x: 1, y: 1}}\no: {<<: *a, ca: {y: 2}}\n";
     for (dialect, x) in [
         (Dialect::V2, None),
@@ -144,7 +144,7 @@ fn only_a_bare_merge_key_merges() {
 }
 
 #[test]
-fn a_merge_takes_maps_alone() {
+fn merge_accepts_only_maps() {
     for dialect in [Dialect::V2, Dialect::V4] {
         for text in ["x: {<<: 1}\n", "x: {<<: [{}, 1]}\n", "x: {<<: }\n"] {
             assert_eq!(

@@ -52,7 +52,7 @@ fn text_order_and_lines_are_kept() {
 }
 
 #[test]
-fn an_alias_is_a_copy_with_the_anchors_places() {
+fn alias_is_a_copy_with_the_anchor_locations() {
     let (node, problems) = parsed("a: &x\n  k: v\nb: *x\n");
     assert!(problems.is_empty());
     let node = node.unwrap();
@@ -80,7 +80,7 @@ fn further_documents_are_ignored_with_a_warning() {
 }
 
 #[test]
-fn what_is_not_yaml_is_named_with_its_line() {
+fn invalid_yaml_is_reported_with_its_line() {
     assert!(problem("a: 1\nb: [1, 2\n").starts_with("FK0101 a.yaml:2"));
     assert!(problem("a: 1\n\tb: 2\n").starts_with("FK0101 a.yaml:2"));
     assert!(problem("a: 1\nb: \u{7}\n").starts_with("FK0101 a.yaml:2 control character U+0007"));
@@ -96,7 +96,7 @@ fn an_alias_needs_its_anchor_above() {
 }
 
 #[test]
-fn a_byte_order_mark_and_windows_line_ends_are_no_matter() {
+fn bom_and_crlf_are_accepted() {
     let (node, problems) = parsed("\u{feff}a: |\r\n  x\r\n  y\r\nb: z\r\n");
     assert!(problems.is_empty());
     let node = node.unwrap();
@@ -105,7 +105,7 @@ fn a_byte_order_mark_and_windows_line_ends_are_no_matter() {
 }
 
 #[test]
-fn a_block_at_the_end_has_the_files_line_end() {
+fn final_block_scalar_ends_with_a_newline_only_if_the_file_does() {
     for (text, wanted) in [
         ("a: |\n  x\n", "x\n"),
         ("a: |\n  x", "x"),
@@ -121,7 +121,7 @@ fn a_block_at_the_end_has_the_files_line_end() {
 }
 
 #[test]
-fn a_file_that_multiplies_is_refused() {
+fn exponential_alias_expansion_is_rejected() {
     let mut text = String::from("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
     for i in 1..10 {
         let last = format!("*a{}", i - 1);

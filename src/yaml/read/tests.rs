@@ -73,7 +73,7 @@ fn org(text: &str, rules: Rules) -> (Org, Vec<String>) {
 }
 
 #[test]
-fn values_come_with_their_places_and_maps_in_their_order() {
+fn values_keep_their_locations_and_maps_their_order() {
     let text = "Name: 1.10\nHosts:\n  - a\n  - b\nInner:\n  x: 010\nPolicies:\n  Z: z\n  A: a\nKind: Orderer\n";
     let (org, problems) = org(text, CRYPTOGEN);
     assert!(problems.is_empty(), "{problems:?}");
@@ -95,7 +95,7 @@ fn values_come_with_their_places_and_maps_in_their_order() {
 }
 
 #[test]
-fn every_wrong_value_is_reported_and_reading_goes_on() {
+fn every_invalid_value_is_reported() {
     let text = "Name: [a]\nCount: x\nEnable: '1'\nKind: Client\nHosts: a\nInner: 5\nSizes: {a: '5', b: 7}\nPolicies: {x: {}}\n";
     let (org, problems) = org(text, CRYPTOGEN);
     assert_eq!(
@@ -118,7 +118,7 @@ fn every_wrong_value_is_reported_and_reading_goes_on() {
 }
 
 #[test]
-fn an_unknown_key_is_named_with_its_path() {
+fn unknown_key_is_reported_with_its_path() {
     let (_, problems) = org("Inner:\n  y: 1\nname: x\nHost: [a]\nZzz: 1\n", CRYPTOGEN);
     assert_eq!(
         problems,
@@ -150,7 +150,7 @@ fn an_unknown_key_is_named_with_its_path() {
 }
 
 #[test]
-fn keys_of_structs_may_be_in_any_case_in_configtx() {
+fn configtx_struct_keys_are_case_insensitive() {
     let (org, problems) = org("count: '5'\nNAME: me\npolicies: {a: x, A: z}\n", CONFIGTX);
     assert!(problems.is_empty(), "{problems:?}");
     assert_eq!(
@@ -160,7 +160,7 @@ fn keys_of_structs_may_be_in_any_case_in_configtx() {
 }
 
 #[test]
-fn a_key_spelt_in_two_ways_is_unknown_the_second_time() {
+fn second_spelling_of_a_key_is_unknown() {
     let (org, problems) = org("count: 5\nCount: 6\n", CONFIGTX);
     assert_eq!(org.count, 6);
     assert!(
@@ -194,7 +194,7 @@ fn null_is_an_absent_key() {
 }
 
 #[test]
-fn an_unknown_null_is_harmless_in_configtx_but_in_lists() {
+fn unknown_null_key_is_allowed_in_configtx_except_in_lists() {
     assert_eq!(
         org("Foo:\n", CONFIGTX).1,
         [
@@ -221,7 +221,7 @@ fn a_single_value_is_a_list_in_configtx() {
 }
 
 #[test]
-fn a_key_that_is_no_string_to_configtxgen_is_reported() {
+fn non_string_configtx_key_is_reported() {
     let (_, problems) = org("Policies: {yes: a, 5: b, c: d}\n", CONFIGTX);
     assert_eq!(problems.len(), 2);
     assert!(
@@ -251,7 +251,7 @@ fn nulls_in_lists_are_left_out_in_fabric_3() {
 }
 
 #[test]
-fn a_value_without_a_type_is_what_go_makes_of_it() {
+fn untyped_value_is_interpreted_like_go() {
     let (org, problems) = org(
         "Free: {a: yes, b: 010, c: 'no', d: 1.5, e: [~, x], 5: z}\n",
         CRYPTOGEN,
@@ -265,7 +265,7 @@ fn a_value_without_a_type_is_what_go_makes_of_it() {
 }
 
 #[test]
-fn a_value_that_cannot_be_built_is_a_problem() {
+fn unconstructible_value_is_reported() {
     #[derive(Deserialize, Debug)]
     struct Needed {
         #[serde(rename = "list")]
@@ -293,7 +293,7 @@ fn a_value_that_cannot_be_built_is_a_problem() {
 }
 
 #[test]
-fn one_place_is_reported_once() {
+fn each_location_is_reported_once() {
     let (_, problems) = get::<BTreeMap<String, Org>>(
         "a: &a {Count: x, Foo: 1}\nb: *a\nc: {<<: *a}\nd: {Count: x}\n",
         CONFIGTX,
@@ -313,7 +313,7 @@ fn one_place_is_reported_once() {
 }
 
 #[test]
-fn the_deepest_file_is_read() {
+fn file_at_the_depth_limit_is_read() {
     let text = format!("{}{}", "[".repeat(99), "]".repeat(99));
     let (value, problems) = get::<Value>(&text, CRYPTOGEN);
     assert!(problems.is_empty(), "{problems:?}");

@@ -230,7 +230,7 @@ impl Scenario<'_> {
             self.endorsed(&store("pid"), USERS[0], &[]).await,
             "Err(NoEndorsers",
         );
-        // The chaincode repeats this name, which must not be taken for a text of Fabric.
+        // The chaincode echoes this name, which must not be mistaken for a Fabric error.
         let misleading = Invocation::new(CHANNEL, "store", &[b"access denied"]);
         let unknown = Invocation::new(CHANNEL, "other", &[b"get"]);
         for (call, user, error) in [

@@ -136,7 +136,7 @@ impl Scenario<'_> {
             new.blocks(CHANNEL).get(Position::Number(0)).await,
             "Err(NotFound",
         );
-        // It does not have the package.
+        // The new peer does not have the package.
         self.check(
             self.endorsed(&store("get a"), USERS[0], &["org1-peer1"])
                 .await,
@@ -162,7 +162,7 @@ impl Scenario<'_> {
         self.check(peer.submit(&late).await, "Err(Unavailable");
         self.real.inspect(|it| it.stop(PEERS[1]));
         let error = peer.prepare(&proposal).await.unwrap_err();
-        // Gossip may have noticed it already.
+        // Gossip may already have noticed that the peer is down.
         if !matches!(error, fabric_client::Error::NoEndorsers(_)) {
             self.check(error, "Unavailable");
         }

@@ -1,4 +1,4 @@
-//! Nodes that freeze, disappear, send nonsense, or have the wrong certificate.
+//! Nodes that hang, disappear, send malformed data, or have the wrong certificate.
 
 use super::Anybody;
 use super::tape::{Tape, served_by};
@@ -22,7 +22,7 @@ fn peer(endpoint: Endpoint) -> Peer {
     Peer::new(endpoint, Arc::new(Anybody))
 }
 
-/// Checks the error of gRPC, and that of HTTP.
+/// Checks that both a gRPC call and an HTTP call fail with this error.
 async fn both_fail(endpoint: Endpoint, error: &str) {
     let grpc = peer(endpoint.clone()).channels().await.unwrap_err();
     let http = Operations::new(endpoint).version().await.unwrap_err();
@@ -57,7 +57,7 @@ async fn a_frozen_node_times_out() {
 }
 
 #[tokio::test]
-async fn refused_and_closed_connections_fail_at_once() {
+async fn refused_and_closed_connections_fail_immediately() {
     let closing = served_by(async |_| ());
     both_fail(closing.clone(), "Connection").await;
     let tape = Tape::default();
@@ -70,7 +70,7 @@ async fn refused_and_closed_connections_fail_at_once() {
             .is_transient()
     );
 
-    // It reserves a port, but does not listen.
+    // Reserve a port without listening on it.
     let socket = tokio::net::TcpSocket::new_v4().unwrap();
     socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let dialer = Arc::new(socket.local_addr().unwrap());
@@ -78,7 +78,7 @@ async fn refused_and_closed_connections_fail_at_once() {
 }
 
 #[tokio::test]
-async fn only_a_failure_leads_to_a_new_connection() {
+async fn client_reconnects_only_after_a_failure() {
     let (tape, dials) = (Tape::default(), Arc::new(AtomicUsize::new(0)));
     let (node, counter) = (tape.endpoint(None).dialer, dials.clone());
     let peer = peer(served_by(move |mut stream| {
@@ -111,7 +111,7 @@ async fn only_a_failure_leads_to_a_new_connection() {
 }
 
 #[tokio::test]
-async fn nonsense_is_a_malformed_answer() {
+async fn invalid_responses_are_reported_as_malformed() {
     for (grpc, http) in [
         (&b"\0\0\0\0\x01\xff"[..], "no HTTP\r\n\r\n"),
         (b"\0\0\0\0\0", "HTTP/1.0 200 OK\r\n\r\n{}"),
@@ -151,7 +151,7 @@ async fn failed_health_checks_are_listed() {
 }
 
 #[tokio::test]
-async fn each_tls_problem_has_its_error() {
+async fn tls_failures_have_distinct_errors() {
     both_fail(TlsNode::new(2000).endpoint(), "CertificateExpired").await;
     let node = TlsNode::new(4000);
     let tls = Some(TlsNode::new(4000).trusted());

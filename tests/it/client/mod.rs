@@ -1,5 +1,5 @@
-//! The crate `fabric-client`. One scenario runs against real nodes in `conformance::calls`, and
-//! against their recorded answers here.
+//! Tests for `fabric-client`. One scenario runs against real nodes in `conformance::calls`, and
+//! against their recorded responses here.
 
 mod chaincodes;
 mod channels;
@@ -23,7 +23,7 @@ const ADMINS: [&str; 2] = ["Admin@org1", "Admin@org2"];
 pub const USERS: [&str; 3] = ["User1@org1", "User2@org1", "User3@org1"];
 
 #[tokio::test]
-async fn the_client_understands_recorded_answers() {
+async fn client_handles_recorded_responses() {
     for version in VERSIONS {
         let tape = Tape::load(version);
         Scenario::run(version, &tape, None).await;
@@ -43,7 +43,7 @@ pub trait Nodes {
     fn stop(&self, node: &str);
 }
 
-/// Only real nodes check signatures.
+/// A dummy signer; only real nodes check signatures.
 struct Anybody;
 
 impl Signer for Anybody {
@@ -61,7 +61,7 @@ pub struct Scenario<'a> {
     version: &'a str,
     tape: &'a Tape,
     real: Option<&'a dyn Nodes>,
-    /// A real run is slow, so it reports all of them.
+    /// Collected and reported together, because a real run is slow.
     mismatches: RefCell<Vec<String>>,
 }
 
@@ -185,7 +185,7 @@ impl<'a> Scenario<'a> {
             Some(_) => drop(self.tape.push("ID", transaction.id.as_bytes())),
             None => transaction.id = String::from_utf8(self.tape.pop("ID").answer).unwrap(),
         }
-        // The first has to skip a block.
+        // The first peer's wait starts one block early, so it has to skip a block.
         let commit = self
             .admin(0)
             .wait_for_commit(&transaction, height - 1)

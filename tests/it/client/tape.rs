@@ -1,4 +1,4 @@
-//! Records the answers of real nodes, and plays them back in the same order.
+//! Records the responses of real nodes and replays them in the same order.
 
 use fabric_client::proto::common::Envelope;
 use fabric_client::proto::peer::{ChaincodeInvocationSpec, ChaincodeProposalPayload};
@@ -20,10 +20,10 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, DuplexS
 
 type Served = Result<(), Box<dyn std::error::Error + Send + Sync>>;
 
-/// One answer.
+/// One recorded response.
 #[derive(Clone, Message)]
 pub struct Exchange {
-    /// What was called. The rest of a request differs in each run.
+    /// The name of the call. The rest of the request differs between runs.
     #[prost(string, tag = "1")]
     pub call: String,
     /// gRPC messages with their lengths, or a whole HTTP/1 response.
@@ -34,7 +34,7 @@ pub struct Exchange {
     pub status: BTreeMap<String, String>,
 }
 
-/// The answers of all nodes. A stream can still grow while later calls are recorded.
+/// The responses of all nodes. A stream can still grow while later calls are recorded.
 #[derive(Clone, Default)]
 pub struct Tape(pub Arc<Mutex<VecDeque<Arc<Mutex<Exchange>>>>>);
 
@@ -82,7 +82,7 @@ impl Tape {
         next
     }
 
-    /// Records the answers of `node`. Without a node, it plays them back.
+    /// Records the responses of `node`, or replays them if it is `None`.
     pub fn endpoint(&self, node: Option<Endpoint>) -> Endpoint {
         let deck = Deck {
             tape: self.clone(),
@@ -92,7 +92,7 @@ impl Tape {
     }
 }
 
-/// An endpoint in memory, whose connections go to a function.
+/// An in-memory endpoint whose connections are handled by a function.
 pub fn served_by<F>(serve: impl Fn(DuplexStream) -> F + Send + Sync + 'static) -> Endpoint
 where
     F: Future<Output: Send> + Send + 'static,

@@ -1,5 +1,5 @@
-//! Orderers that are started by hand, for channels as they are without any manifest. They have the hosts of configtx.yaml, each on
-//! a loopback address of its own. What they are asked to do is `channels`'s.
+//! Starts orderers directly, to test channels without any manifests. Each host in configtx.yaml
+//! gets its own loopback address. The tests are in `channels`.
 
 use super::net;
 use super::process::{Access, FABRIC_PATIENCE, Invocation, Processes, Sandbox};
@@ -13,9 +13,9 @@ use std::path::{Path, PathBuf};
 const PORT: u16 = 7050;
 const ADMIN_PORT: u16 = 9443;
 
-/// A project, and a machine for each of its hosts.
+/// A project with an address for each of its hosts.
 pub struct ByHand {
-    // In this order they end.
+    // Fields are dropped in this order.
     processes: Processes,
     sandbox: Sandbox,
     addresses: BTreeMap<String, Ipv4Addr>,
@@ -26,26 +26,26 @@ pub struct ByHand {
     pub project: Project,
 }
 
-/// An org: its folder below `crypto-config`, and its MSP ID.
+/// An org's directory under `crypto-config` and its MSP ID.
 #[derive(Clone, Copy)]
 pub struct Org {
     pub folder: &'static str,
     pub msp_id: &'static str,
 }
 
-/// An orderer: its common name is its host.
+/// An orderer whose host is its common name.
 #[derive(Clone, Copy)]
 pub struct Orderer {
     pub host: &'static str,
     pub org: Org,
 }
 
-/// How an orderer begins.
+/// How an orderer bootstraps.
 #[derive(Clone, Copy)]
 pub enum Start<'a> {
     /// Without any channel.
     Empty,
-    /// With the first block of a system channel, a file of the project.
+    /// From a system channel's genesis block, given as a project file.
     From(&'a str),
 }
 
@@ -60,7 +60,7 @@ fn configuration(bin: &Path) -> PathBuf {
         ["core.yaml", "orderer.yaml"]
             .iter()
             .all(|name| folder.join(name).is_file())
-    }).expect("core.yaml and orderer.yaml are beside Fabric's programs, in `sampleconfig` or `../config`")
+    }).expect("core.yaml and orderer.yaml are next to Fabric's binaries, in `sampleconfig` or `../config`")
 }
 
 impl Org {
@@ -75,7 +75,7 @@ impl Org {
 }
 
 impl ByHand {
-    /// Nothing runs yet.
+    /// Sets up the hosts without starting anything.
     pub fn new(project: Project, hosts: &[&str]) -> Self {
         let bin = programs();
         let config = configuration(&bin);
@@ -132,7 +132,7 @@ impl ByHand {
                 ("ORDERER_GENERAL_TLS_PRIVATEKEY", key.clone()),
                 ("ORDERER_GENERAL_TLS_CERTIFICATE", certificate.clone()),
                 ("ORDERER_GENERAL_TLS_ROOTCAS", format!("[{ca}]")),
-                // Fabric 1.4 has other names for the same.
+                // Fabric 1.4 uses different names for these settings.
                 ("ORDERER_GENERAL_BOOTSTRAPMETHOD", method.to_owned()),
                 ("ORDERER_GENERAL_BOOTSTRAPFILE", block.clone()),
                 ("ORDERER_GENERAL_GENESISMETHOD", method.to_owned()),
@@ -167,7 +167,7 @@ impl ByHand {
             .add(self.sandbox.start(host, &invocation, data.join("log")));
     }
 
-    /// Stops all orderers; they can be started again on what they have.
+    /// Stops all orderers and keeps their data for a restart.
     pub fn stop(&self) {
         self.processes.end_all();
     }
@@ -181,7 +181,7 @@ impl ByHand {
             });
     }
 
-    /// Lets an orderer join a channel by the block in a file of the project.
+    /// Joins an orderer to a channel with a block file from the project.
     pub fn join(&self, orderer: Orderer, channel: &str, block: &str) {
         let block = self.project.path().join(block);
         let at = (self.addresses[orderer.host], ADMIN_PORT);
@@ -204,7 +204,7 @@ impl ByHand {
         );
     }
 
-    /// Waits until an orderer is a consenter of a channel and has so many blocks.
+    /// Waits until an orderer is a consenter of a channel at the given height.
     pub fn has(&self, orderer: Orderer, channel: &str, height: u64) {
         self.processes
             .wait(&format!("{} to have {height} blocks", orderer.host), || {
@@ -219,7 +219,8 @@ impl ByHand {
             });
     }
 
-    /// Runs `peer channel` as an org's administrator, who talks to an orderer. It is asked again while there is no leader.
+    /// Runs `peer channel` against an orderer as an org's administrator, retrying while there is no
+    /// leader.
     pub fn peer_channel(&self, org: Org, orderer: Orderer, args: &[&str]) -> String {
         let msp = self.project.path().join(org.admin());
         let env = BTreeMap::from(
@@ -242,15 +243,17 @@ impl ByHand {
             FABRIC_PATIENCE,
         ];
         let command = [&["peer", "channel"], args, &orderer].concat();
-        self.processes
-            .wait("an orderer to take it", || match self.run(&env, &command) {
+        self.processes.wait("an orderer to accept it", || {
+            match self.run(&env, &command) {
                 Err(e) if e.contains("SERVICE_UNAVAILABLE") => Err(e),
                 Err(e) => panic!("{e}{}", self.processes.tails()),
                 Ok(printed) => Ok(printed),
-            })
+            }
+        })
     }
 
-    /// Writes the newest configuration of a channel to a file of the project, once the channel has had so many updates.
+    /// Waits until the channel's latest config block has this number, and writes it to a project
+    /// file.
     pub fn fetch(
         &self,
         (org, orderer): (Org, Orderer),
@@ -284,7 +287,7 @@ impl ByHand {
         self.folder.path().join(name)
     }
 
-    /// Waits until some line of the log has a text.
+    /// Waits until a log line contains the text.
     pub fn logs(&self, text: &str) {
         self.processes.wait(&format!("`{text}` in a log"), || {
             let lines = self.processes.log_lines();
@@ -292,7 +295,7 @@ impl ByHand {
                 .iter()
                 .any(|(_, line)| line.contains(text))
                 .then_some(())
-                .ok_or("it is not there".to_owned())
+                .ok_or("not found".to_owned())
         });
     }
 

@@ -1,5 +1,5 @@
-//! Runs the scenario of `crate::client` against real nodes. With `BLESS=1`, the run with TLS
-//! records their answers.
+//! Runs the scenario in `crate::client` against real nodes. With `BLESS=1`, the TLS run records
+//! their responses.
 
 use super::client::CHANNEL;
 use super::cluster::{Cluster, Peers};
@@ -55,7 +55,7 @@ async fn run(security: Security) {
     let version = version(&programs());
     if !VERSIONS.iter().any(|it| version.starts_with(&it[..4])) {
         return say(&format!(
-            "skipped: the client's scenario is not for Fabric {version}"
+            "skipped: the client's scenario does not cover Fabric {version}"
         ));
     }
     let network = Network::start(&version, security);
@@ -113,7 +113,7 @@ fn project(version: &str, security: Security) -> Project {
     }
 }
 
-/// Gives a user of Org1 keys of another type, for signing and for TLS.
+/// Replaces an Org1 user's signing and TLS keys with keys of another type.
 fn replace_keys(project: &Project, user: &str, kind: Key<'_>) {
     let certificate = format!("msp/signcerts/{user}.example.com-cert.pem");
     let folder = project
@@ -270,7 +270,7 @@ impl Nodes for Network {
     }
 }
 
-/// Gives the channel the capability of Fabric 3.
+/// Enables the `V3_0` channel capability.
 fn raise_to_3(project: &Project) {
     let text = project.read("configtx.yaml");
     let (others, channel) = text.split_once("\nChannel: ").unwrap();

@@ -1,5 +1,6 @@
-//! A chaincode as a service, wired by what was rendered alone: packages that real peers install, and the server of `tests/chaincode`, which
-//! answers them. It takes `go`, and Fabric's `ccaas_builder` in the folder of its programs.
+//! Runs chaincode as a service using only the rendered configuration: real peers install the
+//! packages and call the server in `tests/chaincode`. Requires `go`, and `ccaas_builder` next to
+//! Fabric's binaries.
 
 use super::cluster::Peers;
 use super::lifecycle;
@@ -9,24 +10,24 @@ use std::time::Instant;
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_chaincode_as_a_service_answers() {
+fn ccaas_responds() {
     answers("a chaincode as a service", "");
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_chaincode_as_a_service_answers_by_tls() {
+fn ccaas_responds_over_tls() {
     answers(
-        "a chaincode as a service, by TLS",
+        "a chaincode as a service, over TLS",
         "chaincode: {tls: {enabled: true}}",
     );
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_chaincode_as_a_service_of_each_peer_answers() {
+fn ccaas_responds_with_one_server_per_peer() {
     answers(
-        "a chaincode as a service of each peer",
+        "a chaincode as a service, one server per peer",
         "chaincode: {servers: peer, tls: {enabled: true}}",
     );
 }

@@ -1,5 +1,5 @@
-//! Channels of every consensus, judged by Fabric: orderers begin with what `channel genesis` and `channel tx` made, and take what
-//! `channel update` makes.
+//! Tests channels of every consensus type against Fabric: orderers must accept the output of
+//! `channel genesis`, `channel tx` and `channel update`.
 
 use super::by_hand::{ByHand, Orderer, Org, Start, fabric};
 use super::programs::say;
@@ -51,7 +51,7 @@ const ORDERERS: [Orderer; 3] = [
     },
 ];
 
-/// The project files of a fixture, with fresh keys of this version.
+/// A fixture's project files, with freshly generated keys.
 fn project(fixture: &str, change: impl Fn(&Project)) -> Project {
     let project = Project::empty();
     for name in ["crypto-config.yaml", "configtx.yaml"] {
@@ -65,10 +65,10 @@ fn project(fixture: &str, change: impl Fn(&Project)) -> Project {
     project
 }
 
-/// Hosts as they stand in configtx.yaml; without it they are those that `render` would deploy.
+/// Keeps the hosts from configtx.yaml instead of those that `render` would deploy.
 const AS_WRITTEN: &[&str] = &["--as-written"];
 
-/// Makes an update of a channel by the arguments, lets all sign, and sends it by the first.
+/// Computes a channel update, signs it as each signer and submits it as the first.
 fn update(
     network: &ByHand,
     (from, args): (&str, &[&str]),
@@ -108,10 +108,10 @@ fn update(
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_3_orders_by_bft() {
+fn fabric_3_orders_with_bft() {
     let version = fabric();
     if !version.starts_with("3.") {
-        return say(&format!("skipped: Fabric {version} knows no BFT"));
+        return say(&format!("skipped: Fabric {version} does not support BFT"));
     }
     let begun = Instant::now();
     let project = project("bft-four-orgs", |_| {});
@@ -162,7 +162,7 @@ fn fabric_3_orders_by_bft() {
         network.join(orderer, "trade", "0.block");
     }
 
-    // A batch size, which a quorum has to agree on.
+    // Change the batch size, which needs a quorum.
     network.project.replace(
         "configtx.yaml",
         "MaxMessageCount: 10",
@@ -183,7 +183,8 @@ fn fabric_3_orders_by_bft() {
         network.has(orderer, "trade", 2);
     }
 
-    // A consenter, while all certificates have been renewed on their keys; the channel goes on with those that it knows.
+    // Add a consenter after renewing all certificates with the same keys. The channel keeps the old
+    // certificates.
     network.project.replace(
         "crypto-config.yaml",
         "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n",
@@ -236,7 +237,8 @@ fn fabric_3_orders_by_bft() {
     network.join(fifth, "trade", "2.block");
     network.has(fifth, "trade", 3);
 
-    // With their renewed certificates the orderers are still who they were; before 3.1.2 they would only follow (FK0347).
+    // Orderers keep their identity with renewed certificates. Before 3.1.2 they would become
+    // followers (FK0347).
     if !parsed(&version).features().bft_knows_keys {
         return say(&format!(
             "conformance: BFT on {version}, without renewed certificates: passed in {:.0?}",
@@ -272,11 +274,11 @@ fn fabric_3_orders_by_bft() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_orders_by_raft() {
+fn fabric_orders_with_raft() {
     let version = fabric();
     if !parsed(&version).features().channel_participation {
         return say(&format!(
-            "skipped: orderers of Fabric {version} join no channel"
+            "skipped: Fabric {version} has no channel participation API"
         ));
     }
     let begun = Instant::now();
@@ -326,7 +328,7 @@ fn fabric_orders_by_raft() {
     ));
 }
 
-/// Capabilities of Fabric 3, which knows no addresses for the whole channel.
+/// Enables Fabric 3 capabilities and removes the channel-wide addresses, which they do not allow.
 fn for_fabric_3(project: &Project) {
     project.replace(
         "configtx.yaml",
@@ -344,7 +346,7 @@ fn for_fabric_3(project: &Project) {
     );
 }
 
-/// Capabilities that programs of a version know; and the project is for that version.
+/// Sets the project's Fabric version and lowers the capabilities to those it supports.
 fn without_newer_capabilities(project: &Project, version: &str) {
     let older: &[(&str, &str, &str)] = if version.starts_with("1.") {
         &[
@@ -372,7 +374,7 @@ fn parsed(version: &str) -> FabricVersion {
     version.parse().unwrap_or_else(|e| panic!("{e}"))
 }
 
-/// A project with a system channel, whose first block is `genesis.block`; its channel is `mychannel`.
+/// A project with a system channel (`genesis.block`) and the application channel `mychannel`.
 fn with_system_channel(version: &str, orderer_type: &str) -> Project {
     let project = project("raft-two-orgs", |project| {
         let network = "network:\n  genesisProfile: SystemChannelGenesis\n  systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
@@ -395,7 +397,7 @@ fn with_system_channel(version: &str, orderer_type: &str) -> Project {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_starts_from_a_system_channel_of_solo() {
+fn fabric_starts_from_a_solo_system_channel() {
     let version = fabric();
     if version.starts_with("3.") {
         return say(&format!("skipped: Fabric {version} has no system channel"));
@@ -471,7 +473,8 @@ fn fabric_starts_from_a_system_channel_of_solo() {
         assert!(summary.contains(peer), "{summary}");
     }
 
-    // The channel, whose profile says no more than its Application, and the system channel take updates.
+    // Both the system channel and the application channel, whose profile only has an Application
+    // section, accept updates.
     let same = network
         .project
         .run(&["channel", "update", "--from", "2.block"])
@@ -521,14 +524,14 @@ fn fabric_starts_from_a_system_channel_of_solo() {
     );
     network.fetch((ORDERER_ORG, orderer), "ordering", ("ordering.block", 2));
     say(&format!(
-        "conformance: a system channel of solo on {version}: passed in {:.0?}",
+        "conformance: Solo system channel on {version}: passed in {:.0?}",
         begun.elapsed()
     ));
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_starts_from_a_system_channel_of_kafka_and_dials_its_brokers() {
+fn fabric_starts_from_a_kafka_system_channel_and_dials_brokers() {
     let version = fabric();
     if version.starts_with("3.") {
         return say(&format!("skipped: Fabric {version} has no Kafka"));
@@ -544,7 +547,7 @@ fn fabric_starts_from_a_system_channel_of_kafka_and_dials_its_brokers() {
         network.logs(&format!("Failed to connect to broker {broker}"));
     }
     say(&format!(
-        "conformance: a system channel of kafka on {version}: passed in {:.0?}",
+        "conformance: Kafka system channel on {version}: passed in {:.0?}",
         begun.elapsed()
     ));
 }

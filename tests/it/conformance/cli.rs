@@ -1,4 +1,5 @@
-//! CLI pods out of the manifests: with their environment alone, Fabric's own programs bring a channel up.
+//! Runs the CLI pods from the manifests: their environment must be enough to set up a channel with
+//! Fabric's tools.
 
 use super::client::CHANNEL;
 use super::cluster::Cluster;
@@ -13,7 +14,7 @@ use std::time::Instant;
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn cli_pods_bring_a_channel_up() {
+fn cli_pods_set_up_a_channel() {
     brings_a_channel_up("CLI pods", "cli: {enabled: true}\n");
 }
 
@@ -45,7 +46,7 @@ fn brings_a_channel_up(case: &str, values: &str) {
         .join(format!("channel-artifacts/{CHANNEL}.block"));
     let block = block.to_str().unwrap();
 
-    // One by the environment, the others by the file.
+    // The first address comes from the environment, the others from the endpoints file.
     let tls = "--ca-file $ORDERER_CA --client-cert $ORDERER_ADMIN_TLS_SIGN_CERT --client-key $ORDERER_ADMIN_TLS_PRIVATE_KEY";
     for address in [
         "$ORDERER_ADMIN_ADDRESS",
@@ -78,7 +79,7 @@ fn brings_a_channel_up(case: &str, values: &str) {
     );
     org1.run(&approve);
     org2.run(&approve);
-    // Another org's peer, under that org's root.
+    // Reach the other org's peer with that org's TLS root.
     let of_both = "--peerAddresses $ADDRESS_ORG1_PEER0 --tlsRootCertFiles $CA_ORG1 --peerAddresses $ADDRESS_ORG2_PEER0 --tlsRootCertFiles $CA_ORG2";
     org1.run(&format!("peer lifecycle chaincode commit -C {CHANNEL} --name own --version 1 --sequence 1 {ordering} {of_both}"));
     assert!(
@@ -105,7 +106,7 @@ impl<'a> Cli<'a> {
         let set = sets
             .iter()
             .find(|set| name_of(*set) == name)
-            .unwrap_or_else(|| panic!("there is no Deployment {name}"));
+            .unwrap_or_else(|| panic!("Deployment {name} not found"));
         let pod = Pod::lay_out(
             set,
             &cluster.manifests,
@@ -115,7 +116,7 @@ impl<'a> Cli<'a> {
         Self { cluster, pod }
     }
 
-    /// What `kubectl exec` would run, in the pod's own shell and folder.
+    /// Runs a command as `kubectl exec` would, in the pod's shell and working directory.
     fn try_run(&self, line: &str) -> Result<String, String> {
         let command = ["sh", "-c", &format!(". $ENDPOINTS && {line}")].map(str::to_owned);
         let work = self.pod.folder_at("/work");

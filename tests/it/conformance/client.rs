@@ -1,4 +1,4 @@
-//! An organization's administrator: `osnadmin` and `peer` with the identity that lies in the org's Secrets.
+//! Runs `osnadmin` and `peer` as an org's administrator, with the identity from the org's Secrets.
 
 use super::cluster::{Cluster, host, ports};
 use super::pod::{Pod, write_files};
@@ -9,18 +9,19 @@ use std::path::{Path, PathBuf};
 
 pub const CHANNEL: &str = "mychannel";
 
-/// What an administrator has on disk.
+/// An administrator's files and environment.
 pub struct Admin {
     tls: PathBuf,
     env: BTreeMap<String, String>,
     folder: PathBuf,
 }
 
-/// Where something is dialled: `host:port`.
+/// A `host:port` address.
 pub type Address = String;
 
 impl Admin {
-    /// The administrator of the org of a node, out of the org's Secrets; as config serves the file that the node has.
+    /// Creates the administrator of a node's org from the org's Secrets, reusing the node's config
+    /// file.
     pub fn new(cluster: &Cluster, node: &Pod) -> Self {
         let org = node.label("org");
         let folder = cluster.folder(&format!("admin-of-{org}"));
@@ -35,7 +36,7 @@ impl Admin {
         if node.env.contains_key("CORE_PEER_MSPCONFIGPATH") {
             let msp = folder.join("msp");
             let mut items = node.items_at("CORE_PEER_MSPCONFIGPATH");
-            // Where the node's own key is in an HSM, its administrator's is not.
+            // The administrator's key is a file even if the node's key is in an HSM.
             items.push(KeyToPath {
                 key: "key.pem".to_owned(),
                 path: "keystore/key.pem".to_owned(),
@@ -74,7 +75,7 @@ impl Admin {
         Self { tls, env, folder }
     }
 
-    /// The same with another identity.
+    /// Switches to another identity.
     pub fn acting_as(mut self, msp: &Path, id: &str) -> Self {
         self.env.insert(
             "CORE_PEER_MSPCONFIGPATH".to_owned(),
@@ -85,7 +86,7 @@ impl Admin {
         self
     }
 
-    /// The same with another root of the peers' TLS.
+    /// Trusts another TLS root for peers.
     pub fn trusting(mut self, root: &Path) -> Self {
         self.env.insert(
             "CORE_PEER_TLS_ROOTCERT_FILE".to_owned(),
@@ -94,14 +95,14 @@ impl Admin {
         self
     }
 
-    /// The same that gives up after a few seconds.
+    /// Shortens the connection timeout to a few seconds.
     pub fn impatient(mut self) -> Self {
         self.env
             .insert("CORE_PEER_CLIENT_CONNTIMEOUT".to_owned(), "3s".to_owned());
         self
     }
 
-    /// Where it may write.
+    /// A writable directory.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
@@ -118,10 +119,10 @@ impl Admin {
         self.run(cluster, &env, [&["peer"], args].concat())
     }
 
-    /// Sends a transaction by way of `peer`, to the orderer that is named; again while that knows no leader.
+    /// Sends a transaction to the given orderer with `peer`, retrying while there is no leader.
     pub fn send(&self, cluster: &Cluster, at: &Address, orderer: &[&str], args: &[&str]) -> String {
         let args = [args, orderer, &["--connTimeout", FABRIC_PATIENCE]].concat();
-        cluster.wait("an orderer to take a transaction", || {
+        cluster.wait("an orderer to accept a transaction", || {
             match self.peer(cluster, at, &args) {
                 Err(e) if e.contains("SERVICE_UNAVAILABLE") => Err(e),
                 Err(e) => panic!("{e}{}", cluster.tails()),
@@ -130,8 +131,8 @@ impl Admin {
         })
     }
 
-    /// Lets an orderer join the channel by the block in a file. No probe asks for the admin port, which listens later than those
-    /// that they ask for.
+    /// Joins an orderer to the channel with a block file. Waits for the admin port first, because
+    /// it opens later than the probed ports.
     pub fn join(&self, cluster: &Cluster, at: &Address, block: &str) {
         cluster.wait(&format!("{at} to listen"), || {
             self.osnadmin(cluster, at, &["list"]).map(drop)
@@ -148,7 +149,7 @@ impl Admin {
         );
     }
 
-    /// Runs `osnadmin channel` against an orderer: the status that it prints, and what comes after.
+    /// Runs `osnadmin channel` against an orderer and returns the status line and the body.
     pub fn osnadmin(
         &self,
         cluster: &Cluster,
@@ -176,7 +177,7 @@ impl Admin {
         Ok((status.to_owned(), body.to_owned()))
     }
 
-    /// How many blocks a peer has.
+    /// A peer's ledger height.
     pub fn height(&self, cluster: &Cluster, at: &Address) -> Result<u64, String> {
         let printed = self.peer(cluster, at, &["channel", "getinfo", "-c", CHANNEL])?;
         let json = printed
@@ -185,10 +186,10 @@ impl Admin {
         let height = json
             .as_ref()
             .and_then(|info: &serde_json::Value| info.get("height")?.as_u64());
-        height.ok_or_else(|| format!("there is no height in {printed}"))
+        height.ok_or_else(|| format!("no height found in {printed}"))
     }
 
-    /// Approves a chaincode for the org: a transaction, which an orderer takes.
+    /// Approves a chaincode for the org, which sends a transaction through an orderer.
     pub fn approve(&self, cluster: &Cluster, at: &Address, orderer: &Address, ca: &Path) {
         let chaincode = ["--name", "conformance", "--version", "1", "--sequence", "1"];
         let approve = [
@@ -222,8 +223,8 @@ impl Admin {
     }
 }
 
-/// Where a listener of a Service is dialled: by the name that the cluster's DNS has for it beside its own if there is one, and by
-/// the last port that leads there, which is the one that the user wrote.
+/// The address of a Service's listener. Prefers the Service's alias in `dns`, and uses the last
+/// matching port, which is the one the user configured.
 pub fn address(cluster: &Cluster, dns: &[(&str, &str)], service: &str, listener: &str) -> Address {
     let object = cluster.manifests.service(service);
     let alias = dns
@@ -237,7 +238,7 @@ pub fn address(cluster: &Cluster, dns: &[(&str, &str)], service: &str, listener:
         .rev()
         .find(|port| leads_there(&port.target_port));
     let port = port
-        .unwrap_or_else(|| panic!("the Service {service} does not lead to `{listener}`"))
+        .unwrap_or_else(|| panic!("the Service {service} has no port for `{listener}`"))
         .port;
     format!("{}:{port}", alias.unwrap_or_else(|| host(object)))
 }

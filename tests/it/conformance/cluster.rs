@@ -1,5 +1,5 @@
-//! What a cluster does, on loopback addresses: Services lead to pods, names resolve, pods start and are probed.
-//! What Fabric is then asked to do is the test's.
+//! Simulates a cluster on loopback addresses: Services forward to pods, names resolve, and pods are
+//! started and probed.
 
 use super::manifests::{Manifests, name_of, namespace_of};
 use super::net::{self, Listener, Tls};
@@ -12,32 +12,32 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
 pub struct Cluster {
-    // In this order they end.
+    // Fields are dropped in this order.
     processes: Processes,
     services: Vec<Listener>,
     pub sandbox: Sandbox,
     pub manifests: Manifests,
-    /// Those that are run.
+    /// The pods that are run.
     pub pods: Vec<Pod>,
-    /// Kafka's pods, which are not run: the name and the address of each.
+    /// The names and addresses of the Kafka pods, which are not run.
     pub brokers: BTreeMap<String, Ipv4Addr>,
     folder: Option<tempfile::TempDir>,
 }
 
 impl Cluster {
-    /// A cluster of these objects and no pod that runs yet: those of all orderers, and of one peer and the Fabric CA of each
-    /// org. `dns` is what
-    /// its DNS knows beside Services: a name, and the Service that it means. The error is what this machine lacks.
+    /// Lays out all orderers, plus one peer and the Fabric CA of each org, without starting them.
+    /// `dns` lists extra DNS names, each with the Service it resolves to.
     pub fn new(manifests: Manifests, bin: PathBuf, dns: &[(&str, &str)]) -> Self {
         Self::with(manifests, bin, dns, Peers::OneOfEach)
     }
 
-    /// The same with as many peers.
+    /// Like [`Self::new`], with a choice of peers.
     pub fn with(manifests: Manifests, bin: PathBuf, dns: &[(&str, &str)], peers: Peers) -> Self {
         Self::beside_others(manifests, bin, dns, (peers, &World::default()))
     }
 
-    /// The same beside other clusters. Names of the world that `dns` has too are this one's.
+    /// Like [`Self::with`], alongside other clusters. Names in `world` that are also in `dns`
+    /// belong to this cluster.
     pub fn beside_others(
         manifests: Manifests,
         bin: PathBuf,
@@ -49,7 +49,8 @@ impl Cluster {
             .tempdir()
             .unwrap();
         let mut addresses: BTreeMap<&str, Ipv4Addr> = BTreeMap::new();
-        // All pods have one hosts file. A bare name means a Service of the pod's own namespace, so where there are several, none.
+        // All pods share one hosts file. A bare name refers to a Service in the pod's own
+        // namespace, so bare names are omitted if there are several namespaces.
         let mut hosts = "127.0.0.1 localhost\n".to_owned();
         for service in &manifests.services {
             let name = name_of(service);
@@ -173,7 +174,7 @@ impl Cluster {
         }
     }
 
-    /// A folder for what is no pod's.
+    /// Creates a directory for files that belong to no pod.
     pub fn folder(&self, name: &str) -> PathBuf {
         let folder = self
             .folder
@@ -185,7 +186,7 @@ impl Cluster {
         folder
     }
 
-    /// The pods of one kind of node.
+    /// The pods of a component.
     pub fn nodes(&self, component: &str) -> Vec<&Pod> {
         self.pods
             .iter()
@@ -193,7 +194,7 @@ impl Cluster {
             .collect()
     }
 
-    /// Starts the pods of one kind of node, and waits until all their probes succeed.
+    /// Starts a component's pods and waits until all their probes succeed.
     pub fn start(&self, component: &str) {
         for pod in self.nodes(component) {
             self.launch(pod);
@@ -201,7 +202,7 @@ impl Cluster {
         self.are_well(component);
     }
 
-    /// Waits until all probes of the pods of one kind of node succeed.
+    /// Waits until all probes of a component's pods succeed.
     pub fn are_well(&self, component: &str) {
         self.nodes(component)
             .into_iter()
@@ -214,7 +215,7 @@ impl Cluster {
         }
     }
 
-    /// Starts the pods of one kind of node, and waits until they are alive, and not ready for one known reason.
+    /// Starts a component's pods and waits until they are live, but unready for the given reason.
     pub fn start_but_ready(&self, component: &str, reason: &str) {
         for pod in self.nodes(component) {
             self.launch(pod);
@@ -223,7 +224,7 @@ impl Cluster {
             for (kind, asked) in pod.probes() {
                 self.wait(&format!("the {kind} of {}", pod.name), || {
                     match (kind, probe(pod, asked)) {
-                        // Its health is asked for before all that belongs to it is known.
+                        // The probe can run before all health checks are registered.
                         ("readinessProbe", Ok(())) => Err("it is ready".to_owned()),
                         ("readinessProbe", Err(answer)) if answer.contains(reason) => Ok(()),
                         (_, answer) => answer,
@@ -233,12 +234,12 @@ impl Cluster {
         }
     }
 
-    /// Ends a pod; its volumes stay.
+    /// Stops a pod and keeps its volumes.
     pub fn end(&self, pod: &Pod) {
         self.processes.end(&pod.name);
     }
 
-    /// Ends all pods; their volumes stay.
+    /// Stops all pods and keeps their volumes.
     pub fn end_all(&self) {
         self.processes.end_all();
     }
@@ -249,24 +250,24 @@ impl Cluster {
             .add(self.sandbox.start(&pod.name, &pod.invocation(), log));
     }
 
-    /// Ends the pod, starts it again with its volumes, and waits until all its probes succeed.
+    /// Restarts a pod with its volumes and waits until all its probes succeed.
     pub fn restart(&self, pod: &Pod) {
         self.end(pod);
         self.begin(pod);
     }
 
-    /// Starts a pod that has ended, and waits until all its probes succeed.
+    /// Starts a stopped pod and waits until all its probes succeed.
     pub fn begin(&self, pod: &Pod) {
         self.launch(pod);
         self.is_well(pod);
     }
 
-    /// Asks again and again, until the answer is good. Fails when time is over or a pod has ended.
+    /// Polls until `ask` succeeds. Panics on timeout or if a pod exits.
     pub fn wait<T>(&self, what: &str, ask: impl Fn() -> Result<T, String>) -> T {
         self.processes.wait(what, ask)
     }
 
-    /// The ends of all logs.
+    /// The last lines of every log.
     pub fn tails(&self) -> String {
         self.processes.tails()
     }
@@ -278,7 +279,7 @@ impl Cluster {
 }
 
 impl Drop for Cluster {
-    /// What failed can be looked at.
+    /// Keeps the files of a failed test for inspection.
     fn drop(&mut self) {
         self.processes.end_all();
         self.services.clear();
@@ -286,21 +287,21 @@ impl Drop for Cluster {
             && let Some(folder) = self.folder.take()
         {
             super::say(&format!(
-                "the pods of the failed test lie in {}",
+                "pod files of the failed test are kept in {}",
                 folder.keep().display()
             ));
         }
     }
 }
 
-/// What is outside of a cluster.
+/// The environment outside a cluster.
 #[derive(Default)]
 pub struct World {
-    /// Names that all clusters know, with the addresses that they have everywhere.
+    /// Names that resolve to the same address in every cluster.
     pub names: BTreeMap<String, Ipv4Addr>,
-    /// The machine of this cluster, where its node ports are.
+    /// The address that serves this cluster's node ports.
     pub machine: Option<Ipv4Addr>,
-    /// What machines are to others, and the loopback addresses that they have here.
+    /// Maps the machines' external addresses to their loopback addresses.
     pub machines: BTreeMap<Ipv4Addr, Ipv4Addr>,
 }
 
@@ -311,10 +312,10 @@ pub enum Peers {
     All,
 }
 
-/// The label that says what a node is.
+/// The label that identifies a node's type.
 const COMPONENT: &str = "app.kubernetes.io/component";
 
-/// Whether its pods are Fabric's: of Kafka and ZooKeeper no program is run.
+/// Whether the pods run Fabric. Kafka and ZooKeeper are not run.
 fn is_of_fabric(set: &StatefulSet) -> bool {
     matches!(component(set), "orderer" | "peer" | "ca")
 }
@@ -327,7 +328,8 @@ fn component(set: &StatefulSet) -> &str {
         .map_or("", String::as_str)
 }
 
-/// Kafka's pods by the names that a headless Service gives them: those of a StatefulSet, numbered, before the Service's.
+/// Assigns addresses to the Kafka pods, by their names under the headless Service:
+/// `<set>-<number>.<service>.<namespace>`.
 fn brokers(manifests: &Manifests) -> BTreeMap<String, Ipv4Addr> {
     let mut found = BTreeMap::new();
     for set in manifests
@@ -342,7 +344,7 @@ fn brokers(manifests: &Manifests) -> BTreeMap<String, Ipv4Addr> {
             .as_ref()
             .and_then(|spec| spec.cluster_ip.as_deref())
             == Some("None");
-        assert!(is_headless, "{} names no pod", name_of(service));
+        assert!(is_headless, "{} is not headless", name_of(service));
         for number in 0..spec.replicas.unwrap_or(1) {
             let name = format!(
                 "{}-{number}.{}.{}",
@@ -365,7 +367,7 @@ pub fn ports(service: &Service) -> &[ServicePort] {
         .unwrap_or_default()
 }
 
-/// The name of a Service in the DNS of the cluster.
+/// The cluster DNS name of a Service.
 pub fn host(service: &Service) -> String {
     format!(
         "{}.{}.svc.cluster.local",
@@ -374,13 +376,14 @@ pub fn host(service: &Service) -> String {
     )
 }
 
-/// Asks a pod what the kubelet would ask.
+/// Runs a probe as the kubelet would.
 fn probe(pod: &Pod, probe: &Probe) -> Result<(), String> {
     if let Some(socket) = &probe.tcp_socket {
         return net::connect(pod.port(&socket.port)).map(drop);
     }
     let Some(http) = &probe.http_get else {
-        // A command that asks whether a peer has joined a channel. Tests have it join once it listens.
+        // An exec probe checks that the peer has joined a channel. Tests join it later, so only
+        // check that it listens.
         let port = IntOrString::String("grpc".to_owned());
         return net::connect(pod.port(&port)).map(drop);
     };

@@ -1,4 +1,5 @@
-//! The Docker beside a peer, as far as Fabric asks for it: containers are processes here, and run one program.
+//! A fake of the peer's Docker sidecar, limited to the API that Fabric uses. Containers are local
+//! processes that all run the same program.
 
 use super::kubernetes::head;
 use super::net;
@@ -14,16 +15,16 @@ use std::process::{Command, Stdio};
 struct Docker {
     sandbox: Sandbox,
     program: PathBuf,
-    /// Where each container has a folder.
+    /// The parent of the containers' directories.
     folder: PathBuf,
-    /// What each was created with.
+    /// The create request of each container.
     containers: BTreeMap<String, Value>,
     running: BTreeMap<String, Process>,
-    /// Who is told when a container ends: none does before its peer.
+    /// Clients waiting for a container to exit. No container exits before its peer.
     waiting: Vec<UnixStream>,
 }
 
-/// Answers a peer where its manifest says that its Docker is, as long as the tests run.
+/// Serves the Docker endpoint from the peer's manifest until the tests exit.
 pub fn serve(sandbox: &Sandbox, peer: &Pod, program: &Path) {
     let socket = peer.variable("CORE_VM_ENDPOINT");
     let listener = UnixListener::bind(socket.strip_prefix("unix://").expect(socket)).unwrap();
@@ -35,10 +36,10 @@ pub fn serve(sandbox: &Sandbox, peer: &Pod, program: &Path) {
         running: BTreeMap::new(),
         waiting: Vec::new(),
     };
-    // Processes end with the thread that started them.
+    // Processes are killed when the thread that started them exits.
     std::thread::spawn(move || {
         for client in listener.incoming().flatten() {
-            // Whoever is gone before it is answered does not wait for it.
+            // Ignore errors from clients that disconnect early.
             drop(docker.answer(client));
         }
     });
@@ -49,7 +50,7 @@ impl Docker {
         client.set_read_timeout(Some(net::PATIENCE))?;
         let (method, target, body) = net::request(&client)?;
         let (path, query) = target.split_once('?').unwrap_or((&target, ""));
-        // Newer clients write the version of the API first.
+        // Newer clients prefix the path with the API version.
         let path = path.split_once("/containers/").map_or("", |(_, path)| path);
         let (name, action) = path.split_once('/').unwrap_or((path, ""));
         match (method.as_str(), action) {
@@ -69,7 +70,7 @@ impl Docker {
                 return Ok(());
             }
             ("POST", "stop" | "kill") | ("DELETE", "") => drop(self.running.remove(name)),
-            // It is well, and has every image.
+            // Health checks and image lookups always succeed.
             _ => {}
         }
         write!(client, "{}{{}}", head("200 OK"))

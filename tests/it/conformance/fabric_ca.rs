@@ -1,5 +1,5 @@
-//! A Fabric CA out of the manifests: whom it enrols, Fabric's own peer and orderer accept. It takes `fabric-ca-server` and
-//! `fabric-ca-client` in the folder that `FABKUBE_FABRIC_CA_BIN` names.
+//! Runs a Fabric CA from the manifests and checks that peers and orderers accept the identities it
+//! enrols. Requires `fabric-ca-server` and `fabric-ca-client` in `FABKUBE_FABRIC_CA_BIN`.
 
 use super::client::{Address, Admin, address};
 use super::cluster::Cluster;
@@ -19,13 +19,13 @@ const CHANNEL_BLOCK: &str = "channel-artifacts/mychannel.block";
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_FABRIC_CA_BIN"]
-fn a_fabric_ca_enrols_users_whom_a_peer_accepts() {
+fn peer_accepts_users_enrolled_by_fabric_ca() {
     enrols("the sample", Project::sample);
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_FABRIC_CA_BIN"]
-fn a_fabric_ca_below_a_company_ca_enrols_users_whom_a_peer_accepts() {
+fn peer_accepts_users_enrolled_by_intermediate_fabric_ca() {
     enrols("a company's CA on P-384", || {
         let project = Project::sample();
         let dir = project
@@ -77,7 +77,7 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
         |msp: &Path| Admin::new(&cluster, peer).acting_as(&ca.with_roots(msp, &org_msp), "Org1MSP");
     let listed = acting_as(&user).peer(&cluster, &at, &["channel", "list"]);
     assert!(listed.is_ok(), "{listed:?}\n{}", cluster.tails());
-    // Its type counts as its role, by NodeOUs.
+    // With NodeOUs, the identity's type determines its role.
     let join = ["channel", "join", "-b", block.to_str().unwrap()];
     let refused = acting_as(&user).peer(&cluster, &at, &join);
     assert!(
@@ -88,15 +88,15 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
         .peer(&cluster, &at, &join)
         .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
 
-    a_pair_of_the_tls_ca_is_accepted(&cluster);
-    nothing_of_the_keys_is_on_volumes(&cluster);
+    assert_orderer_accepts_tls_enrolment(&cluster);
+    assert_no_keys_on_volumes(&cluster);
     for pod in cluster.nodes("ca") {
         let told = metrics(pod).unwrap_or_else(|e| panic!("{}: {e}", pod.name));
         assert!(told.contains("api_request_count"), "{told}");
     }
     no_secret_is_logged(&cluster);
 
-    // What it knows outlives its pod.
+    // The CA's state survives a pod restart.
     cluster.end_all();
     cluster.start("ca");
     ca.enrol("ca", "appuser", &[]);
@@ -106,8 +106,8 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
     ));
 }
 
-/// The orderers' admin port asks clients for a certificate of their org's TLS CA.
-fn a_pair_of_the_tls_ca_is_accepted(cluster: &Cluster) {
+/// The orderers' admin port requires a client certificate from their org's TLS CA.
+fn assert_orderer_accepts_tls_enrolment(cluster: &Cluster) {
     let orderer = cluster.nodes("orderer")[0];
     let ca = Ca::of(cluster, orderer.label("org"));
     ca.register("tlsca", "watcher", "client");
@@ -144,8 +144,8 @@ fn a_pair_of_the_tls_ca_is_accepted(cluster: &Cluster) {
     );
 }
 
-/// The CAs' private keys are in the Secret and in memory alone.
-fn nothing_of_the_keys_is_on_volumes(cluster: &Cluster) {
+/// The CAs' private keys exist only in the Secret and in memory.
+fn assert_no_keys_on_volumes(cluster: &Cluster) {
     for pod in cluster.nodes("ca") {
         let paths: Vec<PathBuf> = files(pod.folder_at("/var/hyperledger/fabric-ca"))
             .into_keys()
@@ -165,12 +165,12 @@ fn nothing_of_the_keys_is_on_volumes(cluster: &Cluster) {
         assert_eq!(
             files(pod.folder_at("/var/run/keystore")).len(),
             2,
-            "the CAs' keys are where fabkube says"
+            "both CA keys should be in the configured keystore"
         );
     }
 }
 
-/// A Fabric CA, and somebody who has its first user's password.
+/// A Fabric CA client with the bootstrap user's credentials.
 struct Ca<'a> {
     cluster: &'a Cluster,
     at: Address,
@@ -184,7 +184,7 @@ impl<'a> Ca<'a> {
         let folder = cluster.folder(&format!("client-of-{org}-ca"));
         let tls = folder.join("tls");
         let manifests = &cluster.manifests;
-        // The root alone: whoever dials it has no need of its pair.
+        // Clients only need the root certificate, not the CA's key pair.
         let mut secret = manifests.secret(&format!("{org}-ca-tls"));
         secret.retain(|key, _| key == "ca.crt");
         write_files(&secret, None, None, &tls);
@@ -207,7 +207,7 @@ impl<'a> Ca<'a> {
         &self.root
     }
 
-    /// Registers somebody with a CA, as its first user; the secret is the name backwards.
+    /// Registers an identity as the bootstrap user. Its secret is its name reversed.
     fn register(&self, ca: &str, name: &str, kind: &str) {
         let home = self.folder.join(format!("registrar-of-{ca}"));
         if !home.exists() {
@@ -234,7 +234,7 @@ impl<'a> Ca<'a> {
         self.client(ca, &home, &[&["register", "-u", &url], &id[..]].concat());
     }
 
-    /// Enrols somebody who is registered: the MSP folder that the client made.
+    /// Enrols a registered identity and returns the MSP directory that the client created.
     fn enrol(&self, ca: &str, name: &str, more: &[&str]) -> PathBuf {
         let home = self.folder.join(format!("{name}-of-{ca}"));
         let url = format!("https://{name}:{}@{}", secret_of(name), self.at);
@@ -242,8 +242,8 @@ impl<'a> Ca<'a> {
         home.join("msp")
     }
 
-    /// Somebody's MSP, as docs/fabric-ca.md has it made: what was enrolled, and the public part of the org's own in place of the
-    /// CAs that the client wrote.
+    /// Builds a user's MSP as docs/fabric-ca.md describes: the enrolled identity, with the org's
+    /// public MSP replacing the CA certificates that the client wrote.
     fn with_roots(&self, enrolled: &Path, org_msp: &Path) -> PathBuf {
         let msp = enrolled.with_file_name("whole-msp");
         crate::support::copy_tree(enrolled, &msp);
@@ -291,7 +291,10 @@ fn secret_of(name: &str) -> String {
 fn only_file(folder: &Path) -> String {
     let names: Vec<PathBuf> = files(folder).into_keys().collect();
     let [name] = names.as_slice() else {
-        panic!("not one file in {}: {names:?}", folder.display())
+        panic!(
+            "expected exactly one file in {}: {names:?}",
+            folder.display()
+        )
     };
     folder.join(name).to_str().unwrap().to_owned()
 }

@@ -1,5 +1,6 @@
-//! An application as docs/clients.md has it: a user's identity, the org's root out of its Secret, and the address of the Service over
-//! all peers. How a Service leads to pods is `net`'s: to the first of those that it selects that takes a connection.
+//! Connects as docs/clients.md describes: with a user identity, the org's root certificate from its
+//! Secret, and the address of the gateway Service. `net` forwards each connection to the first
+//! selected pod that accepts it.
 
 use super::client::{Admin, CHANNEL, address};
 use super::cluster::{Cluster, Peers, host};
@@ -12,12 +13,12 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 const GATEWAY: &str = "org1-peer-gateway-svc";
-/// A name that leads to the gateway, and that no certificate has.
+/// A name that resolves to the gateway but is not in any certificate.
 const STRANGE: &str = "peers.elsewhere.example.com";
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_user_lists_channels_at_the_gateway_whichever_peer_is_there() {
+fn gateway_lists_channels_while_either_peer_is_up() {
     lists_channels(
         "a user at the gateway",
         "org1-peer-gateway-svc.fabric.svc.cluster.local:7051",
@@ -27,7 +28,7 @@ fn a_user_lists_channels_at_the_gateway_whichever_peer_is_there() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_user_lists_channels_at_the_gateway_of_a_namespace() {
+fn gateway_lists_channels_with_per_org_namespaces() {
     let set = ["--set", "namespaces.mode=per-org"];
     lists_channels(
         "a user at a namespace's gateway",
@@ -47,7 +48,7 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     leave_couchdb_out(&mut cluster, case);
     let service = cluster.manifests.service(GATEWAY);
     assert!(at.starts_with(&host(service)));
-    // Else clients would be led to peers that are not ready, too.
+    // Otherwise clients would also be routed to unready peers.
     assert_eq!(
         service.spec.as_ref().unwrap().publish_not_ready_addresses,
         None
@@ -82,12 +83,12 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     };
     lists("both peers");
     cluster.end(first);
-    lists("the second peer alone");
+    lists("only the second peer");
     cluster.restart(first);
     cluster.end(second);
-    lists("the first peer alone");
+    lists("only the first peer");
 
-    // It is the name and the root that let it in.
+    // The connection fails with the wrong host name or root certificate.
     let port = at.rsplit_once(':').unwrap().1;
     let strange = user(&cluster, &project, "org1")
         .impatient()
@@ -118,7 +119,7 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     ));
 }
 
-/// `User1` of Org1, who knows peers by an org's root. No name stands in for another.
+/// `User1` of Org1, trusting the TLS root of `root_of`, with no host name override.
 fn user(cluster: &Cluster, project: &Project, root_of: &str) -> Admin {
     let pods = cluster.nodes("peer");
     let pod = pods.iter().find(|pod| pod.label("org") == "org1").unwrap();

@@ -1,5 +1,6 @@
-//! A Job in Kubernetes' protobufs, as client-go sends it, read into JSON. A field that is not known here and says something is refused, so
-//! that nothing is overlooked (kubernetes `staging/src/k8s.io/api/batch/v1/generated.proto` and `core/v1`).
+//! Decodes a protobuf Job, as sent by client-go, into JSON. Unknown non-empty fields cause a panic,
+//! so nothing is overlooked (kubernetes `staging/src/k8s.io/api/batch/v1/generated.proto` and
+//! `core/v1`).
 
 use prost::encoding::{WireType, decode_key, decode_varint};
 use serde_json::{Map, Value, json};
@@ -11,11 +12,11 @@ enum Kind {
     Text,
     Number,
     Flag,
-    /// A map of texts.
+    /// A map of strings.
     Texts,
     Object(Fields),
     List(Fields),
-    /// In JSON, its fields are those of the message around it.
+    /// In JSON, its fields are flattened into the enclosing message.
     Inline(Fields),
 }
 use Kind::{Flag, Inline, List, Number, Object, Text, Texts};
@@ -74,10 +75,10 @@ const CONTAINER: Fields = &[
     ),
 ];
 
-/// What protobufs of Kubernetes begin with.
+/// The prefix of Kubernetes protobuf messages.
 pub const MAGIC: &[u8] = b"k8s\0";
 
-/// The Job of a request that begins so.
+/// Decodes the Job in a request body that starts with [`MAGIC`].
 pub fn read(body: &[u8]) -> Value {
     object(&body[MAGIC.len()..], BODY).into()
 }
@@ -86,19 +87,19 @@ fn object(mut bytes: &[u8], fields: Fields) -> Map<String, Value> {
     let mut found = Map::new();
     while !bytes.is_empty() {
         let (number, wire_type) = decode_key(&mut bytes).unwrap();
-        // A number, or how long a text or a message is.
+        // A number, or the length of a string or message.
         let value = decode_varint(&mut bytes).unwrap();
         let mut content: &[u8] = &[];
         if wire_type == WireType::LengthDelimited {
             (content, bytes) = bytes.split_at(usize::try_from(value).unwrap());
         }
-        // Fields that say nothing are there, too.
+        // Empty fields are encoded too; skip them.
         if value == 0 {
             continue;
         }
         let field = fields.iter().find(|(known, ..)| *known == number);
         let (_, name, kind) = field.unwrap_or_else(|| {
-            panic!("a Job has a field {number}, of which nothing is known, beside {found:?}")
+            panic!("unknown Job field {number}; fields decoded so far: {found:?}")
         });
         let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
         let value = match kind {

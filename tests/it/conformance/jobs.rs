@@ -1,4 +1,4 @@
-//! Runs the Jobs of `render --populate` beside real nodes, with only what their manifests give them.
+//! Runs the Jobs of `render --populate` against real nodes, configured only from their manifests.
 
 use super::cluster::Cluster;
 use super::manifests::{Manifests, name_of};
@@ -19,7 +19,7 @@ pub const CHAINCODES: &[&str] = &["chaincodes"];
 pub struct Jobs<'a> {
     pub project: &'a Project,
     pub cluster: &'a Cluster,
-    /// More options of `render`.
+    /// Extra options for `render`.
     pub set: &'a [&'a str],
     pub answers: Answers,
 }
@@ -93,7 +93,8 @@ impl<'a> Jobs<'a> {
         }
     }
 
-    /// Runs a command in the project's folder, as the administrator of the last Job. It can use the variables of [`OPTIONS`].
+    /// Runs a command in the project's folder, as the administrator of the last Job. It can use the
+    /// variables of [`OPTIONS`].
     pub fn shell(&self, command: &str) -> Result<String, String> {
         let answers = Answers::Come;
         let pod = Self { answers, ..*self }.pods(ALL).pop().unwrap();

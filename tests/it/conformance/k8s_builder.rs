@@ -1,5 +1,6 @@
-//! Chaincodes that peers have Kubernetes run: the programs of fabric-builder-k8s ask a stand-in for its API, may do so by the Roles that
-//! were rendered, and get an answer. It takes `go`, and those programs in the folder `bin` that `FABKUBE_K8S_BUILDER_BIN` names.
+//! Runs chaincode through fabric-builder-k8s against a fake Kubernetes API, and checks that the
+//! rendered Roles allow its requests. Requires `go`, and the builder's `bin` directory in
+//! `FABKUBE_K8S_BUILDER_BIN`.
 
 use super::cluster::Peers;
 use super::kubernetes::Kubernetes;
@@ -14,12 +15,12 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Instant;
 
-/// Where Jobs run.
+/// The namespace of the chaincode Jobs.
 const NAMESPACE: &str = "fabric-chaincode";
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_K8S_BUILDER_BIN"]
-fn a_chaincode_that_kubernetes_runs_answers() {
+fn k8s_builder_runs_chaincode() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
@@ -28,7 +29,7 @@ fn a_chaincode_that_kubernetes_runs_answers() {
     let project = lifecycle::project("chaincode: {runtime: k8s}");
     let (mut cluster, program) = lifecycle::lay_out(&project, bin, Peers::OneOfEach);
     let (sandbox, jobs) = (cluster.sandbox.clone(), cluster.folder("jobs"));
-    // One for each peer, so that it is known who asked.
+    // One API server per peer, so that each request can be attributed.
     let mut apis = Vec::new();
     for pod in cluster
         .pods
@@ -38,7 +39,7 @@ fn a_chaincode_that_kubernetes_runs_answers() {
         pod.initialize("k8s-builder", "/opt/hyperledger/k8s_builder/bin", &builder);
         let api = Kubernetes::start(sandbox.clone(), program.clone(), jobs.join(&pod.name));
         let config = PathBuf::from(pod.variable("FABRIC_CFG_PATH"));
-        // In a cluster, Kubernetes itself tells pods where it is.
+        // In a cluster, Kubernetes gives pods the address of its API.
         pod.replace_in(
             &config,
             "core.yaml",
@@ -68,7 +69,7 @@ fn a_chaincode_that_kubernetes_runs_answers() {
     ));
 }
 
-/// Roles let a peer's builder have all that it asked for.
+/// Checks that the Roles allow every request from a peer's builder.
 fn may_ask(rendered: &Cluster, peer: &str, asked: &[(Request, Value)]) {
     let peer = rendered
         .of_kind("StatefulSet")
@@ -94,7 +95,8 @@ fn may_ask(rendered: &Cluster, peer: &str, asked: &[(Request, Value)]) {
     assert_eq!(asked, BTreeSet::from(known));
 }
 
-/// The namespace takes a Job's pod, whose account is there, and which network policies know.
+/// Checks that the namespace admits a Job's pod, that its service account exists, and that network
+/// policies select it.
 fn is_admitted(rendered: &Cluster, template: &Value) {
     let (labels, pod) = (&template["metadata"]["labels"], &template["spec"]);
     let namespace = rendered
@@ -110,7 +112,7 @@ fn is_admitted(rendered: &Cluster, template: &Value) {
         rendered
             .find_in(NAMESPACE, "ServiceAccount", account)
             .is_some(),
-        "there is no {account}"
+        "ServiceAccount {account} not found"
     );
     assert_eq!(pod["containers"][0]["image"], lifecycle::IMAGE);
     assert!(

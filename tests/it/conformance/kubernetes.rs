@@ -1,5 +1,5 @@
-//! Kubernetes' API as far as fabric-builder-k8s asks for it, told by one peer: it keeps Secrets, and the pods of Jobs run here.
-//! Whether the peer may ask is the tests' to judge.
+//! A fake Kubernetes API for one peer, limited to what fabric-builder-k8s uses. It stores Secrets
+//! and runs the pods of Jobs locally. The tests check authorization.
 
 use super::job;
 use super::manifests::{Manifests, name_of};
@@ -20,7 +20,7 @@ pub struct Kubernetes {
 }
 
 impl Kubernetes {
-    /// One whose pods run a program; what they have lies in a folder.
+    /// Starts a server whose pods run `program` and keep their files in `folder`.
     pub fn start(sandbox: Sandbox, program: PathBuf, folder: PathBuf) -> Self {
         let asked = Arc::default();
         let mut answers = Answers {
@@ -33,7 +33,7 @@ impl Kubernetes {
             running: Vec::new(),
             watching: Vec::new(),
         };
-        // Whoever is gone before it is answered does not wait for it.
+        // Ignore errors from clients that disconnect early.
         let answer = move |client| drop(answers.answer(client));
         Self {
             listener: Listener::start((net::loopback(), 8001), answer),
@@ -41,12 +41,12 @@ impl Kubernetes {
         }
     }
 
-    /// What it was asked, with the objects that it was given.
+    /// The requests received, with their objects.
     pub fn asked(&self) -> Vec<(Request, Value)> {
         self.asked.lock().unwrap().clone()
     }
 
-    /// Writes how it is reached into a folder; the path of the file.
+    /// Writes a kubeconfig to a directory and returns its path.
     pub fn write_kubeconfig(&self, folder: &Path) -> String {
         let file = folder.join("kubeconfig");
         let cluster =
@@ -59,18 +59,18 @@ impl Kubernetes {
     }
 }
 
-/// What it knows, and who waits.
+/// The server's state.
 struct Answers {
     asked: Arc<Mutex<Vec<(Request, Value)>>>,
     sandbox: Sandbox,
     program: PathBuf,
     folder: PathBuf,
     secrets: Manifests,
-    /// The last one: the peer has one chaincode.
+    /// The latest Job; the peer has only one chaincode.
     job: Value,
-    /// Its pod, and those that ended before.
+    /// The Job's pod, and those of earlier Jobs.
     running: Vec<Process>,
-    /// Who is told of its changes.
+    /// Clients watching the Job.
     watching: Vec<TcpStream>,
 }
 
@@ -83,7 +83,7 @@ impl Answers {
             ["", "apis", group, _, "namespaces", namespace, resource, ..] => {
                 (*group, *namespace, *resource)
             }
-            _ => panic!("{method} {target} is not known"),
+            _ => panic!("unexpected request: {method} {target}"),
         };
         let ask = |verb| {
             let [group, resource, namespace] = [group, resource, namespace].map(str::to_owned);
@@ -99,7 +99,8 @@ impl Answers {
         };
         match (method.as_str(), resource) {
             ("PATCH", "secrets") => {
-                // Who applies what is not there has to be allowed both (kubernetes `apiserver/pkg/endpoints/handlers/patch.go`).
+                // Applying a new object requires both verbs (kubernetes
+                // `apiserver/pkg/endpoints/handlers/patch.go`).
                 ["patch", "create"].into_iter().for_each(ask);
                 self.secrets
                     .add_secret(serde_json::from_value(object.clone()).unwrap());
@@ -115,7 +116,8 @@ impl Answers {
                 let list = json!({"kind": "JobList", "apiVersion": "batch/v1", "metadata": {}, "items": [self.job]});
                 write!(client, "{}{list}", head("200 OK"))
             }
-            // Not every cluster begins a watch with what there is: the client then lists it.
+            // Some clusters do not send initial events on a watch; the client then falls back to a
+            // list.
             ("GET", "jobs") if query.contains("sendInitialEvents=true") => {
                 ask("watch");
                 let refusal = json!({"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "Invalid", "code": 422});
@@ -130,7 +132,7 @@ impl Answers {
                 }
                 Ok(())
             }
-            _ => panic!("{method} {target} is not known"),
+            _ => panic!("unexpected request: {method} {target}"),
         }
     }
 
@@ -156,18 +158,18 @@ impl Answers {
         self.job = object.clone();
     }
 
-    /// The Job has another status.
+    /// Updates the Job's status and notifies watchers.
     fn changes(&mut self, status: Value) {
         self.job["status"] = status;
         let event = json!({"type": "MODIFIED", "object": self.job});
-        // Who has gone is told nothing.
+        // Drop clients that have disconnected.
         self.watching
             .retain_mut(|client| writeln!(client, "{event}").is_ok());
     }
 }
 
 impl Drop for Answers {
-    /// The builder waits for the Job's end, even when its peer has ended.
+    /// The builder waits for the Job to finish, even after its peer has exited.
     fn drop(&mut self) {
         self.changes(json!({"succeeded": 1}));
     }
@@ -185,7 +187,7 @@ fn read(client: &TcpStream) -> io::Result<(String, String, Value)> {
     Ok((method, target, object))
 }
 
-/// The connection's end is the answer's.
+/// A response header. Closing the connection ends the body.
 pub fn head(status: &str) -> String {
     format!("HTTP/1.1 {status}\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n")
 }

@@ -1,5 +1,5 @@
-//! A chaincode of two orgs, from packages that fabkube made to an answer: what their administrators do with Fabric's `peer`.
-//! How peers come by the program is the tests'.
+//! The chaincode lifecycle for two orgs, run with Fabric's `peer`: from installing fabkube's
+//! packages to a successful query. Each test decides how peers run the chaincode.
 
 use super::client::{Address, Admin, CHANNEL, address};
 use super::cluster::{Cluster, Peers};
@@ -11,7 +11,7 @@ use crate::support::{Project, root};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// What the chaincode is an image of.
+/// The chaincode's image.
 pub const IMAGE: &str = "registry.example.com/store@sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 
 const DEFINITION: &[&str] = &[
@@ -26,12 +26,12 @@ const DEFINITION: &[&str] = &[
 ];
 const POLICY: &[&str] = &["--signature-policy", "AND('Org1MSP.peer', 'Org2MSP.peer')"];
 
-/// The sample with that chaincode, and these values alone.
+/// The sample with this chaincode and only the given values.
 pub fn project(values: &str) -> Project {
     with_chaincode(Project::sample(), values)
 }
 
-/// The same of another project.
+/// Adds this chaincode to a project and replaces its values.
 pub fn with_chaincode(project: Project, values: &str) -> Project {
     let chaincode = format!(
         "  chaincodes:
@@ -45,7 +45,7 @@ pub fn with_chaincode(project: Project, values: &str) -> Project {
     project
 }
 
-/// A cluster of it in which nothing runs yet, and the chaincode's program, built here.
+/// Lays out the cluster without starting it, and builds the chaincode binary.
 pub fn lay_out(project: &Project, bin: PathBuf, peers: Peers) -> (Cluster, PathBuf) {
     let manifests = Manifests::of(project, &[]);
     let cluster = Cluster::with(manifests, bin, &[], peers);
@@ -53,12 +53,12 @@ pub fn lay_out(project: &Project, bin: PathBuf, peers: Peers) -> (Cluster, PathB
     (cluster, program)
 }
 
-/// The program of `tests/chaincode`, built here.
+/// Builds `tests/chaincode`.
 pub fn build(cluster: &Cluster) -> PathBuf {
     build_at(&cluster.folder("program").join("store"), "tests/chaincode")
 }
 
-/// A program of ours in Go, built into a file.
+/// Builds a Go program from this repository to the given path.
 pub fn build_at(program: &Path, sources: &str) -> PathBuf {
     let build = Command::new("go")
         .args(["build", "-o"])
@@ -75,7 +75,7 @@ pub fn build_at(program: &Path, sources: &str) -> PathBuf {
     program.to_owned()
 }
 
-/// Has servers of the chaincode run its program, and peers find Fabric's builder of services where it is here.
+/// Points chaincode servers at the local binary, and peers at the local ccaas builder.
 pub fn serve(cluster: &mut Cluster, program: &Path, builder: &Path) {
     for pod in &mut cluster.pods {
         match pod.label("app.kubernetes.io/component") {
@@ -86,26 +86,27 @@ pub fn serve(cluster: &mut Cluster, program: &Path, builder: &Path) {
     }
 }
 
-/// Has a peer find the builder of services where it is here.
+/// Points a peer at the local ccaas builder.
 pub fn find_builder(peer: &Pod, builder: &Path) {
     let folder = PathBuf::from(peer.variable("FABRIC_CFG_PATH"));
     let in_image = "/opt/hyperledger/ccaas_builder";
     peer.replace_in(&folder, "core.yaml", in_image, builder.to_str().unwrap());
 }
 
-/// Calls a chaincode that is defined already.
+/// Calls a chaincode that is already committed.
 pub fn put_and_get(cluster: &Cluster, project: &Project) {
     Orgs::of(cluster, project).put_and_get();
 }
 
-/// Starts orderers and peers, and has orgs install what fabkube packed, define it, call it, and get an answer of each.
+/// Starts orderers and peers, installs fabkube's packages, commits the definition, then invokes the
+/// chaincode and queries each org.
 pub fn answers(cluster: &Cluster, project: &Project) {
     let orgs = Orgs::join(cluster, project);
     orgs.define();
     orgs.put_and_get();
 }
 
-/// Two orgs with a peer each in the channel, and who orders there.
+/// Two orgs with one peer each in the channel, and the orderer org.
 struct Orgs<'a> {
     cluster: &'a Cluster,
     project: &'a Project,
@@ -113,7 +114,7 @@ struct Orgs<'a> {
     orderers: Org,
 }
 
-/// An org by its administrator, the address of its first node, and its TLS root.
+/// An org's administrator, the address of its first node, and its TLS root.
 struct Org {
     admin: Admin,
     at: Address,
@@ -121,7 +122,7 @@ struct Org {
 }
 
 impl<'a> Orgs<'a> {
-    /// Starts their nodes, which all join the channel.
+    /// Starts the nodes and joins them to the channel.
     fn join(cluster: &'a Cluster, project: &'a Project) -> Self {
         let block = project
             .path()
@@ -137,7 +138,7 @@ impl<'a> Orgs<'a> {
         orgs
     }
 
-    /// By the first peer of each.
+    /// Uses the first peer of each org.
     fn of(cluster: &'a Cluster, project: &'a Project) -> Self {
         let org = |pod| Org::of(cluster, pod);
         let mut peers = cluster.nodes("peer");
@@ -150,7 +151,7 @@ impl<'a> Orgs<'a> {
         }
     }
 
-    /// Each installs its package and approves the definition, and the first commits it.
+    /// Each org installs its package and approves the definition; the first org commits it.
     fn define(&self) {
         for (org, name) in self.peers.iter().zip(["Org1", "Org2"]) {
             let package = self.project.path().join(format!("{name}.tgz"));
@@ -212,7 +213,7 @@ impl<'a> Orgs<'a> {
         );
     }
 
-    /// The first puts a text, which both endorse, and each gets it.
+    /// The first org writes a value, endorsed by both, and each org reads it back.
     fn put_and_get(&self) {
         let put = [
             "chaincode",
@@ -236,10 +237,11 @@ impl<'a> Orgs<'a> {
                 "-c",
                 r#"{"Args":["get","who"]}"#,
             ];
-            self.cluster.wait(&format!("what was put, at {at}"), || {
-                let answer = admin.peer(self.cluster, at, &get)?;
-                (answer.trim() == "fabkube").then_some(()).ok_or(answer)
-            });
+            self.cluster
+                .wait(&format!("the written value on {at}"), || {
+                    let answer = admin.peer(self.cluster, at, &get)?;
+                    (answer.trim() == "fabkube").then_some(()).ok_or(answer)
+                });
         }
     }
 
@@ -263,7 +265,7 @@ impl<'a> Orgs<'a> {
         org.admin.send(self.cluster, &org.at, &to_orderer, &args);
     }
 
-    /// What tells `peer` of both peers.
+    /// The `peer` arguments that target both peers.
     fn both(&self) -> Vec<&str> {
         self.peers
             .iter()

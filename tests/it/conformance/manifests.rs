@@ -1,5 +1,4 @@
-//! The rendered stream as typed objects, found by kind and name.
-//! What a pod makes of them is `pod`'s.
+//! The rendered manifests as typed objects, looked up by kind and name. `pod` turns them into pods.
 
 use crate::objects::{
     ByteString, ConfigMap, Deployment, EndpointSlice, Job, Object, Secret, Service, StatefulSet,
@@ -11,7 +10,7 @@ use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-/// The objects that a pod is made of, in the order of the stream.
+/// The objects needed to run pods, in output order.
 #[derive(Default)]
 pub struct Manifests {
     config_maps: Vec<ConfigMap>,
@@ -19,22 +18,23 @@ pub struct Manifests {
     pub services: Vec<Service>,
     endpoint_slices: Vec<EndpointSlice>,
     pub stateful_sets: Vec<StatefulSet>,
-    /// What watches the network: objects of Prometheus' operator, and dashboards.
+    /// Prometheus Operator objects and dashboards.
     pub monitoring: Vec<serde_json::Value>,
-    /// As StatefulSets without volumes of their own: their pods are alike.
+    /// Converted to StatefulSets without volume claims, since their pods work the same way.
     pub deployments: Vec<StatefulSet>,
-    /// The same of Jobs.
+    /// Also converted to StatefulSets.
     pub jobs: Vec<StatefulSet>,
 }
 
 impl Manifests {
-    /// Renders a project with more options, and with the Secrets that [`super::client::Admin`] needs.
+    /// Renders a project with extra options, including the Secrets that [`super::client::Admin`]
+    /// needs.
     pub fn of(project: &Project, options: &[&str]) -> Self {
         let render = ["render", "--set", "administrators.secrets=true"];
         Self::read(&project.run(&[&render, options].concat()).ok().stdout)
     }
 
-    /// Reads what `fabkube render` prints.
+    /// Parses the output of `fabkube render`.
     pub fn read(stream: &str) -> Self {
         let mut found = Self::default();
         for document in yaml::documents(stream)
@@ -58,16 +58,16 @@ impl Manifests {
         found
     }
 
-    /// The same Secret once more, under another name.
+    /// Copies a Secret under another name.
     pub fn copy_secret(&mut self, name: &str, copy: &str) {
         let mut secret = named(&self.secrets, name).clone();
         secret.metadata.name = Some(copy.to_owned());
         self.secrets.push(secret);
     }
 
-    /// One more Secret, as somebody applies it.
+    /// Adds a Secret as if it had been applied.
     pub fn add_secret(&mut self, mut secret: Secret) {
-        // Kubernetes keeps texts among the data.
+        // Kubernetes merges `stringData` into `data`.
         let texts = secret.string_data.take().into_iter().flatten();
         secret
             .data
@@ -95,7 +95,7 @@ impl Manifests {
             .collect()
     }
 
-    /// The data of a Secret, out of its base64.
+    /// The decoded data of a Secret.
     pub fn secret(&self, name: &str) -> BTreeMap<String, Vec<u8>> {
         let data = named(&self.secrets, name).data.clone().unwrap_or_default();
         data.into_iter()
@@ -107,7 +107,7 @@ impl Manifests {
         named(&self.services, name)
     }
 
-    /// Where a Service without a selector leads.
+    /// The endpoints of a Service without a selector.
     pub fn endpoints(&self, service: &str) -> Vec<(Ipv4Addr, u16)> {
         let label = |slice: &&EndpointSlice| {
             slice
@@ -139,7 +139,8 @@ impl Manifests {
         slices.flat_map(of_slice).collect()
     }
 
-    /// What may stand in no log: passwords, and a line of every private key. Each with its Secret's name.
+    /// Values that must never be logged: passwords and one line of every private key, each with its
+    /// Secret's name.
     pub fn confidential(&self) -> Vec<(String, String)> {
         let mut found = Vec::new();
         for secret in &self.secrets {
@@ -219,5 +220,5 @@ fn typed<T: DeserializeOwned>(document: &yaml::Value) -> T {
 
 fn named<'a, T: Object>(objects: &'a [T], name: &str) -> &'a T {
     let found = objects.iter().find(|object| name_of(*object) == name);
-    found.unwrap_or_else(|| panic!("a manifest names `{name}`, which is not among the objects"))
+    found.unwrap_or_else(|| panic!("a manifest refers to `{name}`, which was not rendered"))
 }

@@ -1,7 +1,10 @@
-//! Fabric's own orderer, osnadmin and peer run what was rendered, where `FABKUBE_FABRIC_BIN` names a folder that has them: what was
-//! rendered for their own line of releases, and with those of Fabric 3 also what was rendered for 2.5.
-//! Processes are built from the manifests alone; only these differ from a cluster: mount paths are temporary folders, addresses
-//! are loopback addresses, names come from a hosts file, and CouchDB is left out.
+//! Runs the rendered manifests with Fabric's `orderer`, `osnadmin` and `peer` from the directory
+//! `FABKUBE_FABRIC_BIN`. Each release line runs the manifests rendered for it; Fabric 3 also runs
+//! those rendered for 2.5.
+//!
+//! Processes are configured only from the manifests. Unlike in a cluster, mount paths are temporary
+//! directories, addresses are loopback addresses, names resolve through a hosts file, and CouchDB
+//! is omitted.
 
 mod by_hand;
 mod calls;
@@ -42,7 +45,7 @@ use programs::{programs, programs_from, say, version};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-/// What the hosts files of pods say, where nodes are dialled by the hosts of configtx.yaml.
+/// The entries in pods' hosts files when nodes are addressed by their hosts in configtx.yaml.
 const AS_WRITTEN: [(&str, &str); 5] = [
     ("orderer0.example.com", "orderer-orderer0"),
     ("orderer1.example.com", "orderer-orderer1"),
@@ -64,7 +67,7 @@ fn fabric_2_3_and_2_4_run_the_sample() {
         let case = format!("the sample in Fabric {line}");
         conforms_in(&format!("{line}."), &case, || {
             let project = Project::sample();
-            // Peers of 2.3 would have a Docker beside them, which is not here.
+            // Fabric 2.3 peers default to a Docker sidecar, which is not available here.
             let runtime = if line == "2.3" { "none" } else { "ccaas" };
             let settings = format!(
                 "fabric: {{version: \"{line}\"}}\nchaincode: {{runtime: {runtime}}}\nnetwork:\n"
@@ -78,7 +81,7 @@ fn fabric_2_3_and_2_4_run_the_sample() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_starts_the_sample_of_namespaces() {
+fn fabric_starts_the_namespaces_sample() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
@@ -86,7 +89,8 @@ fn fabric_starts_the_sample_of_namespaces() {
     let project = Project::copy_of(&root().join("samples/namespaces"));
     let manifests = Manifests::of(&project, &[]);
     let cluster = Cluster::new(manifests, bin, &[]);
-    // It has one org of peers, and `transact` takes two: how orgs in namespaces reach each other is shown by others.
+    // The sample has one peer org, but `transact` needs two. Other tests cover traffic between
+    // namespaces.
     cluster.start("orderer");
     join_orderers(
         &cluster,
@@ -99,27 +103,28 @@ fn fabric_starts_the_sample_of_namespaces() {
     );
     no_secret_is_logged(&cluster);
     say(&format!(
-        "conformance: the orderers of the sample of namespaces: passed in {:.0?}",
+        "conformance: orderers of the namespaces sample: passed in {:.0?}",
         begun.elapsed()
     ));
 }
 
-/// Operations by TLS, limits, settings of its own, and nodes that dial each other by what they are called outside.
+/// Covers operations TLS, limits, custom settings, and nodes that connect to each other by their
+/// external names.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_the_sample_with_everything() {
+fn fabric_runs_the_production_sample() {
     if programs_from(2, 5).is_none() {
         return;
     }
     let project = Project::copy_of(&root().join("samples/production"));
-    // The version is that of the programs here, and who runs them need not be root to listen.
+    // Match the version of the local binaries, and use a port that does not require root.
     project.replace("values.yaml", "version: 2.5.16", "version: \"2.5\"");
     project.replace(
         "values.yaml",
         "className: haproxy",
         "className: haproxy\n        port: 8443",
     );
-    // Nodes are asked with their own certificates here; `operations` shows one of the user's.
+    // This test uses the nodes' own certificates; `operations` covers a user-provided one.
     project.replace(
         "values.yaml",
         "clientSecret: prometheus-client",
@@ -141,20 +146,20 @@ fn fabric_runs_the_sample_with_everything() {
     let block = project
         .path()
         .join(format!("channel-artifacts/{CHANNEL}.block"));
-    runs("the sample with everything", &dns, manifests, &block);
+    runs("the production sample", &dns, manifests, &block);
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_3_runs_the_sample_of_bft() {
-    conforms_in("3.", "the sample of BFT", || {
+fn fabric_3_runs_the_bft_sample() {
+    conforms_in("3.", "the BFT sample", || {
         Project::copy_of(&root().join("samples/bft"))
     });
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_3_runs_a_network_of_raft() {
+fn fabric_3_runs_a_raft_network() {
     conforms_in("3.", "Raft in Fabric 3", || {
         let project = Project::sample();
         project.replace(
@@ -168,9 +173,9 @@ fn fabric_3_runs_a_network_of_raft() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_a_network_with_settings_of_its_own() {
+fn fabric_runs_a_network_with_custom_settings() {
     conforms(
-        "own settings of core.yaml and orderer.yaml, LevelDB",
+        "custom core.yaml and orderer.yaml settings, LevelDB",
         &[],
         || {
             let project = Project::sample();
@@ -192,7 +197,7 @@ fn fabric_runs_a_network_with_settings_of_its_own() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_a_network_of_two_orgs_with_fresh_keys() {
+fn fabric_runs_two_orgs_with_fresh_keys() {
     conforms("two orgs, fresh keys", &[], || {
         let project = Project::empty();
         for name in ["crypto-config.yaml", "configtx.yaml"] {
@@ -207,7 +212,7 @@ fn fabric_runs_a_network_of_two_orgs_with_fresh_keys() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_a_network_with_a_namespace_for_each_org() {
+fn fabric_runs_with_per_org_namespaces() {
     conforms("a namespace for each org", &[], || {
         let project = Project::sample();
         project.replace(
@@ -221,7 +226,7 @@ fn fabric_runs_a_network_with_a_namespace_for_each_org() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_a_network_that_moved_to_a_namespace_for_each_org() {
+fn fabric_runs_after_moving_to_per_org_namespaces() {
     conforms("renewed certificates in other namespaces", &[], || {
         let project = Project::sample();
         project.run(&["render"]).ok();
@@ -231,7 +236,7 @@ fn fabric_runs_a_network_that_moved_to_a_namespace_for_each_org() {
             "namespaces: {mode: per-org}\nnetwork:\n",
         );
         project.run(&["crypto", "renew", "--missing-sans"]).ok();
-        // Its channel begins anew: the old block is of the old addresses.
+        // Recreate the channel, because the old block contains the old addresses.
         project.remove("channel-artifacts");
         project.remove("fabkube.lock");
         project
@@ -242,13 +247,14 @@ fn fabric_runs_a_network_that_moved_to_a_namespace_for_each_org() {
 #[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_REFERENCE"]
 fn fabric_runs_a_network_with_the_keys_of_cryptogen() {
     let keys = keys_of_cryptogen();
-    conforms("keys of cryptogen", &AS_WRITTEN, || with_keys(&keys));
+    conforms("cryptogen keys", &AS_WRITTEN, || with_keys(&keys));
 }
 
-/// A folder as people have it: made by Fabric's own tools for containers on one machine, each with a port of its own.
+/// A typical existing project: generated by Fabric's tools for containers on one machine, each with
+/// its own port.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_a_folder_of_cryptogen_and_configtxgen_as_it_is() {
+fn fabric_runs_unmodified_cryptogen_and_configtxgen_output() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
@@ -297,7 +303,7 @@ fn fabric_runs_a_folder_of_cryptogen_and_configtxgen_as_it_is() {
         ],
     );
     let made = project.tree("channel-artifacts");
-    let case = "a folder of cryptogen and configtxgen";
+    let case = "cryptogen and configtxgen output";
     brings_up(case, &AS_WRITTEN, &project);
     assert_eq!(project.tree("channel-artifacts"), made);
 }
@@ -306,7 +312,7 @@ fn fabric_runs_a_folder_of_cryptogen_and_configtxgen_as_it_is() {
 #[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_REFERENCE"]
 fn fabric_runs_a_network_with_renewed_certificates_on_the_keys_of_cryptogen() {
     let keys = keys_of_cryptogen();
-    conforms("renewed certificates on the keys of cryptogen", &[], || {
+    conforms("renewed certificates for cryptogen's keys", &[], || {
         let project = with_keys(&keys);
         project.write("values.yaml", "addressing: service\n");
         project.run(&["render"]).wrong();
@@ -315,12 +321,12 @@ fn fabric_runs_a_network_with_renewed_certificates_on_the_keys_of_cryptogen() {
     });
 }
 
-/// The tree that the real cryptogen made, private keys included.
+/// The tree generated by the real cryptogen, including private keys.
 fn keys_of_cryptogen() -> PathBuf {
     crate::support::path_from("FABKUBE_REFERENCE").join("raft-two-orgs/crypto-config")
 }
 
-/// The fixture's network with those keys.
+/// The fixture network with the given keys.
 fn with_keys(keys: &Path) -> Project {
     let project = Project::copy_of(&root().join("tests/fixtures/raft-two-orgs"));
     project.remove("crypto-config");
@@ -330,12 +336,12 @@ fn with_keys(keys: &Path) -> Project {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_a_network_whose_certificates_are_newer_than_its_block() {
+fn fabric_runs_with_certificates_newer_than_the_block() {
     conforms("renewed certificates", &[], || {
         let project = Project::sample();
         project.run(&["render"]).ok();
         let block = project.tree("channel-artifacts");
-        // The channel goes on knowing the CAs by their old certificates.
+        // The channel keeps the old CA certificates.
         let cas = [
             "ca.example.com",
             "tlsca.example.com",
@@ -381,7 +387,7 @@ fn fabric_runs_a_network_under_a_company_ca() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_a_network_that_was_written_for_one_machine() {
+fn fabric_runs_a_network_defined_with_loopback_addresses() {
     conforms("loopback addresses", &[], || {
         let project = Project::sample();
         for (i, port) in ["7050", "8050", "9050"].into_iter().enumerate() {
@@ -408,7 +414,7 @@ fn fabric_runs_a_network_that_was_written_for_one_machine() {
     });
 }
 
-/// As with cryptogen, the pairs for TLS and the CAs have such keys too, and an `Admin` has an ECDSA key.
+/// As with cryptogen, TLS and CA keys are also Ed25519, while `Admin` has an ECDSA key.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_a_network_with_ed25519_keys() {
@@ -424,17 +430,17 @@ fn fabric_3_runs_a_network_with_ed25519_keys() {
                 &format!("{name}\n        PublicKeyAlgorithm: ed25519"),
             );
         }
-        // The peers of one org: the other's have ECDSA keys, under CAs with Ed25519 keys.
+        // Only Org2's peers get Ed25519 keys. Org1's have ECDSA keys, issued by Ed25519 CAs.
         let text = project.read("crypto-config.yaml");
-        let (others, own) = text.split_at(text.find("Name: Org2").expect("there is an Org2"));
+        let (others, own) = text.split_at(text.find("Name: Org2").expect("Org2 is defined"));
         let own = own.replace("Count:", "PublicKeyAlgorithm: ed25519\n      Count:");
         project.write("crypto-config.yaml", &format!("{others}{own}"));
-        // The capability that such keys need, which asks for Fabric 3.
+        // Ed25519 keys need this capability, which requires Fabric 3.
         let channel = project.read("configtx.yaml");
         let (before, channel) = channel.split_at(
             channel
                 .find("\nChannel: ")
-                .expect("there are ChannelDefaults"),
+                .expect("ChannelDefaults is defined"),
         );
         project.write(
             "configtx.yaml",
@@ -442,21 +448,21 @@ fn fabric_3_runs_a_network_with_ed25519_keys() {
         );
         project.run(&["crypto", "generate"]).ok();
         let listed = project.run(&["crypto", "list"]).ok().stdout;
-        // Six CAs; two pairs of each of three orderers, two peers and a user.
+        // Six CAs, plus two key pairs each for three orderers, two peers and one user.
         assert_eq!(listed.matches(" Ed25519 ").count(), 18, "{listed}");
         project
     });
 }
 
-/// Renders a project for Fabric 2.5 or later and brings its network up. Where the cluster's DNS has names beside those of
-/// Services, the certificates need not name Services.
+/// Renders a project for Fabric 2.5 or later and starts its network. If `dns` adds names, the
+/// certificates do not need to include the Service names.
 fn conforms(case: &str, dns: &[(&str, &str)], project: impl Fn() -> Project) {
     if programs_from(2, 5).is_some() {
         brings_up(case, dns, &project());
     }
 }
 
-/// Renders a project and brings its network up.
+/// Renders a project and starts its network.
 fn brings_up(case: &str, dns: &[(&str, &str)], project: &Project) {
     let manifests = Manifests::of(project, &[]);
     runs(
@@ -469,23 +475,25 @@ fn brings_up(case: &str, dns: &[(&str, &str)], project: &Project) {
     );
 }
 
-/// The same for what only some versions of Fabric run.
+/// Like [`conforms`], but only for one Fabric release line.
 fn conforms_in(line: &str, case: &str, project: impl Fn() -> Project) {
     let bin = programs();
     let version = version(&bin);
     if version.starts_with(line) {
         brings_up(case, &[], &project());
     } else {
-        say(&format!("skipped: {case} is not for Fabric {version}"));
+        say(&format!(
+            "skipped: {case} does not apply to Fabric {version}"
+        ));
     }
 }
 
-/// Brings a network up.
+/// Starts a network, checks it and stops it.
 fn runs(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) {
     drop(up(case, dns, manifests, block));
 }
 
-/// A network that is up, with transactions in its channel.
+/// Starts a network and commits transactions to its channel.
 fn up(case: &str, dns: &[(&str, &str)], manifests: Manifests, block: &Path) -> Cluster {
     let bin = programs();
     let begun = Instant::now();

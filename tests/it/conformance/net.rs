@@ -1,4 +1,5 @@
-//! Loopback addresses, and the way from a Service to its pods. Which Service and which pods is `cluster`'s.
+//! Loopback addresses, and forwarding from Services to pods. `cluster` decides what is forwarded
+//! where.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, SocketAddrV4, TcpListener, TcpStream};
@@ -11,21 +12,21 @@ use std::time::Duration;
 
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// A loopback address that nothing else in this process has; another process that runs these tests has others. All tests together
-/// take more than a thousand.
+/// Allocates a loopback address that is unique in this process. Other test processes use other
+/// blocks. The full suite needs more than a thousand.
 pub fn loopback() -> Ipv4Addr {
     static LAST: AtomicU32 = AtomicU32::new(0);
     let number = 1 + LAST.fetch_add(1, Ordering::Relaxed);
     assert!(number < (1 << OWN_BITS) - 1, "no loopback address is left");
-    // Of 127.0.0.0/8, without the block of 127.0.0.1.
+    // A block in 127.0.0.0/8, excluding the one that contains 127.0.0.1.
     let block = 1 + std::process::id() % ((1 << (24 - OWN_BITS)) - 1);
     Ipv4Addr::from_bits(u32::from(Ipv4Addr::new(127, 0, 0, 0)) | block << OWN_BITS | number)
 }
 
-/// How much of an address tells those of one process apart.
+/// The number of address bits that each process allocates from.
 const OWN_BITS: u32 = 12;
 
-/// Takes connections until it is dropped.
+/// Accepts connections until dropped.
 pub struct Listener {
     pub at: SocketAddr,
     stop: Arc<AtomicBool>,
@@ -33,7 +34,7 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// Takes them one after the other.
+    /// Handles connections sequentially.
     pub fn start(at: (Ipv4Addr, u16), mut take: impl FnMut(TcpStream) + Send + 'static) -> Self {
         let listener = TcpListener::bind(at)
             .unwrap_or_else(|e| panic!("cannot listen on {}:{}: {e}", at.0, at.1));
@@ -58,7 +59,7 @@ impl Listener {
 impl Drop for Listener {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
-        // The thread waits for a connection: this is one.
+        // Connect once to unblock the accepting thread.
         if TcpStream::connect_timeout(&self.at, PATIENCE).is_ok()
             && let Some(thread) = self.thread.take()
         {
@@ -67,10 +68,10 @@ impl Drop for Listener {
     }
 }
 
-/// A port of a Service: what connects to it is led to a pod's, the first that takes the connection.
+/// Forwards a Service port to the first pod that accepts the connection.
 pub fn forward(from: (Ipv4Addr, u16), to: Vec<(Ipv4Addr, u16)>) -> Listener {
     Listener::start(from, move |client| {
-        // No pod listens yet: the client sees its connection closed.
+        // If no pod is listening yet, close the client's connection.
         let Some(server) = to.iter().find_map(|to| connect(*to).ok()) else {
             return;
         };
@@ -82,18 +83,18 @@ pub fn forward(from: (Ipv4Addr, u16), to: Vec<(Ipv4Addr, u16)>) -> Listener {
 }
 
 fn pump(mut from: TcpStream, mut to: TcpStream) {
-    // How a connection ends is its two ends' business.
+    // The two endpoints handle connection errors themselves.
     drop(io::copy(&mut from, &mut to));
     drop(to.shutdown(Shutdown::Write));
 }
 
-/// Whether something listens.
+/// Connects to an address, with a timeout.
 pub fn connect(at: (Ipv4Addr, u16)) -> Result<TcpStream, String> {
     let stream = TcpStream::connect_timeout(&SocketAddrV4::new(at.0, at.1).into(), PATIENCE);
     stream.map_err(|e| format!("{}:{}: {e}", at.0, at.1))
 }
 
-/// The body of a page that answers 200; else what it answered.
+/// Returns the body of a 200 response, or any other response as an error.
 pub fn get(at: (Ipv4Addr, u16), path: &str) -> Result<String, String> {
     let answer =
         exchange(at, path).map_err(|e| format!("GET {path} from {}:{}: {e}", at.0, at.1))?;
@@ -101,22 +102,22 @@ pub fn get(at: (Ipv4Addr, u16), path: &str) -> Result<String, String> {
     match head.split(' ').nth(1) {
         Some("200") => Ok(body.to_owned()),
         _ => Err(format!(
-            "GET {path} from {}:{} answers {answer}",
+            "GET {path} from {}:{} returned {answer}",
             at.0, at.1
         )),
     }
 }
 
-/// What a client of TLS has.
+/// TLS client settings.
 #[derive(Clone, Debug, Default)]
 pub struct Tls {
-    /// The CA that it knows the server by, and the server's name; `None`: it takes any, as the kubelet does.
+    /// The trusted CA and the server name. `None` skips verification, as the kubelet does.
     pub server: Option<(PathBuf, String)>,
-    /// Its own certificate and key.
+    /// The client certificate and key.
     pub client: Option<(PathBuf, PathBuf)>,
 }
 
-/// The body of a page that answers 200 by TLS; else what it answered. `curl` asks.
+/// Like [`get`], but over TLS, using `curl`.
 pub fn get_by_tls((ip, port): (Ipv4Addr, u16), path: &str, tls: &Tls) -> Result<String, String> {
     let mut curl = Command::new("curl");
     curl.args([
@@ -146,12 +147,12 @@ pub fn get_by_tls((ip, port): (Ipv4Addr, u16), path: &str, tls: &Tls) -> Result<
     let output = curl
         .arg(&url)
         .output()
-        .expect("curl is needed to ask by TLS");
+        .expect("curl is required for TLS requests");
     let answer = String::from_utf8_lossy(&output.stdout);
     match answer.rsplit_once('\n') {
         Some((body, "200")) if output.status.success() => Ok(body.to_owned()),
         _ => Err(format!(
-            "GET {url} from {ip} answers {answer} {}",
+            "GET {url} from {ip} returned {answer} {}",
             String::from_utf8_lossy(&output.stderr).trim()
         )),
     }
@@ -167,7 +168,7 @@ fn exchange(at: (Ipv4Addr, u16), path: &str) -> io::Result<String> {
     Ok(answer)
 }
 
-/// The method, the target and the body of a request that a server reads.
+/// Reads a request and returns its method, target and body.
 pub fn request(client: impl Read) -> io::Result<(String, String, Vec<u8>)> {
     let mut reader = BufReader::new(client);
     let mut head = String::new();

@@ -1,4 +1,5 @@
-//! What a network has to do, whatever it was rendered from: orderers make a channel, peers join it, and transactions reach them all.
+//! Checks that every network must pass: orderers create a channel, peers join it, and transactions
+//! reach all nodes.
 
 use super::client::{Admin, CHANNEL, address};
 use super::cluster::Cluster;
@@ -7,7 +8,7 @@ use super::pod::Pod;
 use super::programs::say;
 use crate::objects::Container;
 
-/// CouchDB is no program of Fabric: peers have their built-in database instead.
+/// CouchDB is not part of Fabric, so peers use their built-in database instead.
 pub fn leave_couchdb_out(cluster: &mut Cluster, case: &str) {
     let mut without = Vec::new();
     for pod in &mut cluster.pods {
@@ -32,12 +33,12 @@ pub fn leave_couchdb_out(cluster: &mut Cluster, case: &str) {
         }
     }
     say(&format!(
-        "conformance: {case}: {} run without CouchDB, which is not here",
+        "conformance: {case}: {} run without CouchDB",
         without.join(", ")
     ));
 }
 
-/// Every orderer joins the channel with the stored block, and they choose a leader.
+/// Joins every consenter to the channel with the stored block, and waits for a leader.
 pub fn join_orderers(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
     let orderers = consenters(cluster);
     for orderer in &orderers {
@@ -57,7 +58,7 @@ pub fn join_orderers(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
         });
     }
     let (is_leader, nodes) = leader_metrics(cluster);
-    cluster.wait("a leader that knows of all orderers", || {
+    cluster.wait("a leader that sees all orderers", || {
         let mut seen = Vec::new();
         for orderer in &orderers {
             seen.push((
@@ -71,7 +72,7 @@ pub fn join_orderers(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
     });
 }
 
-/// What says who leads, and among how many.
+/// The names of the metrics for leadership and cluster size.
 pub fn leader_metrics(cluster: &Cluster) -> (&'static str, &'static str) {
     if consenters(cluster).len() == BFT_CONSENTERS {
         ("consensus_BFT_is_leader", "consensus_BFT_cluster_size")
@@ -83,10 +84,10 @@ pub fn leader_metrics(cluster: &Cluster) -> (&'static str, &'static str) {
     }
 }
 
-/// As many as the smallest network of BFT that survives one of them.
+/// The size of the smallest BFT cluster that tolerates one failure.
 const BFT_CONSENTERS: usize = 4;
 
-/// The orderers of the channel. Where one org has all of them, a fourth may wait for its turn.
+/// The channel's consenters. If all orderers belong to one org, a fourth is not yet a consenter.
 fn consenters(cluster: &Cluster) -> Vec<&Pod> {
     let orderers = cluster.nodes("orderer");
     let of_several = orderers
@@ -100,7 +101,7 @@ fn consenters(cluster: &Cluster) -> Vec<&Pod> {
     consenters
 }
 
-/// Every orderer has as many blocks of the channel.
+/// Waits until every consenter has at least this many blocks.
 fn orderers_agree(cluster: &Cluster, dns: &[(&str, &str)], blocks: u64) {
     for orderer in consenters(cluster) {
         let admin = Admin::new(cluster, orderer);
@@ -116,7 +117,7 @@ fn orderers_agree(cluster: &Cluster, dns: &[(&str, &str)], blocks: u64) {
     }
 }
 
-/// The peers join, and what one org sends reaches the peers of both.
+/// Joins the peers and checks that each org's transaction reaches the peers of both orgs.
 pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
     let (orderers, nodes) = (cluster.nodes("orderer"), cluster.nodes("peer"));
     let peers: Vec<(Admin, String)> = nodes
@@ -129,14 +130,15 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
         })
         .collect();
     let [first, second] = peers.as_slice() else {
-        panic!("there are not two orgs of peers, but {}", peers.len())
+        panic!("expected two peer orgs, found {}", peers.len())
     };
     for (admin, at) in &peers {
         admin
             .peer(cluster, at, &["channel", "join", "-b", block])
             .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
     }
-    // One transaction by an orderer's own Service, the next by the Service over all of them.
+    // Send one transaction through an orderer's own Service, and the next through the shared
+    // Service.
     let ca = |orderer: &Pod| Admin::new(cluster, orderer).ca();
     let own = address(cluster, dns, &orderers[2].name, "grpc");
     let all = format!("{}-orderer-svc", orderers[2].label("org"));
@@ -152,19 +154,19 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
                 let height = admin.height(cluster, at)?;
                 (height >= blocks)
                     .then_some(())
-                    .ok_or(format!("it has {height}"))
+                    .ok_or(format!("height is {height}"))
             });
         }
     }
     orderers_agree(cluster, dns, 3);
     for pod in &nodes {
         cluster.wait(
-            &format!("{} to know the other org's peer", pod.name),
+            &format!("{} to discover the other org's peer", pod.name),
             || {
                 let known = metric(pod, "gossip_membership_total_peers_known", CHANNEL)?;
                 (known >= 1.0)
                     .then_some(())
-                    .ok_or(format!("it knows {known}"))
+                    .ok_or(format!("{known} peers known"))
             },
         );
     }
@@ -184,7 +186,7 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
     }
 }
 
-/// A number that a node tells Prometheus about a channel; 0 where it tells none yet.
+/// The value of a node's metric for a channel, or 0 if it is not exported yet.
 pub fn metric(pod: &Pod, name: &str, channel: &str) -> Result<f64, String> {
     let page = operations::metrics(pod)?;
     let line = page
@@ -194,7 +196,7 @@ pub fn metric(pod: &Pod, name: &str, channel: &str) -> Result<f64, String> {
     number.parse().map_err(|e| format!("{name}: {e}"))
 }
 
-/// Neither keys nor passwords are in the logs, where everybody may read them.
+/// Checks that the logs contain no keys or passwords.
 pub fn no_secret_is_logged(cluster: &Cluster) {
     let confidential = cluster.manifests.confidential();
     assert!(!confidential.is_empty());

@@ -1,5 +1,5 @@
-//! The operations port by TLS, asked as the kubelet and Prometheus ask it; and whether the programs tell what alarms and the dashboard
-//! are made of.
+//! Queries the operations port over TLS as the kubelet and Prometheus do, and checks that nodes
+//! export the metrics used by the alerts and the dashboard.
 
 use super::client::CHANNEL;
 use super::cluster::Cluster;
@@ -16,10 +16,11 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-/// What is not told by Fabric's programs as they run here: Prometheus' and the kubelet's own, what rules record, and CouchDB's.
+/// Prefixes of metrics that the nodes do not export here: those of Prometheus, the kubelet,
+/// recording rules and CouchDB.
 const NOT_FABRICS: &[&str] = &["up", "fabkube_", "kubelet_", "couchdb_", "ALERTS"];
 
-/// Everything switched on.
+/// Values that enable all monitoring.
 pub const WATCHED: &str = "
 operations: {tls: {enabled: true}}
 monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, dashboard: {enabled: true}}
@@ -27,27 +28,27 @@ monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, d
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn prometheus_gets_what_alarms_and_the_dashboard_are_made_of_by_tls() {
+fn prometheus_scrapes_monitored_metrics_over_tls() {
     if programs_from(2, 5).is_some() {
-        watched("the sample, watched by TLS", Project::sample());
+        watched("the sample, monitored over TLS", Project::sample());
     }
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn prometheus_gets_what_alarms_of_bft_are_made_of() {
+fn prometheus_scrapes_monitored_bft_metrics() {
     if programs_from(3, 0).is_some() {
         watched(
-            "the sample of BFT, watched by TLS",
+            "the BFT sample, monitored over TLS",
             Project::copy_of(&root().join("samples/bft")),
         );
     }
 }
 
-/// A Secret of the user's: what it has for a CA is all that counts. Here it is the other org's.
+/// Only the CA in the user's Secret is trusted. This test uses the other org's.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn prometheus_has_a_certificate_of_its_own() {
+fn prometheus_uses_a_custom_client_certificate() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
@@ -81,10 +82,10 @@ fn prometheus_has_a_certificate_of_its_own() {
         let refused = net::get_by_tls(operations_port(pod), "/metrics", &own).unwrap_err();
         assert!(!refused.is_empty());
     }
-    say("conformance: a client certificate of another CA for Prometheus: passed");
+    say("conformance: Prometheus client certificate from another CA: passed");
 }
 
-/// Brings a network up and asks every node as its ServiceMonitor says.
+/// Starts a network and scrapes every node as its ServiceMonitor specifies.
 fn watched(case: &str, project: Project) {
     project.write("own.yaml", WATCHED);
     let stream = project
@@ -106,7 +107,8 @@ fn watched(case: &str, project: Project) {
     told(&cluster, case);
 }
 
-/// Nobody without a certificate is told metrics, Prometheus is, and all that is asked for is among them.
+/// Checks that metrics require a client certificate, and that Prometheus gets every metric it
+/// needs.
 pub fn told(cluster: &Cluster, case: &str) {
     for pod in &cluster.pods {
         for path in ["/metrics", "/logspec"] {
@@ -135,9 +137,9 @@ pub fn told(cluster: &Cluster, case: &str) {
         .collect();
     assert!(of_fabric.len() > 9, "{of_fabric:?}");
     let of_this: Vec<&&String> = of_fabric.iter().filter(|name| !is_others(name)).collect();
-    // Some are told from the first time on that there is something to tell: what peers know of each other, say.
+    // Some metrics, such as gossip membership, only appear once they have a value.
     cluster.wait(
-        &format!("what alarms and the dashboard are made of: {case}"),
+        &format!("the metrics for alerts and the dashboard: {case}"),
         || {
             let pages: Result<Vec<String>, String> = cluster
                 .pods
@@ -152,17 +154,18 @@ pub fn told(cluster: &Cluster, case: &str) {
             if lacking.is_empty() {
                 Ok(())
             } else {
-                Err(format!("nobody tells {lacking:?}"))
+                Err(format!("no node exports {lacking:?}"))
             }
         },
     );
     say(&format!(
-        "conformance: {case}: {} metrics of alarms and dashboard looked for: passed",
+        "conformance: {case}: checked {} alert and dashboard metrics: passed",
         of_this.len()
     ));
 }
 
-/// All that a node tells Prometheus. By TLS, its own pair is a client's too where its CA is that of clients: it has issued it.
+/// A node's metrics page. With TLS, the node's own key pair serves as the client certificate unless
+/// `metrics_client` is set.
 pub fn metrics(pod: &Pod) -> Result<String, String> {
     if !pod
         .env
@@ -194,16 +197,16 @@ pub fn metrics(pod: &Pod) -> Result<String, String> {
             client,
         },
     );
-    // One that runs as it was before TLS was switched on.
+    // The node may still be running with its configuration from before TLS was enabled.
     by_tls.or_else(|refused| net::get(operations_port(pod), "/metrics").map_err(|_| refused))
 }
 
-/// Where it answers to the kubelet and to Prometheus.
+/// The port that the kubelet and Prometheus query.
 fn operations_port(pod: &Pod) -> (Ipv4Addr, u16) {
     pod.port(&IntOrString::String("operations".to_owned()))
 }
 
-/// As Prometheus asks a node: by the name, the CA and the certificate that its org's ServiceMonitor says.
+/// Scrapes a node with the server name, CA and client certificate from its org's ServiceMonitor.
 fn scrape(cluster: &Cluster, pod: &Pod) -> Result<String, String> {
     let monitors = cluster
         .manifests
@@ -239,7 +242,7 @@ fn scrape(cluster: &Cluster, pod: &Pod) -> Result<String, String> {
     )
 }
 
-/// The node's own pair, as a client's.
+/// Uses the node's own key pair as the client certificate.
 fn own_pair(cluster: &Cluster, pod: &Pod) -> Tls {
     let folder = cluster.folder(&format!("own-{}", pod.name));
     write_files(
@@ -254,7 +257,7 @@ fn own_pair(cluster: &Cluster, pod: &Pod) -> Tls {
     }
 }
 
-/// Every metric that an alarm or a panel names.
+/// Every metric used by an alert or a dashboard panel.
 fn asked_for(objects: &[Value]) -> BTreeSet<String> {
     let mut expressions = Vec::new();
     objects
@@ -263,7 +266,7 @@ fn asked_for(objects: &[Value]) -> BTreeSet<String> {
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
     let mut names = BTreeSet::new();
     for expression in expressions {
-        // A metric is a word right before a brace, wherever that is no label of a quoted value.
+        // A metric name is the word directly before an opening brace.
         for (at, _) in expression.match_indices('{') {
             let before = &expression[..at];
             let begins = before.rfind(|c: char| !is_name(c)).map_or(0, |at| at + 1);
@@ -274,7 +277,7 @@ fn asked_for(objects: &[Value]) -> BTreeSet<String> {
     names
 }
 
-/// The expressions of rules, and of dashboards within ConfigMaps.
+/// Collects the expressions from rules and from dashboards in ConfigMaps.
 fn collect(value: &Value, found: &mut Vec<String>) {
     match value {
         Value::Object(map) => {

@@ -1,5 +1,5 @@
-//! Two companies with a cluster each, on real programs: one begins a channel, the other joins it later. Each has its own keys alone, and what the
-//! other exports.
+//! Runs companies in separate clusters on real Fabric binaries: one creates a channel and another
+//! joins later. Each has only its own keys and the others' exports.
 
 use super::cluster::{Cluster, Peers, World};
 use super::jobs::{CHAINCODES, CHANNELS, Jobs};
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
-/// The hosts that others dial, and the Services behind them.
+/// External hosts and the Services behind them.
 const HARBOR: [(&str, &str); 5] = [
     (
         "harbororderer-orderer0.harbor.example.com",
@@ -48,14 +48,14 @@ fn party(name: &str) -> Project {
     project
 }
 
-/// An address for each host that others dial.
+/// Assigns an address to each external host.
 fn addresses<'a>(hosts: impl Iterator<Item = &'a str>) -> BTreeMap<String, Ipv4Addr> {
     hosts
         .map(|host| (host.to_owned(), net::loopback()))
         .collect()
 }
 
-/// What one says, another takes in.
+/// Exports from one project and imports into another.
 fn pass(from: &Project, to: &Project, file: &str) {
     pass_with(from, to, file, &[]);
 }
@@ -68,7 +68,7 @@ fn pass_with(from: &Project, to: &Project, file: &str, options: &[&str]) {
     to.run(&["import", file]).ok();
 }
 
-/// The updates that make the running channel match a company's files, in their order.
+/// The updates, in order, that make the running channel match a company's files.
 fn updates(at: Jobs) -> Vec<PathBuf> {
     let fetch = "rm -rf updates && mkdir updates && peer channel fetch config config.block -c trade $orderer";
     at.cluster.wait("the configuration", || at.shell(fetch));
@@ -87,7 +87,7 @@ fn updates(at: Jobs) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Updates the channel with `peer`, and with the signatures of other companies.
+/// Updates the channel with `peer`, collecting signatures from the other companies.
 fn update(at: Jobs, others: &[&Project]) {
     let mut left = updates(at);
     assert!(!left.is_empty());
@@ -117,7 +117,7 @@ fn update(at: Jobs, others: &[&Project]) {
     }
 }
 
-/// A company's cluster, with all of its nodes but CouchDB.
+/// Starts a company's cluster, without CouchDB.
 fn start(
     project: &Project,
     dns: &[(&str, &str)],
@@ -138,7 +138,7 @@ fn start(
     cluster
 }
 
-/// The same with the hosts that others dial, and the Services behind them.
+/// Like [`start`], with owned pairs of external host and Service.
 fn start_at(
     project: &Project,
     hosts: &[(String, String)],
@@ -152,19 +152,19 @@ fn start_at(
     start(project, &dns, around, case)
 }
 
-/// A company, and what is outside of its cluster.
+/// A company and the environment outside its cluster.
 struct Company<'a> {
     project: Project,
     world: World,
-    /// What the world calls its nodes, and the Services behind that.
+    /// The external names of its nodes and the Services behind them.
     dns: &'a [(&'a str, &'a str)],
-    /// How it says where its nodes are.
+    /// The `export` options that give the addresses of its nodes.
     told: &'a [&'a str],
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_company_joins_the_channel_of_another() {
+fn company_joins_an_existing_channel() {
     let names = addresses(HARBOR.iter().chain(&MILL).map(|(host, _)| *host));
     let company = |name, dns| {
         let world = World {
@@ -185,10 +185,11 @@ fn a_company_joins_the_channel_of_another() {
     );
 }
 
-/// Harbor began with nothing declared, so that its channel has names that mean nothing at Mill: each says where its node ports are.
+/// Harbor declared no external hosts, so Mill cannot resolve the names in the channel. Each company
+/// exports its node port addresses instead.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn companies_join_whose_nodes_have_no_names_outside() {
+fn company_joins_without_external_host_names() {
     let ips = ["192.0.2.1", "192.0.2.2"];
     let machines = ips.map(|ip| (ip.parse().unwrap(), net::loopback()));
     let told = ips.each_ref().map(|ip| ["--node-ip", *ip]);
@@ -217,26 +218,27 @@ fn companies_join_whose_nodes_have_no_names_outside() {
         "values.yaml",
         &(harbor.project.read("values.yaml") + "orderer: {expose: {type: nodePort}}\n"),
     );
-    // As a rule, others are told of once all runs. What leads to them is in the manifests, which this cluster takes once.
+    // Exports are normally imported once the network runs. But the routes to other companies are in
+    // the manifests, which this cluster only reads once.
     mill.project.run(&["crypto", "generate"]).ok();
     pass_with(&mill.project, &harbor.project, "mill.yaml", mill.told);
     join("two companies without names", &harbor, &mill);
 }
 
-/// Harbor begins a channel, Mill joins it, and reads what Harbor writes.
+/// Harbor creates a channel; Mill joins it and reads what Harbor writes.
 fn join(case: &str, first: &Company, second: &Company) {
     let (harbor, mill) = (&first.project, &second.project);
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
     let begun = std::time::Instant::now();
-    // Harbor begins alone.
+    // Harbor starts as the only member.
     harbor.replace("network.yaml", ", 'MillMSP.peer'", "");
     let of_harbor = start(harbor, first.dns, (&bin, &first.world), case);
     let at_harbor = Jobs::of(harbor, &of_harbor);
     at_harbor.run(CHANNELS);
 
-    // Mill gets what it needs, tells who it is, and is let in.
+    // Mill imports Harbor's export, sends its own, and is added to the channel.
     pass_with(harbor, mill, "harbor.yaml", first.told);
     let of_mill = start(mill, second.dns, (&bin, &second.world), case);
     let at_mill = Jobs::of(mill, &of_mill);
@@ -270,10 +272,10 @@ fn join(case: &str, first: &Company, second: &Company) {
     ));
 }
 
-/// Each has one orderer, and none could order alone.
+/// Each company has one orderer, so none has a quorum on its own.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn companies_begin_a_channel_together() {
+fn companies_create_a_channel_together() {
     let case = "three companies";
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -327,7 +329,7 @@ fn companies_begin_a_channel_together() {
         .iter()
         .for_each(|party| party.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s"));
     update(jobs(0), &[&parties[1]]);
-    clusters[2].wait("the third to have the update", || {
+    clusters[2].wait("the third company to receive the update", || {
         let updates = updates(jobs(2));
         updates
             .is_empty()
@@ -335,7 +337,7 @@ fn companies_begin_a_channel_together() {
             .ok_or(format!("{updates:?}"))
     });
 
-    // Two of three are enough for a chaincode, whatever the third does.
+    // Two of three approvals are enough to commit a chaincode.
     let waiting = jobs(1).start(CHAINCODES);
     let said = jobs(0).run(CHAINCODES);
     assert!(said.contains("trade: store 1.0 is ready"), "{said}");
@@ -347,7 +349,7 @@ fn companies_begin_a_channel_together() {
     ));
 }
 
-/// configtx.yaml with the first parties alone in the channel.
+/// Writes a configtx.yaml whose channel contains only these parties.
 fn only(project: &Project, parties: &[&str]) {
     let all = root().join("samples/founders/harbor/configtx.yaml");
     let text = std::fs::read_to_string(all).unwrap();
@@ -378,7 +380,7 @@ fn only(project: &Project, parties: &[&str]) {
     project.write("configtx.yaml", &text);
 }
 
-/// The second brings an orderer, which becomes a consenter of the first one's channel.
+/// The second company's orderer becomes a consenter of the first company's channel.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_company_joins_with_an_orderer() {
@@ -414,7 +416,7 @@ fn a_company_joins_with_an_orderer() {
     update(at_harbor, &[]);
     at_mill.run(&["peers"]);
 
-    // From now on neither orders alone, and both sign.
+    // From now on, both companies are needed for ordering and for signing.
     harbor.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
     mill.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
     update(at_harbor, &[&mill]);
@@ -427,13 +429,13 @@ fn a_company_joins_with_an_orderer() {
     ));
 }
 
-/// What others dial of a founder, and the Services behind it.
+/// A founder's external hosts and the Services behind them.
 fn founders_hosts(name: &str) -> [(String, String); 3] {
     let nodes = ["orderer-orderer", "-peer0", "-peer1"].map(|node| format!("{name}{node}"));
     hosts_of(nodes, name)
 }
 
-/// What others dial of a company's nodes, and the Services behind it.
+/// The external hosts of a company's nodes and the Services behind them.
 fn hosts_of(nodes: [String; 3], company: &str) -> [(String, String); 3] {
     nodes.map(|node| {
         (

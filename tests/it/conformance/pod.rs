@@ -1,5 +1,6 @@
-//! The pod of a StatefulSet laid out in a folder: its volumes, its environment and its command, out of the manifests alone.
-//! What differs from a cluster: mount paths are folders, and `0.0.0.0` is the pod's loopback address.
+//! Lays out a StatefulSet's pod in a directory: its volumes, environment and command, taken only
+//! from the manifests. Unlike in a cluster, mount paths are local directories and `0.0.0.0` becomes
+//! the pod's loopback address.
 
 use super::manifests::{Manifests, name_of};
 use super::process::{Access, Invocation};
@@ -18,10 +19,11 @@ pub struct Pod {
     pub name: String,
     pub labels: BTreeMap<String, String>,
     pub ip: Ipv4Addr,
-    /// Containers before its own and beside it that are not run.
+    /// Init containers and sidecars that are not run.
     pub left_out: Vec<Container>,
     pub env: BTreeMap<String, String>,
-    /// The certificate and the key of whom it tells its metrics, where those of its own CA are not.
+    /// The client certificate and key for scraping metrics, if the pod does not accept those of its
+    /// own CA.
     pub metrics_client: Option<(PathBuf, PathBuf)>,
     container: Container,
     command: Vec<String>,
@@ -29,18 +31,18 @@ pub struct Pod {
     working_dir: PathBuf,
 }
 
-/// A volume, or a file of it, where a container sees it.
+/// A mounted volume, or a single file from one.
 struct Mount {
-    /// In the container.
+    /// The path in the container.
     path: String,
-    /// Here.
+    /// The local path.
     folder: PathBuf,
     access: Access,
     items: Option<Vec<KeyToPath>>,
 }
 
 impl Pod {
-    /// Lays a pod out below a folder that is its own.
+    /// Lays out a pod in its own directory.
     pub fn lay_out(set: &StatefulSet, manifests: &Manifests, ip: Ipv4Addr, folder: &Path) -> Self {
         let name = name_of(set).to_owned();
         let spec = set.spec.as_ref().expect("a StatefulSet has a spec");
@@ -62,7 +64,7 @@ impl Pod {
             "the StatefulSet {name} does not select its own pods"
         );
         let [container] = template.containers.as_slice() else {
-            panic!("{name} has not one container")
+            panic!("{name} must have exactly one container")
         };
         let container = container.clone();
         let claims: Vec<&str> = spec
@@ -88,7 +90,7 @@ impl Pod {
             .volume_mounts
             .iter()
             .flatten()
-            // Names come from one hosts file for all pods.
+            // All pods share one hosts file.
             .filter(|mount| mount.mount_path != "/etc/hosts")
             .map(|mount| volumes.mount(mount))
             .collect();
@@ -139,7 +141,7 @@ impl Pod {
         pod
     }
 
-    /// Runs an init container's command here, with a folder in place of one that its image has.
+    /// Runs an init container's command locally, replacing the image path `in_image` with `here`.
     pub fn initialize(&mut self, name: &str, in_image: &str, here: &Path) {
         let at = self
             .left_out
@@ -168,13 +170,17 @@ impl Pod {
         );
     }
 
-    /// Has its container run a program that is here, in place of what its image runs.
+    /// Runs a local program instead of the image's entrypoint.
     pub fn run_as(&mut self, program: &Path) {
-        assert!(self.command.is_empty(), "{} says what it runs", self.name);
+        assert!(
+            self.command.is_empty(),
+            "{} already has a command",
+            self.name
+        );
         self.command = vec![program.to_str().unwrap().to_owned()];
     }
 
-    /// Replaces text in a file that it has mounted.
+    /// Replaces text in a mounted file.
     pub fn replace_in(&self, folder: &Path, file: &str, old: &str, new: &str) {
         let path = folder.join(file);
         let text = crate::support::read(&path);
@@ -193,20 +199,20 @@ impl Pod {
             .unwrap_or_else(|| panic!("{} has no variable `{name}`", self.name))
     }
 
-    /// Where a path of its container is here.
+    /// The local path of a mount path.
     pub fn folder_at(&self, path: &str) -> &Path {
         let mount = self.mounts.iter().find(|mount| mount.path == path);
         &mount
-            .unwrap_or_else(|| panic!("{} has nothing at {path}", self.name))
+            .unwrap_or_else(|| panic!("{} has no mount at {path}", self.name))
             .folder
     }
 
-    /// Its label; empty where it has none.
+    /// The value of a label, or an empty string if it is not set.
     pub fn label(&self, name: &str) -> &str {
         self.labels.get(name).map_or("", String::as_str)
     }
 
-    /// Where something listens: a port's number, or its name in the container.
+    /// Resolves a container port, given by number or name, to an address.
     pub fn port(&self, port: &IntOrString) -> (Ipv4Addr, u16) {
         let number = match port {
             IntOrString::Int(number) => Some(*number),
@@ -222,7 +228,7 @@ impl Pod {
         (self.ip, u16::try_from(number).unwrap())
     }
 
-    /// Its probes in the order in which they have to succeed.
+    /// The probes, in the order in which they must succeed.
     pub fn probes(&self) -> [(&'static str, &Probe); 3] {
         let container = &self.container;
         [
@@ -240,7 +246,7 @@ impl Pod {
         })
     }
 
-    /// Which key of a Secret lies in which file where a variable points to.
+    /// The key-to-file mapping of the Secret mounted at the path in a variable.
     pub fn items_at(&self, variable: &str) -> Vec<KeyToPath> {
         let folder = Path::new(self.variable(variable));
         let mount = self.mounts.iter().find(|mount| mount.folder == folder);
@@ -249,7 +255,7 @@ impl Pod {
             .unwrap_or_else(|| panic!("no Secret with items is mounted at `{variable}`"))
     }
 
-    /// How its container is run.
+    /// The invocation that runs the container.
     pub fn invocation(&self) -> Invocation<'_> {
         Invocation {
             command: &self.command,
@@ -263,11 +269,11 @@ impl Pod {
         }
     }
 
-    /// Every variable of the manifest, and where temporary files go if the pod has a place for them.
+    /// The manifest's variables, plus `TMPDIR` if the pod mounts `/tmp`.
     fn environment(&self, manifests: &Manifests) -> BTreeMap<String, String> {
         assert!(
             self.container.env_from.is_none(),
-            "{}: `envFrom` is not read",
+            "{}: `envFrom` is not supported",
             self.name
         );
         let mut env = BTreeMap::new();
@@ -275,13 +281,13 @@ impl Pod {
             let value = self.rewritten(&value_of(variable, manifests));
             assert!(
                 !value.contains("$("),
-                "{}: `$(…)` in {} is not read",
+                "{}: `$(…)` in {} is not supported",
                 self.name,
                 variable.name
             );
             assert!(
                 env.insert(variable.name.clone(), value).is_none(),
-                "{}: {} stands twice",
+                "{}: {} is set twice",
                 self.name,
                 variable.name
             );
@@ -292,20 +298,20 @@ impl Pod {
         env
     }
 
-    /// The volume `config`, and ConfigMaps, are the files that name paths and addresses.
+    /// Rewrites the paths and addresses in ConfigMaps and in the `config` volume.
     fn rewrite_config_files(&self, volumes: &Volumes) {
         let is_config = |volume: &&Volume| volume.config_map.is_some() || volume.name == "config";
         for volume in volumes.template.volumes.iter().flatten().filter(is_config) {
             let folder = volumes.folder.join(&volume.name);
             for (path, bytes) in crate::support::files(&folder) {
                 let text = String::from_utf8(bytes)
-                    .unwrap_or_else(|_| panic!("{} is no text", path.display()));
+                    .unwrap_or_else(|_| panic!("{} is not UTF-8", path.display()));
                 std::fs::write(folder.join(path), self.rewritten(&text)).unwrap();
             }
         }
     }
 
-    /// Text with folders for mount paths, and the pod's address for `0.0.0.0`.
+    /// Replaces mount paths with local directories, and `0.0.0.0` with the pod's address.
     fn rewritten(&self, text: &str) -> String {
         let is_name = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
         let mut out = String::new();
@@ -337,7 +343,7 @@ fn value_of(variable: &EnvVar, manifests: &Manifests) -> String {
     let from = source
         .secret_key_ref
         .as_ref()
-        .unwrap_or_else(|| panic!("{}: only Secrets are read", variable.name));
+        .unwrap_or_else(|| panic!("{}: only Secrets are supported", variable.name));
     let value = manifests.secret(&from.name).remove(&from.key);
     String::from_utf8(
         value.unwrap_or_else(|| panic!("the Secret {} has no key `{}`", from.name, from.key)),
@@ -351,7 +357,7 @@ struct Volumes<'a> {
     template: &'a PodSpec,
     annotations: BTreeMap<String, String>,
     claims: &'a [&'a str],
-    /// Where each has a folder of its name.
+    /// Contains one directory per volume, named after it.
     folder: PathBuf,
 }
 
@@ -367,7 +373,7 @@ impl Volumes<'_> {
                 .iter()
                 .flatten()
                 .find(|volume| volume.name == mount.name);
-            let volume = volume.unwrap_or_else(|| panic!("there is no volume `{}`", mount.name));
+            let volume = volume.unwrap_or_else(|| panic!("volume `{}` not found", mount.name));
             match (&volume.persistent_volume_claim, &volume.downward_api) {
                 (Some(claim), _) => folder = self.claimed(&claim.claim_name),
                 (None, Some(own)) => self.write_annotations(own, &folder),
@@ -396,7 +402,7 @@ impl Volumes<'_> {
 }
 
 impl Volumes<'_> {
-    /// Writes what a pod reads of its own annotations.
+    /// Writes the annotations that a pod reads through the downward API.
     fn write_annotations(&self, own: &DownwardAPIVolumeSource, folder: &Path) {
         for item in own.items.iter().flatten() {
             let field = item
@@ -412,13 +418,14 @@ impl Volumes<'_> {
         }
     }
 
-    /// Where a claim is: that of a StatefulSet's pod, `data-org1-peer0-0`, among the volumes of that, and any other beside all pods.
+    /// The directory of a claim. A StatefulSet's claim, such as `data-org1-peer0-0`, is among that
+    /// pod's volumes; other claims are next to the pods.
     fn claimed(&self, claim: &str) -> PathBuf {
         let pods = self
             .folder
             .ancestors()
             .nth(2)
-            .expect("pods lie beside each other");
+            .expect("pods share a parent directory");
         let of_set = claim
             .strip_suffix("-0")
             .and_then(|claim| claim.split_once('-'));
@@ -431,7 +438,7 @@ impl Volumes<'_> {
     }
 }
 
-/// Writes what a volume has into a folder; what its `items` say.
+/// Writes a volume's contents to a directory and returns its `items`.
 pub fn fill(volume: &Volume, manifests: &Manifests, folder: &Path) -> Option<Vec<KeyToPath>> {
     if let Some(source) = &volume.config_map {
         let data = manifests.config_map(&source.name);
@@ -446,7 +453,7 @@ pub fn fill(volume: &Volume, manifests: &Manifests, folder: &Path) -> Option<Vec
             let (data, items) = match (&source.secret, &source.config_map) {
                 (Some(secret), _) => (manifests.secret(&secret.name), secret.items.as_deref()),
                 (None, Some(map)) => (manifests.config_map(&map.name), map.items.as_deref()),
-                (None, None) => panic!("`{}` has a source that is not read", volume.name),
+                (None, None) => panic!("`{}` has an unsupported source", volume.name),
             };
             write_files(&data, items, projected.default_mode, folder);
         }
@@ -454,14 +461,14 @@ pub fn fill(volume: &Volume, manifests: &Manifests, folder: &Path) -> Option<Vec
     } else {
         assert!(
             volume.empty_dir.is_some(),
-            "the volume `{}` is of a kind that is not read",
+            "the volume `{}` has an unsupported type",
             volume.name
         );
         None
     }
 }
 
-/// Writes data as Kubernetes does: every key a file, or those that `items` names where it says.
+/// Writes data as Kubernetes does: one file per key, or only the keys in `items` at their paths.
 pub fn write_files(
     data: &BTreeMap<String, Vec<u8>>,
     items: Option<&[KeyToPath]>,

@@ -23,7 +23,7 @@ fn jobs_set_up_a_network_and_refuse_to_change_it() {
         "      image:",
         &format!("{collections}      image:"),
     );
-    // Only one org runs it, but both must approve it. It starts with its second definition, and with `Init`.
+    // Only one org runs it, but both must approve it. It starts at sequence 2 and requires `Init`.
     let audit = format!(
         "    - {{name: audit, image: {}, orgs: [Org2], sequence: 2, initRequired: true, channels: [{{name: mychannel, policy: \"OR('Org2MSP.peer')\"}}]}}\n",
         lifecycle::IMAGE
@@ -107,7 +107,7 @@ fn refuse_other_definitions(jobs: Jobs) {
     assert!(committed.unwrap().contains("Version: 1.0, Sequence: 1,"));
 }
 
-/// If all are empty, only the peers show that the channel is in use.
+/// If all orderers are empty, only the peers show that the channel is in use.
 fn refuse_an_empty_orderer(jobs: Jobs) {
     let orderers = jobs.cluster.nodes("orderer");
     for emptied in [&orderers[2..], &orderers[..2]] {
@@ -191,7 +191,9 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
         .parse()
         .is_ok_and(|version: FabricVersion| version.features().lifecycle)
     {
-        return say(&format!("skipped: {case} is not for Fabric {of_version}"));
+        return say(&format!(
+            "skipped: {case} does not apply to Fabric {of_version}"
+        ));
     }
     let project = system_channel::without_tls(system_channel::solo());
     project.write("store/main.go", "package main\n");

@@ -1,5 +1,5 @@
-//! Running programs with a hosts file of their own, a bounded time, and a log that can be told.
-//! What they run with is `pod`'s and `client`'s.
+//! Runs programs with a private hosts file, a timeout and a captured log. `pod` and `client`
+//! provide the invocations.
 
 use crate::support::read;
 use std::cell::RefCell;
@@ -9,16 +9,19 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-/// How long anything may take; what takes longer does not work. The slowest is a peer that dials another org's anchor peer before
-/// that has joined: it tries again after 25 seconds (`reconnectInterval`). The rest is for machines that have much else to do.
+/// The timeout for every operation. The slowest case is a peer that dials another org's anchor peer
+/// before it has joined, and retries after 25 seconds (`reconnectInterval`). The rest is headroom
+/// for busy machines.
 pub const PATIENCE: Duration = Duration::from_secs(300);
-/// The same in Fabric's own settings, which else have 3 seconds for a connection and 30 for a transaction.
+/// The same timeout for Fabric's settings, which default to 3 seconds for a connection and 30 for a
+/// transaction.
 pub const FABRIC_PATIENCE: &str = "300s";
-/// How long to leave a program alone between two questions.
+/// The polling interval.
 pub const PAUSE: Duration = Duration::from_millis(100);
 
-/// What runs before a program, in a mount namespace of its own: names come from `$1` alone, and nothing can be written but what
-/// a pod can write. Read-only is kept where the machine lets us: a container may not remount.
+/// Prepares a program's private mount namespace: names resolve only through the files in `$1`, and
+/// only the pod's writable mounts can be written. Read-only mounts are best effort, because a
+/// container may not be allowed to remount.
 const PREPARE: &str = r#"
 set -e
 for file in hosts nsswitch.conf resolv.conf; do
@@ -36,24 +39,24 @@ if setpriv --pdeathsig KILL true 2>/dev/null; then exec setpriv --pdeathsig KILL
 exec "$@"
 "#;
 
-/// Where programs run.
+/// The environment that programs run in.
 #[derive(Clone)]
 pub struct Sandbox {
-    /// The programs of Fabric.
+    /// The directory of Fabric's binaries.
     pub bin: PathBuf,
-    /// The files of `/etc` that say how names are resolved.
+    /// Replacements for the name resolution files in `/etc`.
     etc: PathBuf,
     unshare: &'static [&'static str],
 }
 
-/// What a program may do below a folder.
+/// A program's access to a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
     ReadOnly,
     ReadWrite,
 }
 
-/// A program, and what it is given.
+/// A command with its environment and directories.
 pub struct Invocation<'a> {
     pub command: &'a [String],
     pub env: &'a BTreeMap<String, String>,
@@ -62,7 +65,7 @@ pub struct Invocation<'a> {
 }
 
 impl Sandbox {
-    /// A sandbox whose names are those of a hosts file; if this machine cannot have one, why.
+    /// Creates a sandbox with this hosts file. Panics if the machine does not support it.
     pub fn new(bin: PathBuf, etc: PathBuf, hosts: &str) -> Self {
         std::fs::create_dir_all(&etc).unwrap();
         for (name, text) in [
@@ -94,7 +97,7 @@ impl Sandbox {
                 }
             }
         }
-        panic!("no mount namespace can be had for a private hosts file: {last}")
+        panic!("cannot create a mount namespace for a private hosts file: {last}")
     }
 
     fn command(&self, invocation: &Invocation) -> Command {
@@ -125,7 +128,7 @@ impl Sandbox {
         command
     }
 
-    /// The folders where programs are looked for.
+    /// The search path for programs.
     pub fn path(&self) -> Vec<PathBuf> {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
         let programs = [
@@ -137,7 +140,7 @@ impl Sandbox {
         programs.chain(std::env::split_paths(&inherited)).collect()
     }
 
-    /// Starts a program that stays.
+    /// Starts a long-running program.
     pub fn start(&self, name: &str, invocation: &Invocation, log: PathBuf) -> Process {
         let file = File::create(&log).unwrap();
         let mut command = self.command(invocation);
@@ -152,7 +155,7 @@ impl Sandbox {
         }
     }
 
-    /// Runs a program to its end; what it printed, or what it said was wrong.
+    /// Runs a program to completion. Returns its stdout, or all its output if it fails.
     pub fn run(&self, invocation: &Invocation, scratch: &Path) -> Result<String, String> {
         let (out, err) = (scratch.join("stdout"), scratch.join("stderr"));
         let mut command = self.command(invocation);
@@ -171,7 +174,7 @@ impl Sandbox {
                 Some(status) if status.success() => return Ok(read(&out)),
                 Some(status) => {
                     return Err(format!(
-                        "`{}` ended with {status}\n{}{}",
+                        "`{}` exited with {status}\n{}{}",
                         process.name,
                         read(&out),
                         read(&err)
@@ -181,7 +184,7 @@ impl Sandbox {
             }
         }
         Err(format!(
-            "`{}` does not end\n{}{}",
+            "`{}` timed out\n{}{}",
             process.name,
             read(&out),
             read(&err)
@@ -189,7 +192,7 @@ impl Sandbox {
     }
 }
 
-/// Programs that run beside each other; they end when dropped, in the order in which they came.
+/// Concurrent processes. Dropping this kills them in the order they were added.
 #[derive(Default)]
 pub struct Processes(RefCell<Vec<Process>>);
 
@@ -198,7 +201,7 @@ impl Processes {
         self.0.borrow_mut().push(process);
     }
 
-    /// Ends the one of a name.
+    /// Kills the process with this name.
     pub fn end(&self, name: &str) {
         self.0.borrow_mut().retain(|process| process.name != name);
     }
@@ -207,7 +210,7 @@ impl Processes {
         self.0.borrow_mut().clear();
     }
 
-    /// Asks again and again, until the answer is good. Fails when time is over or a program has ended.
+    /// Polls until `ask` succeeds. Panics on timeout or if a process exits.
     pub fn wait<T>(&self, what: &str, ask: impl Fn() -> Result<T, String>) -> T {
         let begun = Instant::now();
         loop {
@@ -222,7 +225,7 @@ impl Processes {
                 .filter_map(|process| {
                     process
                         .ended()
-                        .map(|status| format!("{} has ended with {status}\n", process.name))
+                        .map(|status| format!("{} exited with {status}\n", process.name))
                 })
                 .collect();
             if begun.elapsed() > PATIENCE || !ended.is_empty() {
@@ -232,7 +235,7 @@ impl Processes {
         }
     }
 
-    /// The ends of all logs.
+    /// The last lines of every log.
     pub fn tails(&self) -> String {
         self.0.borrow().iter().map(Process::tail).collect()
     }
@@ -250,7 +253,7 @@ impl Processes {
     }
 }
 
-/// A running program; it ends when dropped.
+/// A running program, killed on drop.
 pub struct Process {
     pub name: String,
     child: Child,
@@ -264,17 +267,17 @@ impl Process {
             .unwrap_or_else(|e| panic!("{}: {e}", self.name))
     }
 
-    /// All that it has said.
+    /// The complete log.
     pub fn log(&self) -> String {
         String::from_utf8_lossy(&std::fs::read(&self.log).unwrap_or_default()).into_owned()
     }
 
-    /// The end of its log, for a message.
+    /// The last lines of the log, for failure messages.
     pub fn tail(&self) -> String {
         let log = self.log();
         let lines: Vec<&str> = log.lines().collect();
         let last = lines[lines.len().saturating_sub(25)..].join("\n");
-        format!("--- the end of the log of {}:\n{last}\n", self.name)
+        format!("--- last log lines of {}:\n{last}\n", self.name)
     }
 }
 

@@ -6,7 +6,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The folder of Fabric's programs of whatever version.
+/// The directory of Fabric's binaries, of any version.
 pub fn programs() -> PathBuf {
     let bin = path_from("FABKUBE_FABRIC_BIN");
     for name in ["orderer", "peer"] {
@@ -19,7 +19,7 @@ pub fn programs() -> PathBuf {
     bin
 }
 
-/// What Fabric's `peer` says that it is: `3.1.5`.
+/// The version reported by `peer`, such as `3.1.5`.
 pub fn version(bin: &Path) -> String {
     let output = Command::new(bin.join("peer"))
         .arg("version")
@@ -30,13 +30,13 @@ pub fn version(bin: &Path) -> String {
         .lines()
         .find_map(|line| line.trim().strip_prefix("Version: "));
     version
-        .map_or("of no known version", |version| {
+        .map_or("(unknown version)", |version| {
             version.trim_start_matches('v')
         })
         .to_owned()
 }
 
-/// The programs, unless they are older than what was rendered.
+/// The directory of the binaries, or `None` if they are older than this version.
 pub fn programs_from(major: u32, minor: u32) -> Option<PathBuf> {
     let bin = programs();
     let version = version(&bin);
@@ -47,25 +47,25 @@ pub fn programs_from(major: u32, minor: u32) -> Option<PathBuf> {
         return Some(bin);
     }
     say(&format!(
-        "skipped: what is rendered for Fabric {major}.{minor} is not for {version}"
+        "skipped: requires Fabric {major}.{minor} or later, found {version}"
     ));
     None
 }
 
-/// The folder of `fabric-ca-server` and `fabric-ca-client`, if there is one.
+/// The directory of `fabric-ca-server` and `fabric-ca-client`, if set.
 pub fn programs_of_fabric_ca() -> Option<PathBuf> {
     std::env::var_os("FABKUBE_FABRIC_CA_BIN")
         .map(|bin| std::path::absolute(PathBuf::from(bin)).unwrap())
 }
 
-/// The folder `bin` of fabric-builder-k8s.
+/// The `bin` directory of fabric-builder-k8s.
 pub fn programs_of_k8s_builder() -> PathBuf {
     let bin = path_from("FABKUBE_K8S_BUILDER_BIN");
     let has = |name: &&str| bin.join(name).is_file();
     let is_it = bin.ends_with("bin") && ["detect", "build", "release", "run"].iter().all(has);
     assert!(
         is_it,
-        "FABKUBE_K8S_BUILDER_BIN is no folder `bin` with the builder's programs: {}",
+        "FABKUBE_K8S_BUILDER_BIN is not a `bin` directory with the builder's programs: {}",
         bin.display()
     );
     bin
@@ -81,7 +81,7 @@ pub fn ccaas_builder(bin: &Path) -> PathBuf {
     builder
 }
 
-/// Says something to whoever runs the tests, past the capture of their output.
+/// Prints a line, bypassing the test harness's output capture.
 pub fn say(line: &str) {
     drop(writeln!(std::io::stderr(), "{line}"));
 }

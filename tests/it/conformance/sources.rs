@@ -1,5 +1,6 @@
-//! Packages of sources: of the same folder, Fabric's own `peer lifecycle chaincode package` and fabkube pack the same files. It takes `go`,
-//! which Fabric asks about modules. That peers build them takes a Docker, and is not shown here.
+//! Checks that fabkube and `peer lifecycle chaincode package` package the same files from a source
+//! directory. Requires `go`, which Fabric uses to inspect modules. Building the packages needs
+//! Docker and is not tested here.
 
 use super::programs::{programs, programs_from, say, version};
 use super::system_channel;
@@ -11,8 +12,8 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
 
-/// What lies about among sources. What of it is packed depends on the language.
-const LYING_ABOUT: [&str; 22] = [
+/// Stray files in a source tree. The language determines which of them are packaged.
+const STRAY_FILES: [&str; 22] = [
     ".env",
     ".git/HEAD",
     ".gitignore",
@@ -47,7 +48,7 @@ const MAIN: &str = "package main\n\nfunc main() {}\n";
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_go_module_is_packed_as_fabric_packs_it() {
+fn go_module_package_matches_fabric() {
     let files = [
         (
             "go.mod",
@@ -64,7 +65,7 @@ fn a_go_module_is_packed_as_fabric_packs_it() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_vendored_go_module_is_packed_as_fabric_packs_it() {
+fn vendored_go_module_package_matches_fabric() {
     let files = [
         (
             "go.mod",
@@ -86,7 +87,7 @@ fn a_vendored_go_module_is_packed_as_fabric_packs_it() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_package_of_a_go_module_is_packed_as_fabric_packs_it() {
+fn go_subdirectory_package_matches_fabric() {
     let files = [
         ("../go.mod", "module \"example.com/contracts\"\n\ngo 1.20\n"),
         ("../lib/lib.go", "package lib\n"),
@@ -98,7 +99,7 @@ fn a_package_of_a_go_module_is_packed_as_fabric_packs_it() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_chaincode_for_node_is_packed_as_fabric_packs_it() {
+fn node_package_matches_fabric() {
     is_packed_alike(
         "node",
         "store",
@@ -108,7 +109,7 @@ fn a_chaincode_for_node_is_packed_as_fabric_packs_it() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_chaincode_in_java_is_packed_as_fabric_packs_it() {
+fn java_package_matches_fabric() {
     is_packed_alike(
         "java",
         "store",
@@ -120,16 +121,16 @@ fn a_chaincode_in_java_is_packed_as_fabric_packs_it() {
     );
 }
 
-/// Fabric 1.4 has one message of everything, and Go's sources by their import path, from a folder `src` on.
+/// A Fabric 1.4 package is a single protobuf message, with Go sources under `src/<import path>`.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_1_4_packs_the_same_files() {
+fn legacy_package_matches_fabric_1_4() {
     let bin = programs();
     if version(&bin)
         .parse()
         .is_ok_and(|version: FabricVersion| version.features().lifecycle)
     {
-        return say("skipped: `peer chaincode package` is not for Fabric from 2.0 on");
+        return say("skipped: `peer chaincode package` does not apply to Fabric 2.0 or later");
     }
     require_go();
     let project = system_channel::solo();
@@ -169,7 +170,7 @@ fn fabric_1_4_packs_the_same_files() {
             listed.concat()
         ),
     );
-    // `peer` takes an identity, whatever it is asked.
+    // Every `peer` command needs an identity.
     project.run(&["crypto", "generate"]).ok();
     for (language, path) in [("golang", "example.com/store"), ("node", node)] {
         let (theirs, ours) = (format!("{language}.theirs"), format!("{language}.ours"));
@@ -195,7 +196,7 @@ fn fabric_1_4_packs_the_same_files() {
             .ok();
         let [theirs, ours] =
             [theirs, ours].map(|name| std::fs::read(project.path().join(name)).unwrap());
-        // The sources are a file in gzip, after what they are the sources of.
+        // The gzipped sources follow the chaincode spec.
         let [(their_spec, theirs), (our_spec, ours)] = [&theirs, &ours].map(|bytes| {
             let begin = bytes
                 .windows(3)
@@ -208,16 +209,16 @@ fn fabric_1_4_packs_the_same_files() {
         });
         assert!(
             ours == theirs,
-            "{:?} are not {:?}",
+            "{:?} differs from {:?}",
             ours.keys(),
             theirs.keys()
         );
-        // Of others than Go, Fabric says where its user had them.
+        // For languages other than Go, Fabric records the user's local path.
         assert!(our_spec == their_spec || language != "golang");
     }
 }
 
-/// Packs the files of a folder, with much beside them, by both, and compares.
+/// Adds stray files to a source directory, packages it with both tools and compares the results.
 fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     let Some(bin) = programs_from(2, 5) else {
         return;
@@ -232,7 +233,7 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
         &format!("{}  chaincodes:\n{chaincode}", project.read("network.yaml")),
     );
     project.write("own.yaml", "chaincode: {runtime: dind}\n");
-    for path in LYING_ABOUT {
+    for path in STRAY_FILES {
         project.write(&format!("{folder}/{path}"), path);
     }
     for path in INDEXES {
@@ -289,7 +290,8 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
 
     let [mut theirs, mut ours] =
         ["fabric.tgz", "fabkube.tgz"].map(|name| Package::read(&project.path().join(name)));
-    // Peers build by the path of a Go module alone. Of others, Fabric says what its user wrote, and ids would depend on that.
+    // Peers only use the path for Go modules. For other languages Fabric records the path as typed,
+    // which would affect the package ID.
     if language != "golang" {
         assert_eq!(theirs.metadata["path"].take(), folder);
         assert_eq!(ours.metadata["path"].take(), "");
@@ -299,19 +301,19 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     assert_eq!(names(&ours), names(&theirs));
     assert!(
         ours.files == theirs.files,
-        "the same files are not the same inside"
+        "file names match, but contents or modes differ"
     );
 }
 
 fn require_go() {
     let go = Command::new("go").arg("version").output();
-    go.expect("`go` is installed, which Fabric's packager needs");
+    go.expect("Fabric's packager requires `go`");
 }
 
-/// Runs `peer` in the project's folder; what it prints.
+/// Runs `peer` in the project directory and returns its stdout.
 fn peer(bin: &Path, project: &Project, args: &[&str]) -> String {
     let folder = project.path();
-    // It reads one, whatever it is asked.
+    // Every `peer` command needs a core.yaml.
     project.write(
         "config/core.yaml",
         "peer: {BCCSP: {Default: SW, SW: {Hash: SHA2, Security: 256}}}\n",
@@ -324,7 +326,7 @@ fn peer(bin: &Path, project: &Project, args: &[&str]) -> String {
     peer.env("CORE_PEER_MSPCONFIGPATH", folder.join(msp))
         .env("GOPROXY", "off");
     if args[0] == "chaincode" {
-        // Fabric 1.4 knows no modules, and reads what `go env` prints as Go of its time wrote it.
+        // Fabric 1.4 does not support modules, and expects the old quoting in `go env` output.
         peer.env("GO111MODULE", "off")
             .env("GOPATH", folder.join("gopath"));
         let go = Command::new("sh")
@@ -357,10 +359,10 @@ fn peer(bin: &Path, project: &Project, args: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// What is in a package.
+/// The contents of a package.
 struct Package {
     metadata: serde_json::Value,
-    /// By their paths: the mode and the bytes of each.
+    /// The mode and contents of each file, by path.
     files: BTreeMap<String, (u32, Vec<u8>)>,
 }
 
@@ -374,7 +376,8 @@ impl Package {
     }
 }
 
-/// The files of a tar file in gzip. Fabric has entries of folders too, for Go alone; who unpacks makes folders without.
+/// The files in a gzipped tar archive. Skips directory entries, which Fabric only writes for Go and
+/// which are not needed for extraction.
 fn unpacked(gzip: &[u8]) -> BTreeMap<String, (u32, Vec<u8>)> {
     let mut files = BTreeMap::new();
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(gzip));

@@ -1,5 +1,5 @@
-//! Networks with a system channel: orderers begin with its first block, and make another channel by a transaction.
-//! Programs of each line of releases run what was rendered for it.
+//! Networks with a system channel: orderers bootstrap from its genesis block and create other
+//! channels from transactions. Each release line runs the manifests rendered for it.
 
 use super::client::{Address, Admin, CHANNEL, address};
 use super::cluster::Cluster;
@@ -16,8 +16,8 @@ use std::time::Instant;
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_runs_the_sample_of_solo() {
-    conforms("the sample of Solo", solo());
+fn fabric_runs_the_solo_sample() {
+    conforms("the Solo sample", solo());
 }
 
 #[test]
@@ -37,21 +37,21 @@ fn fabric_runs_raft_without_tls_for_clients() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_tells_what_alarms_and_the_dashboard_are_made_of_with_a_system_channel() {
+fn fabric_exports_monitored_metrics_with_a_system_channel() {
     let project = raft();
     project.write(
         "values.yaml",
         &format!("{}{}", project.read("values.yaml"), operations::WATCHED),
     );
-    conforms("Raft with a system channel, watched by TLS", project);
+    conforms("Raft with a system channel, monitored over TLS", project);
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_starts_the_sample_of_kafka_and_dials_its_brokers() {
-    let case = "the sample of Kafka";
+fn kafka_sample_starts_and_dials_its_brokers() {
+    let case = "the Kafka sample";
     let project = Project::copy_of(&root().join("samples/kafka"));
-    // What Fabric's client of Kafka does is told at this level alone.
+    // Fabric's Kafka client only logs at this level.
     let log = "orderer.logSpec=info:orderer.consensus.kafka.sarama=debug";
     let Some((cluster, _, begun)) = cluster(case, &[log], &project) else {
         return;
@@ -79,22 +79,22 @@ fn fabric_starts_the_sample_of_kafka_and_dials_its_brokers() {
                 .ok_or(format!("`{dialled}` is not in its log"))
         });
     }
-    // Still, and probes have not ended them.
+    // The orderers must still pass their probes.
     cluster.are_well("orderer");
     no_secret_is_logged(&cluster);
     say(&format!(
-        "conformance: {case}, whose brokers are not here: passed in {:.0?}",
+        "conformance: {case}, without running brokers: passed in {:.0?}",
         begun.elapsed()
     ));
 }
 
-/// Docker is no program of Fabric: what the peer is told of it is not there, and that is all that its health lacks. Those of Fabric
-/// 2.0 do not ask for it.
+/// Docker is not available here, so it must be the only health check that fails. Fabric 2.0 peers
+/// do not check it.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn a_peer_starts_without_the_docker_beside_it() {
+fn peer_starts_without_its_docker_sidecar() {
     let Some((mut cluster, set, begun)) = cluster(
-        "the sample of Solo with Docker",
+        "the Solo sample with Docker",
         &["chaincode.runtime=dind"],
         &solo(),
     ) else {
@@ -120,7 +120,7 @@ fn a_peer_starts_without_the_docker_beside_it() {
         cluster.start_but_ready("peer", r#""component":"docker""#);
     }
     say(&format!(
-        "conformance: the sample of Solo with Docker, which is not here: peers start: passed in {:.0?}",
+        "conformance: Solo peers start without their Docker sidecar: passed in {:.0?}",
         begun.elapsed()
     ));
 }
@@ -129,7 +129,7 @@ pub fn solo() -> Project {
     Project::copy_of(&root().join("samples/solo"))
 }
 
-/// The same network with three orderers of two orgs that agree by Raft.
+/// The Solo sample converted to Raft, with three orderers in two orgs.
 pub fn raft() -> Project {
     let project = solo();
     project.replace(
@@ -174,7 +174,7 @@ pub fn raft() -> Project {
     project
 }
 
-/// How configtx.yaml says that orderers agree by Raft.
+/// The configtx.yaml settings for Raft with these consenters.
 pub fn by_raft(consenters: &[String]) -> String {
     let consenters = consenters.join(", ");
     format!("  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters: [{consenters}]\n")
@@ -195,14 +195,16 @@ pub fn without_tls(project: Project) -> Project {
     project
 }
 
-/// A cluster of a project that is rendered for the version of the programs here, and the arguments that say so, where that knows
-/// system channels.
+/// Renders a project for the local Fabric version. Returns its cluster, the `--set` arguments and
+/// the start time, or `None` if that version has no system channels.
 fn cluster(case: &str, set: &[&str], project: &Project) -> Option<(Cluster, Vec<String>, Instant)> {
     let bin = programs();
     let version = version(&bin);
     let known: FabricVersion = version.parse().unwrap_or_else(|e| panic!("{e}"));
     if !known.features().system_channel {
-        say(&format!("skipped: {case} is not for Fabric {version}"));
+        say(&format!(
+            "skipped: {case} does not apply to Fabric {version}"
+        ));
         return None;
     }
     let begun = Instant::now();
@@ -230,8 +232,8 @@ fn made(project: &Project, command: &[&str], set: &[String]) -> String {
         .stdout
 }
 
-/// Brings a network up, has its orderers make a channel, and its peers join that; every orderer takes a part in it. Where peers
-/// would have a Docker beside them, which is not here, they have none.
+/// Starts a network, creates a channel, joins the peers and checks that every orderer participates.
+/// Docker sidecars are disabled, because Docker is not available here.
 fn conforms(case: &str, project: Project) {
     let has_docker = |bin: &Path| {
         version(bin)
@@ -289,7 +291,7 @@ fn conforms(case: &str, project: Project) {
         "--timeout",
         FABRIC_PATIENCE,
     ];
-    // Raft first chooses a leader.
+    // Retries until Raft has elected a leader.
     send(0, &create, 0);
     for (admin, at) in &peers {
         admin
@@ -313,7 +315,7 @@ fn conforms(case: &str, project: Project) {
             &set,
         );
         let file = project.path().join(&file);
-        // Each by another orderer, where there is one.
+        // Send each update to a different orderer, if there are several.
         let update = [
             "channel",
             "update",
@@ -329,7 +331,7 @@ fn conforms(case: &str, project: Project) {
             let height = admin.height(&cluster, at)?;
             (height >= 3)
                 .then_some(())
-                .ok_or(format!("it has {height}"))
+                .ok_or(format!("height is {height}"))
         });
     }
     if let several @ [_, _, ..] = orderers.as_slice() {

@@ -1,4 +1,5 @@
-//! Config updates, judged by Fabric: orderers take them, a new orderer follows, and configtxlator computes the same.
+//! Tests config updates against Fabric: orderers accept them, a new orderer catches up, and
+//! configtxlator computes the same updates.
 
 use super::client::{Admin, CHANNEL, address};
 use super::cluster::Cluster;
@@ -11,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// A network with an orderer and an org that its channel does not know yet.
+/// A network with an orderer and an org that are not in the channel yet.
 pub fn project_before() -> Project {
     let project = Project::sample();
     project.replace(
@@ -33,7 +34,7 @@ pub fn project_before() -> Project {
     project
 }
 
-/// The files with both, another batch size, and another anchor peer.
+/// Adds that orderer and org to configtx.yaml, and changes the batch size and an anchor peer.
 pub fn change(project: &Project) {
     let name = "configtx.yaml";
     let org3 = section(&project.read(name), "  - &Org2", "Application: &")
@@ -68,7 +69,7 @@ pub fn change(project: &Project) {
     );
 }
 
-/// The text from the first mark up to the second, or to the end.
+/// The text from `from` up to `to`, or to the end.
 pub fn section(text: &str, from: &str, to: &str) -> String {
     let text = &text[text.find(from).unwrap()..];
     text[..text.find(to).unwrap_or(text.len())].to_owned()
@@ -76,7 +77,7 @@ pub fn section(text: &str, from: &str, to: &str) -> String {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_takes_updates_of_a_running_channel() {
+fn fabric_accepts_updates_to_a_running_channel() {
     let Some(bin) = programs_from(2, 5) else {
         return;
     };
@@ -100,7 +101,7 @@ fn fabric_takes_updates_of_a_running_channel() {
         orderer_admin: &orderer_admin,
     };
 
-    // All at once: an org, a consenter, a batch size, an anchor peer.
+    // One update changes an org, a consenter, the batch size and an anchor peer.
     change(&project);
     running.fetch(1);
     let said = project
@@ -142,11 +143,12 @@ fn fabric_takes_updates_of_a_running_channel() {
     );
     running.send("1.pb");
 
-    // The new orderer joins with the newest configuration and follows; the new org's peer comes with the first block.
+    // The new orderer joins with the latest config block and catches up; the new org's peer joins
+    // with the genesis block.
     running.fetch(2);
     let orderers = cluster.nodes("orderer");
     let [.., new] = orderers.as_slice() else {
-        panic!("there are no orderers")
+        panic!("no orderers found")
     };
     running.join(new, &project.path().join("2.block"));
     let peers = cluster.nodes("peer");
@@ -169,7 +171,7 @@ fn fabric_takes_updates_of_a_running_channel() {
         let height = admin.height(&cluster, &at)?;
         (height == 2)
             .then_some(())
-            .ok_or(format!("it has {height}"))
+            .ok_or(format!("height is {height}"))
     });
     let same = project
         .run(&["channel", "update", "--from", "2.block", "-o", "none.pb"])
@@ -180,7 +182,7 @@ fn fabric_takes_updates_of_a_running_channel() {
         same.stderr
     );
 
-    // Two consenters go, one after the other; Fabric's own tool signs too.
+    // Remove two consenters, one at a time. Fabric's `peer` adds a signature too.
     let name = "configtx.yaml";
     project.replace(
         name,
@@ -223,7 +225,7 @@ fn fabric_takes_updates_of_a_running_channel() {
         running.fetch(after);
     }
 
-    // Into maintenance mode and out of it, where all else stays.
+    // Enter and leave maintenance mode without changing anything else.
     for (state, before, after) in [("maintenance", "4.block", 5), ("normal", "5.block", 6)] {
         let update = format!("{state}.pb");
         project
@@ -241,7 +243,8 @@ fn fabric_takes_updates_of_a_running_channel() {
         running.fetch(after);
     }
 
-    // Renewed CAs reach the channel, and only their own org has to sign. Certificates end at a full minute.
+    // Renewed CAs are added to the channel, and only their own org has to sign. Wait first, because
+    // expiry times are rounded to the minute.
     std::thread::sleep(Duration::from_secs(61).saturating_sub(begun.elapsed()));
     let renew = ["crypto", "renew", "--ca", "ca.org1.example.com"];
     let renew = [&renew[..], &["--ca", "tlsca.org1.example.com"]].concat();
@@ -260,7 +263,7 @@ fn fabric_takes_updates_of_a_running_channel() {
     ));
 }
 
-/// The MSP folder of another administrator of an org, with a key on P-384.
+/// Creates a second administrator for an org, with a P-384 key, and returns its MSP directory.
 fn second_administrator(project: &Project, domain: &str) -> &'static str {
     let (folder, ca) = (
         "second",
@@ -307,7 +310,7 @@ fn second_administrator(project: &Project, domain: &str) -> &'static str {
             .args(out)
             .current_dir(project.path())
             .output();
-        let done = done.expect("openssl is needed for this");
+        let done = done.expect("openssl is required");
         assert!(
             done.status.success(),
             "{}",
@@ -324,7 +327,8 @@ struct Running<'a> {
 }
 
 impl Running<'_> {
-    /// An administrator of the ordering org at a peer, and an orderer with the root of its TLS.
+    /// Returns the orderer org's administrator, a peer address, and an orderer's address and TLS
+    /// root.
     fn orderer_org(&self) -> (Admin, String, [String; 2]) {
         let cluster = self.cluster;
         let peers = cluster.nodes("peer");
@@ -347,7 +351,7 @@ impl Running<'_> {
         self.project.path().join(name)
     }
 
-    /// Writes the configuration after so many updates, counted from 1, as `<number>.block`.
+    /// Waits for config block `number`, counting from 1, and saves it as `<number>.block`.
     fn fetch(&self, number: u64) {
         let (admin, at, [orderer, ca]) = self.orderer_org();
         let (name, written) = (
@@ -435,11 +439,12 @@ impl Running<'_> {
     }
 }
 
-/// `configtxlator compute_update` makes of the same two configurations what fabkube does.
+/// Checks that `configtxlator compute_update` and fabkube compute the same update from the same two
+/// configurations.
 fn computed_alike(cluster: &Cluster, project: &Project) {
     let bin = programs();
     if !bin.join("configtxlator").is_file() {
-        return say("conformance: updates: not compared with configtxlator, which is not here");
+        return say("conformance: updates: configtxlator not found, comparison skipped");
     }
     let translate = |command: &str, kind: &str, from: &str, to: &str| {
         let [input, output] = [from, to].map(|name| project.path().join(name));

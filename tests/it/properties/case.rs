@@ -1,4 +1,4 @@
-//! The networks that properties are tried on, made and rendered.
+//! Builds and renders the networks that the properties are checked on.
 
 use crate::cluster::Cluster;
 use crate::generated;
@@ -13,10 +13,10 @@ use fabkube::render::{Object, Secrets, Templates};
 use fabkube::store::{Generate, Keys, Policy};
 use rayon::prelude::*;
 
-/// How many networks are made up.
+/// The number of random networks.
 const NETWORKS: u64 = 5;
 
-/// The samples by their folders below `samples/`, and the Secrets that the user brings into the cluster.
+/// Each sample's folder under `samples/`, and the Secrets that its user provides.
 const SAMPLES: &[(&str, &[&str])] = &[
     ("", &[]),
     ("namespaces", &[]),
@@ -29,13 +29,13 @@ const SAMPLES: &[(&str, &[&str])] = &[
     ("docker", &[]),
 ];
 
-/// A network, all that was rendered of it, and what is not of it.
+/// A network, its rendered objects, and its external dependencies.
 pub struct Case {
-    /// For whoever reads a failure.
+    /// Identifies the case in failure messages.
     pub name: String,
-    /// Addresses in it that are machines elsewhere.
+    /// Addresses of hosts outside the cluster.
     pub external: Vec<String>,
-    /// Secrets that the user brings.
+    /// Secrets that the user provides.
     pub brought: Vec<&'static str>,
     pub folder: Project,
     pub made: Generated,
@@ -43,8 +43,8 @@ pub struct Case {
     pub cluster: Cluster,
 }
 
-/// Runs a check over every sample and every made-up network; a failure says which. `SEED=n` runs that one made-up network alone,
-/// `SEEDS=n` as many.
+/// Runs a check on every sample and random network. `SEED=n` runs only the network with that seed;
+/// `SEEDS=n` sets the number of random networks.
 pub fn for_all(check: impl Fn(&Case) + Sync) {
     let number = |variable: &str| {
         std::env::var(variable)
@@ -114,7 +114,7 @@ fn case(
         format!("{name}\n{}", files())
     });
     let objects = objects(&made, Secrets::Include);
-    // Hosts outside lead to the same nodes from there.
+    // External host names resolve to the same nodes.
     let rewrites = rewrites(&made.network, &Hosts::new(&made.network, Outside::Led));
     let cluster = Cluster::new(&objects, &made.network.cluster_domain, &rewrites);
     Case {
@@ -128,7 +128,8 @@ fn case(
     }
 }
 
-/// Whatever a run of `render` makes of a folder; `context` is for whoever reads a failure.
+/// Generates keys and blocks for a project, as `render` does. `context` is added to failure
+/// messages.
 pub fn make(
     folder: &Project,
     generate: Generate,
@@ -160,12 +161,12 @@ pub fn make(
     })
 }
 
-/// What is rendered of it.
+/// Renders the network's objects.
 pub fn objects(made: &Generated, secrets: Secrets) -> Vec<Object> {
     pipeline::objects(made, &Templates::built_in(), secrets, &mut Problems::new()).unwrap()
 }
 
-/// The project in a folder, as the library reads it.
+/// The folder as the library's `Project`.
 pub fn in_folder(folder: &Project) -> fabkube::project::Project {
     fabkube::project::Project::in_dir(folder.path())
 }

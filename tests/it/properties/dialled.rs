@@ -1,4 +1,4 @@
-//! Whatever is dialled leads to a listener whose certificate has the name that was dialled.
+//! Every address resolves to a listener whose certificate covers the host name.
 
 use super::case::Case;
 use crate::cluster::{container_port, environment, services_of_monitor};
@@ -6,8 +6,9 @@ use fabkube::network::EnvVar;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// What the block says, and what pods are told, is dialled at a Service that leads to a listener whose certificate has the name.
-pub fn every_address_is_answered(case: &Case) {
+/// Every address in blocks and pod environments resolves, through a Service, to a listener whose
+/// certificate covers the host name.
+pub fn every_address_has_a_listener(case: &Case) {
     let Case {
         name,
         external,
@@ -53,7 +54,7 @@ pub fn every_address_is_answered(case: &Case) {
                 .answering(address)
                 .unwrap_or_else(|e| panic!("{name}: {}: {address}: {e}", variable.name));
         }
-        // A file that is sourced may change nothing that the pod has.
+        // The sourced file must not override any of the pod's variables.
         let names: BTreeSet<&str> = cli
             .env
             .iter()
@@ -97,7 +98,7 @@ pub fn every_address_is_answered(case: &Case) {
             "CORE_PEER_GOSSIP_EXTERNALENDPOINT",
             "CORE_PEER_CHAINCODEADDRESS",
         ];
-        // The Docker of a machine knows no DNS of the cluster: what it runs dials the pod's own address.
+        // The host's Docker cannot use cluster DNS, so its containers connect to the pod's IP.
         let by_name = |address: &&&str| !address.starts_with("$(POD_IP):");
         for address in addresses
             .into_iter()
@@ -132,8 +133,9 @@ pub fn every_address_is_answered(case: &Case) {
     }
 }
 
-/// Whoever is dialled from outside says so in its certificate, a gateway's peers all of them; and no two at one address.
-pub fn hosts_outside_are_in_certificates(
+/// An exposed host is in its node's certificate, or in every peer's for a gateway. No two endpoints
+/// share an address.
+pub fn external_hosts_are_in_certificates(
     Case {
         name,
         made,
@@ -174,8 +176,8 @@ pub fn hosts_outside_are_in_certificates(
     }
 }
 
-/// Prometheus knows nodes by one name, and applications those of their profiles: every certificate has them.
-pub fn what_watches_and_calls_finds_certificates_of_its_names(Case { name, cluster, .. }: &Case) {
+/// Certificates cover the server name that Prometheus uses and the hosts in connection profiles.
+pub fn monitor_and_profile_hosts_are_in_certificates(Case { name, cluster, .. }: &Case) {
     for monitor in cluster.of_kind("ServiceMonitor") {
         for endpoint in monitor["spec"]["endpoints"].as_array().unwrap() {
             let Some(host) = endpoint["tlsConfig"]["serverName"].as_str() else {

@@ -1,4 +1,5 @@
-//! What holds of every network: tried on the samples and on made-up networks (`generated`), seen as a cluster sees them (`cluster`).
+//! Invariants of every network, checked on the samples and on random networks (`generated`) with a
+//! model of the cluster (`cluster`).
 
 mod case;
 mod dialled;
@@ -19,27 +20,27 @@ use fabkube::render::{Secrets, Templates};
 use rayon::prelude::*;
 
 #[test]
-fn networks_hold_together() {
+fn invariants_hold_for_all_networks() {
     for_all(|case| {
-        dialled::every_address_is_answered(case);
-        dialled::hosts_outside_are_in_certificates(case);
-        dialled::what_watches_and_calls_finds_certificates_of_its_names(case);
-        references::every_reference_leads_somewhere(case);
-        selectors::services_find_their_pods_alone(case);
-        selectors::budgets_are_over_one_kind_of_node_and_never_two_over_one(case);
-        selectors::policies_and_monitors_find_what_they_are_for(case);
+        dialled::every_address_has_a_listener(case);
+        dialled::external_hosts_are_in_certificates(case);
+        dialled::monitor_and_profile_hosts_are_in_certificates(case);
+        references::every_reference_resolves(case);
+        selectors::services_select_only_their_pods(case);
+        selectors::budgets_cover_one_node_type_and_do_not_overlap(case);
+        selectors::policies_and_monitors_select_their_targets(case);
         objects::names_are_unique_and_within_limits(case);
-        objects::namespaces_hold_together(case);
-        restricted::pods_are_restricted_but_where_values_say_so(case);
+        objects::namespaces_and_orderer_budgets_are_consistent(case);
+        restricted::pods_are_restricted_unless_they_use_docker(case);
         secrets::stay_in_secrets(case);
         secrets::private_keys_are_in_one_secret(case);
-        secrets::are_in_nothing_that_is_printed(case);
+        secrets::are_never_printed(case);
         secrets::modes_agree(case);
     });
 }
 
 #[test]
-fn no_damaged_file_makes_it_panic_or_fail_otherwise() {
+fn corrupt_input_never_causes_a_panic_or_internal_error() {
     let names = [
         "crypto-config.yaml",
         "configtx.yaml",
@@ -88,7 +89,7 @@ fn no_damaged_file_makes_it_panic_or_fail_otherwise() {
         std::fs::write(folder.path().join(name), &bytes).unwrap();
         let mut problems = Problems::new();
         let stopped = match seed % 20 {
-            // Now and then the whole line.
+            // Occasionally run the whole pipeline.
             0 => pipeline::rehearse(
                 &in_folder(&folder),
                 LockPolicy::Use,

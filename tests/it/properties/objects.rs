@@ -1,4 +1,4 @@
-//! Names, and the namespaces that objects are in.
+//! Object names and namespaces.
 
 use super::case::Case;
 use fabkube::network::Role;
@@ -29,7 +29,7 @@ pub fn names_are_unique_and_within_limits(
         );
         assert!(
             known.insert((kind, object["metadata"]["namespace"].as_str(), name)),
-            "{case}: {kind} {name} twice"
+            "{case}: duplicate {kind} {name}"
         );
         label(name, if kind == "StatefulSet" { 52 } else { 63 });
         for labels in [
@@ -55,9 +55,9 @@ pub fn names_are_unique_and_within_limits(
     }
 }
 
-/// Every object is in a namespace that is made, and the orderers that may be evicted are no more than the consensus survives,
-/// wherever they are.
-pub fn namespaces_hold_together(
+/// Every object is in a rendered namespace. Across all namespaces, budgets allow evicting only as
+/// many orderers as consensus tolerates.
+pub fn namespaces_and_orderer_budgets_are_consistent(
     Case {
         name,
         cluster,
@@ -77,7 +77,7 @@ pub fn namespaces_hold_together(
     let used: BTreeSet<String> = others
         .map(|object| text(&object["metadata"]["namespace"]))
         .collect();
-    // Every cluster has this one.
+    // Every cluster already has the `default` namespace.
     made_ones.extend(used.get("default").cloned());
     assert_eq!(used, made_ones, "{name}");
 

@@ -1,11 +1,11 @@
-//! Whatever an object names is there: objects, their keys, ports, volumes, files.
+//! Everything an object refers to exists: objects, keys, ports, volumes and files.
 
 use super::case::Case;
 use crate::cluster::{containers, services_of_monitor};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub fn every_reference_leads_somewhere(case: &Case) {
+pub fn every_reference_resolves(case: &Case) {
     routes(case);
     services(case);
     monitors(case);
@@ -19,13 +19,13 @@ pub fn every_reference_leads_somewhere(case: &Case) {
             .any(|secret| secret["metadata"]["name"] == *brought);
         assert!(
             !made,
-            "{}: `{brought}` is the user's, and is made",
+            "{}: user-provided Secret `{brought}` was rendered",
             case.name
         );
     }
 }
 
-/// What leads in from outside names a Service and a port of it.
+/// Every Ingress and TLSRoute points to an existing Service port.
 fn routes(Case { name, cluster, .. }: &Case) {
     let of_ingress = |object: &Value| {
         let backend = object["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"].clone();
@@ -57,7 +57,7 @@ fn routes(Case { name, cluster, .. }: &Case) {
     }
 }
 
-/// A Service's ports are ports of all the pods behind it.
+/// Every pod behind a Service has all of its target ports.
 fn services(Case { name, cluster, .. }: &Case) {
     for service in cluster.of_kind("Service") {
         for set in cluster.selected(service, &service["spec"]["selector"]) {
@@ -77,7 +77,7 @@ fn has_port(set: &Value, port: &str) -> bool {
     containers(set).any(|container| has(&container["ports"], port))
 }
 
-/// Whether a list has an entry of that name.
+/// Whether a list has an entry with this name.
 fn has(list: &Value, name: &str) -> bool {
     list.as_array()
         .into_iter()
@@ -111,7 +111,7 @@ fn monitors(case: &Case) {
     }
 }
 
-/// Asserts that an object is there, and has a key; what the user brings is believed.
+/// Asserts that an object exists and has the key. User-provided Secrets are not checked.
 fn data(case: &Case, beside: &Value, kind: &str, name: &Value, key: &Value) {
     let (name, key) = (name.as_str().unwrap(), key.as_str().unwrap());
     if case.brought.contains(&name) {
@@ -148,7 +148,7 @@ fn pod(case: &Case, set: &Value) {
     let account = pod["serviceAccountName"].as_str().unwrap();
     assert!(
         cluster.find(set, "ServiceAccount", account).is_some(),
-        "{name}: no ServiceAccount of {of}"
+        "{name}: no ServiceAccount for {of}"
     );
     for secret in pod["imagePullSecrets"].as_array().into_iter().flatten() {
         assert!(
@@ -173,7 +173,7 @@ fn pod(case: &Case, set: &Value) {
                 };
                 assert!(
                     has(&container["ports"], port.as_str().unwrap()),
-                    "{name}: the {probe} of {of} asks {port}"
+                    "{name}: the {probe} of {of} uses unknown port {port}"
                 );
             }
         }
@@ -188,7 +188,7 @@ fn pod(case: &Case, set: &Value) {
         }
         for variable in container["env"].as_array().into_iter().flatten() {
             for path in paths(variable["value"].as_str().unwrap_or_default()) {
-                is_there(
+                assert_path_exists(
                     name,
                     &format!("{of}, {}", variable["name"]),
                     path,
@@ -207,8 +207,9 @@ fn paths(value: &str) -> impl Iterator<Item = &str> {
         .filter(|part| part.starts_with("/etc/hyperledger/"))
 }
 
-/// A path below a volume of a Secret or a ConfigMap is a file there, or a folder with files.
-fn is_there(
+/// Asserts that a path is mounted and, in a Secret or ConfigMap volume, is a file or a non-empty
+/// folder.
+fn assert_path_exists(
     name: &str,
     of: &str,
     path: &str,
@@ -234,10 +235,11 @@ fn is_there(
     let found = files
         .iter()
         .any(|known| file.is_empty() || *known == file || known.starts_with(&format!("{file}/")));
-    assert!(found, "{name}: there is no {path} ({of})");
+    assert!(found, "{name}: {path} does not exist ({of})");
 }
 
-/// The volumes of a pod, and which files are in those of Secrets and ConfigMaps; `None` where a program writes them, or the user does.
+/// A pod's volumes, with the files in each Secret or ConfigMap volume. `None` if a program or the
+/// user supplies the contents.
 fn volumes(case: &Case, set: &Value) -> BTreeMap<String, Option<BTreeSet<String>>> {
     let mut found = BTreeMap::new();
     let claims = set["spec"]["volumeClaimTemplates"]

@@ -1,4 +1,4 @@
-//! Pods judged by the levels of Kubernetes' Pod Security Standards, and by what fabkube says of every pod besides.
+//! Checks pods against the Kubernetes Pod Security Standards and fabkube's own guarantees.
 
 use super::case::Case;
 use crate::cluster::containers;
@@ -6,9 +6,10 @@ use crate::support::{read, root};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// A Docker in the cluster is privileged, and what reaches for that of a machine; nothing else is. A namespace is labelled for what is in
-/// it, and one without any pod of ours for what peers start there.
-pub fn pods_are_restricted_but_where_values_say_so(Case { name, cluster, .. }: &Case) {
+/// Only pods that run Docker or mount the host's Docker socket are privileged. A namespace's Pod
+/// Security level matches its pods, or, if fabkube renders none there, the Jobs that peers start in
+/// it.
+pub fn pods_are_restricted_unless_they_use_docker(Case { name, cluster, .. }: &Case) {
     let mut open = BTreeSet::new();
     for set in cluster.workloads() {
         let (of, pod) = (&set["metadata"]["name"], &set["spec"]["template"]["spec"]);
@@ -30,19 +31,19 @@ pub fn pods_are_restricted_but_where_values_say_so(Case { name, cluster, .. }: &
             let (what, docker) = (&container["name"], container["name"] == "dind");
             assert!(
                 container["resources"]["requests"].is_object(),
-                "{name}: {of}: no resources of {what}"
+                "{name}: {of}: {what} requests no resources"
             );
             let is_read_only = container["securityContext"]["readOnlyRootFilesystem"] == true;
-            // What is in the user's image may write where that has it.
+            // The user's chaincode image may need a writable root filesystem.
             let own = container["name"] == "chaincode";
             assert!(
                 is_read_only || docker || own,
-                "{name}: {of}: {what} may write to its root"
+                "{name}: {of}: {what} has a writable root"
             );
             let lives = container.get("ports").is_some();
             assert!(
                 !lives || container["readinessProbe"].is_object(),
-                "{name}: {of}: nobody asks {what}"
+                "{name}: {of}: {what} has no readiness probe"
             );
         }
     }
@@ -66,7 +67,8 @@ pub fn pods_are_restricted_but_where_values_say_so(Case { name, cluster, .. }: &
     }
 }
 
-/// What a pod has against a level, `baseline` or `restricted`; a few things that `baseline` lets pass are none of ours, and are told too
+/// A pod's violations of the `baseline` or `restricted` level. Also reports a few settings that
+/// `baseline` allows but fabkube never uses
 /// (<https://kubernetes.io/docs/concepts/security/pod-security-standards/>).
 pub fn violations(pod: &Value, level: &str) -> Vec<String> {
     let is_strict = level == "restricted";
@@ -99,7 +101,7 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
         kinds.for_each(|kind| {
             say(
                 kind == "hostPath" || is_strict && !VOLUMES.contains(&kind.as_str()),
-                format!("a volume of {kind}"),
+                format!("{kind} volume"),
             )
         });
     }
@@ -109,7 +111,7 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
         .flat_map(|key| pod[key].as_array().into_iter().flatten());
     for container in all {
         let (name, own) = (&container["name"], &container["securityContext"]);
-        // What a container says stands over what its pod says.
+        // Container settings override pod settings.
         let said = |key: &str| {
             if own.get(key).is_some() {
                 own[key].clone()
@@ -154,21 +156,21 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
         let ports = container["ports"].as_array().into_iter().flatten();
         say(
             ports.into_iter().any(|port| port.get("hostPort").is_some()),
-            format!("{name}: a port of the machine"),
+            format!("{name}: uses a host port"),
         );
     }
     found
 }
 
 #[test]
-fn what_is_not_restricted_is_seen() {
+fn violations_are_detected() {
     let set: Value = serde_yaml::from_str(&read(
         &root().join("tests/golden/production/org1/org1-peer0.statefulset.yaml"),
     ))
     .unwrap();
     let pod = &set["spec"]["template"]["spec"];
     assert_eq!(violations(pod, "restricted"), Vec::<String>::new());
-    // How many things each level has against it.
+    // The last two columns are the expected number of violations at each level.
     for (at, key, value, restricted, baseline) in [
         ("", "hostNetwork", json!(true), 1, 1),
         ("/securityContext", "runAsNonRoot", json!(null), 2, 0),

@@ -1,4 +1,4 @@
-//! Private keys and passwords are in Secrets, once, and in nothing that is printed.
+//! Private keys and passwords appear only in Secrets, are not duplicated, and are never printed.
 
 use super::case::{Case, make, objects};
 use fabkube::pipeline::Generated;
@@ -6,20 +6,20 @@ use fabkube::render::{Object, Secrets};
 use fabkube::store::{Generate, Keys};
 use std::collections::BTreeSet;
 
-/// What all private keys look like.
+/// Text that every PEM private key contains.
 const ARMOR: &str = "PRIVATE KEY";
 
-/// A part of a Secret that nobody may see.
+/// A confidential entry of a Secret.
 struct Confidential {
-    /// Which it is.
+    /// Identifies the entry in failure messages.
     name: String,
-    /// As it stands in the Secret.
+    /// The base64 value, as stored in the Secret.
     encoded: String,
     plain: String,
 }
 
 impl Confidential {
-    /// What is enough to know it by: lines of it, and how it is written in a Secret.
+    /// Strings that reveal a leak: the plaintext lines and the encoded value.
     fn traces(&self) -> impl Iterator<Item = &str> {
         let lines = self
             .plain
@@ -37,7 +37,7 @@ fn confidential(Case { name, cluster, .. }: &Case) -> Vec<Confidential> {
             let encoded = value.as_str().unwrap().to_owned();
             let plain =
                 base64::Engine::decode(&base64::prelude::BASE64_STANDARD, &encoded).unwrap();
-            // What is no text is a block, which everybody may see.
+            // Binary entries are blocks, which are public.
             let Ok(plain) = String::from_utf8(plain) else {
                 continue;
             };
@@ -54,7 +54,7 @@ fn confidential(Case { name, cluster, .. }: &Case) -> Vec<Confidential> {
     found
 }
 
-/// No private key and no password is in anything that is no Secret.
+/// Private keys and passwords appear only in Secrets.
 pub fn stay_in_secrets(case: &Case) {
     let open: String = case
         .objects
@@ -65,7 +65,7 @@ pub fn stay_in_secrets(case: &Case) {
     lacks(
         case,
         &confidential(case),
-        "an object that is no Secret",
+        "an object other than a Secret",
         &open,
     );
 }
@@ -102,8 +102,8 @@ pub fn private_keys_are_in_one_secret(case: &Case) {
     }
 }
 
-/// Whatever is printed for people and for git, and whatever is said of wrong input, shows nothing of them.
-pub fn are_in_nothing_that_is_printed(case: &Case) {
+/// Command output and error messages never contain private keys or passwords.
+pub fn are_never_printed(case: &Case) {
     let confidential = confidential(case);
     let runs: &[(&[&str], i32)] = &[
         (&["show"], 0),
@@ -118,11 +118,11 @@ pub fn are_in_nothing_that_is_printed(case: &Case) {
         lacks(
             case,
             &confidential,
-            &format!("what {args:?} prints"),
+            &format!("the output of {args:?}"),
             &(ran.stdout + &ran.stderr),
         );
     }
-    // A key that is damaged is named, and not shown.
+    // The error for a corrupt key must not show its contents.
     let keys = case
         .folder
         .tree("crypto-config")
@@ -136,13 +136,13 @@ pub fn are_in_nothing_that_is_printed(case: &Case) {
     lacks(
         case,
         &confidential,
-        "what is said of a damaged key",
+        "the error for a corrupt key",
         &(ran.stdout + &ran.stderr),
     );
     case.folder.write(&path, &text);
 }
 
-/// What `omit` and `only` print is all of it, and `redact` needs no key.
+/// `omit` and `only` together print every object once, and `redact` needs no private keys.
 pub fn modes_agree(case: &Case) {
     let Case {
         name,

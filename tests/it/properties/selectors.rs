@@ -1,4 +1,4 @@
-//! Every selector finds exactly the pods, or the Services, that it is meant for.
+//! Every selector matches exactly the intended pods or Services.
 
 use super::case::Case;
 use crate::cluster::{Cluster, selects, services_of_monitor};
@@ -6,7 +6,7 @@ use fabkube::network::{Network, Node, Role};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A namespace, and a name in it.
+/// A namespace and a name.
 type Name = (String, String);
 
 fn name_of(object: &Value) -> Name {
@@ -26,7 +26,7 @@ fn named(node: &Node) -> Name {
     (node.namespace.clone(), node.name.clone())
 }
 
-/// Every Service in the cluster that a network is to have, and whose pods are behind it.
+/// The in-cluster Services that a network should have, and the workloads behind each.
 fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
     let mut meant = BTreeMap::new();
     let mut add = |namespace: &str, name: &str, behind: BTreeSet<Name>| {
@@ -34,7 +34,7 @@ fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
             meant
                 .insert((namespace.to_owned(), name.to_owned()), behind)
                 .is_none(),
-            "two Services `{name}`"
+            "duplicate Service `{name}`"
         );
     };
     for org in &network.orgs {
@@ -89,7 +89,7 @@ fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
     meant
 }
 
-pub fn services_find_their_pods_alone(
+pub fn services_select_only_their_pods(
     Case {
         name,
         cluster,
@@ -101,7 +101,8 @@ pub fn services_find_their_pods_alone(
     for service in cluster.of_kind("Service") {
         let (namespace, service_name) = name_of(service);
         let found = selected(cluster, service);
-        // What comes from outside arrives where the Service in the cluster leads, and at no port but those for others.
+        // An external Service selects the same pods as the internal one, and exposes only public
+        // ports.
         if let Some(inner) = service_name.strip_suffix("-external") {
             let inner = cluster.find(service, "Service", inner).unwrap();
             assert_eq!(found, selected(cluster, inner), "{name}: {service_name}");
@@ -128,12 +129,13 @@ pub fn services_find_their_pods_alone(
     for set in cluster.workloads() {
         let own = cluster.selected(set, &set["spec"]["selector"]["matchLabels"]);
         assert_eq!(names(own), names(vec![set]), "{name}");
-        keeps_away_from_its_like(name, cluster, set);
+        check_anti_affinity(name, cluster, set);
     }
 }
 
-/// Pods keep to other machines than those that do the same do, and than themselves; a selector that misses them keeps nothing apart.
-fn keeps_away_from_its_like(name: &str, cluster: &Cluster, set: &Value) {
+/// An anti-affinity selector must match the pod itself, or it has no effect, and must match only
+/// pods of the same component.
+fn check_anti_affinity(name: &str, cluster: &Cluster, set: &Value) {
     let affinity = &set["spec"]["template"]["spec"]["affinity"]["podAntiAffinity"];
     let hard = affinity["requiredDuringSchedulingIgnoredDuringExecution"]
         .as_array()
@@ -148,7 +150,7 @@ fn keeps_away_from_its_like(name: &str, cluster: &Cluster, set: &Value) {
         let component = |set: &Value| labels(set)["app.kubernetes.io/component"].clone();
         assert!(
             selects(&term["labelSelector"], &labels(set)),
-            "{name}: {} does not know its like",
+            "{name}: anti-affinity of {} does not match its own pods",
             set["metadata"]["name"]
         );
         let others = cluster
@@ -165,8 +167,8 @@ fn keeps_away_from_its_like(name: &str, cluster: &Cluster, set: &Value) {
     }
 }
 
-/// Two budgets over one pod let nobody evict it, and one over different kinds of nodes protects neither.
-pub fn budgets_are_over_one_kind_of_node_and_never_two_over_one(
+/// A pod with two budgets cannot be evicted, and a budget that mixes node types protects neither.
+pub fn budgets_cover_one_node_type_and_do_not_overlap(
     Case {
         name,
         cluster,
@@ -199,19 +201,20 @@ pub fn budgets_are_over_one_kind_of_node_and_never_two_over_one(
         let over = names(cluster.selected(budget, &budget["spec"]["selector"]["matchLabels"]));
         assert!(
             !over.is_empty() && groups.contains(&over),
-            "{name}: a budget over {over:?}"
+            "{name}: a budget selects {over:?}"
         );
         for pod in over {
             assert!(
                 budgeted.insert(pod.clone()),
-                "{name}: two budgets over {pod:?}"
+                "{name}: two budgets select {pod:?}"
             );
         }
     }
 }
 
-/// A policy over nothing closes nothing, and a ServiceMonitor over more than an org's nodes asks what tells nothing.
-pub fn policies_and_monitors_find_what_they_are_for(
+/// A policy that selects no pods has no effect, and a ServiceMonitor that selects too much scrapes
+/// Services without metrics.
+pub fn policies_and_monitors_select_their_targets(
     Case {
         name,
         cluster,
@@ -233,7 +236,7 @@ pub fn policies_and_monitors_find_what_they_are_for(
             assert_eq!(
                 components.len(),
                 1,
-                "{name}: {} is over {components:?}",
+                "{name}: {} selects {components:?}",
                 policy["metadata"]["name"]
             );
         } else {
@@ -266,11 +269,7 @@ pub fn policies_and_monitors_find_what_they_are_for(
                 Some(ca) => [ca].into(),
                 None => org.nodes.iter().map(named).collect(),
             };
-            assert_eq!(
-                found, wanted,
-                "{name}: what Prometheus asks of {}",
-                org.name
-            );
+            assert_eq!(found, wanted, "{name}: scrape targets of {}", org.name);
         }
     }
 }

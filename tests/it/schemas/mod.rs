@@ -1,4 +1,5 @@
-//! Every golden manifest against Kubernetes' own definitions: no unknown field, no value of another type, no missing field.
+//! Validates every golden manifest against the Kubernetes API definitions: no unknown fields, wrong
+//! types or missing fields.
 
 use crate::support::{files, read, root};
 use base64::Engine;
@@ -8,7 +9,7 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-/// What a structure may hold.
+/// A field of a structure.
 #[derive(Debug, PartialEq)]
 struct Field {
     of_type: &'static str,
@@ -17,7 +18,7 @@ struct Field {
 
 type Fields = BTreeMap<&'static str, Field>;
 
-/// The structures by their names; those that are objects are named by `apiVersion` and `kind`.
+/// Structures by name. Top-level objects are named by `apiVersion` and `kind`.
 static STRUCTURES: LazyLock<BTreeMap<&str, Fields>> = LazyLock::new(|| {
     let tables = [
         include_str!("kubernetes.txt"),
@@ -50,7 +51,7 @@ static STRUCTURES: LazyLock<BTreeMap<&str, Fields>> = LazyLock::new(|| {
 });
 
 #[test]
-fn every_golden_manifest_is_what_kubernetes_reads() {
+fn golden_manifests_are_valid_kubernetes_objects() {
     let golden = root().join("tests/golden");
     let mut seen = 0;
     let mut wrong = Vec::new();
@@ -74,7 +75,7 @@ fn every_golden_manifest_is_what_kubernetes_reads() {
 }
 
 #[test]
-fn a_misspelt_field_is_seen_at_any_depth() {
+fn misspelt_field_is_detected_at_any_depth() {
     let manifest = stateful_set();
     assert_eq!(check(&manifest), Ok(()));
     for (path, key, misspelt) in [
@@ -107,7 +108,7 @@ fn a_misspelt_field_is_seen_at_any_depth() {
 }
 
 #[test]
-fn a_value_of_another_type_is_seen_at_any_depth() {
+fn wrong_type_is_detected_at_any_depth() {
     let manifest = stateful_set();
     for (path, value, expected) in [
         ("/spec/replicas", json!("one"), "int32"),
@@ -148,7 +149,7 @@ fn a_value_of_another_type_is_seen_at_any_depth() {
 }
 
 #[test]
-fn a_missing_field_is_seen_at_any_depth() {
+fn missing_field_is_detected_at_any_depth() {
     let manifest = stateful_set();
     for (path, key) in [
         ("", "spec"),
@@ -168,7 +169,7 @@ fn stateful_set() -> Value {
     serde_yaml::from_str(&read(&golden)).unwrap()
 }
 
-/// Whether the oldest and the newest Kubernetes that fabkube supports take a manifest; if not, why.
+/// Checks that the oldest and newest supported Kubernetes versions both accept a manifest.
 pub fn check(manifest: &Value) -> Result<(), String> {
     let text = |key: &str| manifest[key].as_str().unwrap_or_default();
     let kind = format!("{} {}", text("apiVersion"), text("kind"));
@@ -184,7 +185,7 @@ pub fn check(manifest: &Value) -> Result<(), String> {
     }
 }
 
-/// Notes where the value at a path differs from its type.
+/// Records type mismatches at and below a path.
 fn compare(value: &Value, expected: &str, path: &str, wrong: &mut Vec<String>) {
     let within = |open, close| expected.strip_prefix(open)?.strip_suffix(close);
     if let (Value::Object(entries), Some(fields)) = (value, STRUCTURES.get(expected)) {
@@ -208,7 +209,7 @@ fn compare_fields(
     path: &str,
     wrong: &mut Vec<String>,
 ) {
-    // Kubernetes reads null as a field that is not set.
+    // Kubernetes treats a null field as unset.
     let is_set = |key: &str| entries.get(key).is_some_and(|value| !value.is_null());
     for (key, field) in fields {
         if is_set(key) {

@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_value_counts_and_messages_are_merged() {
+    fn last_value_wins_and_messages_are_merged() {
         let fields = Fields::parse(&[0x0a, 1, b'a', 0x0a, 1, b'b', 0x08, 1, 0x08, 2]).unwrap();
         assert_eq!(
             (fields.bytes(1), fields.varint(1)),

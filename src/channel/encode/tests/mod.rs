@@ -34,7 +34,7 @@ pub(super) fn with_sorted_maps(mut group: ConfigGroup) -> ConfigGroup {
 }
 
 #[test]
-fn an_acl_without_a_policy_is_written_as_go_writes_it() {
+fn acl_without_a_policy_is_encoded_like_go() {
     let mut network = raft_two_orgs();
     let acls = [("b", "/Channel/Application/Readers"), ("a", "")];
     let acl = |(resource, policy): (&str, &str)| crate::network::Acl {
@@ -150,7 +150,7 @@ fn a_block_is_consistent() {
 }
 
 #[test]
-fn the_same_stamp_gives_the_same_bytes_and_another_one_does_not() {
+fn encoding_is_deterministic_for_a_given_stamp() {
     let network = raft_two_orgs();
     let bytes = |nonce| {
         block::genesis(

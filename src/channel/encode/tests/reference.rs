@@ -194,7 +194,7 @@ impl Taken {
 }
 
 #[test]
-fn every_artifact_of_configtxgen_is_recreated() {
+fn every_configtxgen_artifact_is_reproduced() {
     let references = references();
     assert!(references.len() >= 5, "{}", references.len());
     for reference in &references {

@@ -61,7 +61,7 @@ fn absent_bytes_are_null_before_3_0_and_empty_since() {
 }
 
 #[test]
-fn bft_configurations_are_printed_as_by_3_0() {
+fn bft_configurations_are_printed_like_fabric_3_0() {
     let message = |bytes: &[u8], name| {
         decode_as_needed(bytes, message_type(name).unwrap(), None)
             .unwrap()

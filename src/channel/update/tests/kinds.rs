@@ -50,7 +50,7 @@ fn refusals(network: Network, fixture: &str, current: &Current) -> Vec<Code> {
 }
 
 #[test]
-fn a_channel_of_a_system_channel_only_changes_the_sections_of_its_profile() {
+fn channel_created_by_transaction_only_updates_its_profile_sections() {
     // The orderers of the system channel created this from the transaction: it has their own Orderer section and root values.
     let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
     known.policies.remove("Readers");
@@ -94,7 +94,7 @@ fn a_channel_of_a_system_channel_only_changes_the_sections_of_its_profile() {
 }
 
 #[test]
-fn a_system_channel_gains_and_loses_orgs_of_consortiums() {
+fn consortium_orgs_are_added_and_removed() {
     let network = || channel_of(RAFT, "ordering", "SystemChannelGenesis");
     let known = encoded(&network(), RAFT);
     assert_eq!(
@@ -278,7 +278,7 @@ fn bft_consenters_keep_their_certificates_and_order() {
 }
 
 #[test]
-fn a_consenter_of_bft_comes_with_the_policy_that_orderers_compute() {
+fn adding_a_bft_consenter_updates_the_validation_policy() {
     let files = encoded(&bft(), BFT);
     let mut known = files.clone();
     edit_consenters(&mut known, |consenters| {
@@ -368,7 +368,7 @@ fn bft_consenters_without_local_certificates_stay_unchanged() {
 }
 
 #[test]
-fn options_of_bft_have_names() {
+fn bft_option_changes_are_named() {
     let known = encoded(&bft(), BFT);
     let mut network = bft();
     let Consensus::Bft { options, .. } = &mut orderer(&mut network).consensus else {

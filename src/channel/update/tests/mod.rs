@@ -352,7 +352,7 @@ fn a_configuration_from_a_file_is_used_unchanged() {
 
 /// For example truncated files, or files with changed bytes.
 #[test]
-fn no_bytes_cause_a_panic() {
+fn arbitrary_bytes_do_not_panic() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("file");
     let network = raft_two_orgs();

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_namespace_may_begin_with_a_digit_where_a_service_may_not() {
+    fn namespaces_can_start_with_a_digit_but_services_cannot() {
         assert_eq!(
             (
                 check_namespace("2nd-org"),
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn labels_and_names_are_what_kubernetes_takes() {
+    fn labels_and_names_follow_kubernetes_rules() {
         assert!(check_label_value("").is_ok() && check_label_value("v1.0_x").is_ok());
         assert!(
             check_label_value("a:b").is_err()
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_label_begins_with_a_letter_and_ends_within_the_limit() {
+    fn label_starts_with_a_letter_and_fits_the_limit() {
         assert_eq!(check_label("org1", LABEL_LIMIT), Ok(()));
         assert!(check_label("1org", LABEL_LIMIT).is_err());
         assert!(check_label("org-", LABEL_LIMIT).is_err());

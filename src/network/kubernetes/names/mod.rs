@@ -342,7 +342,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_jobs_are_labels_that_tell_runs_and_steps_apart() {
+    fn job_names_are_labels_unique_per_run_and_step() {
         assert_eq!(
             job("fabric", "roll", "20261120-202415"),
             "fabric-roll-20261120-202415"

@@ -126,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_those_that_fabric_takes() {
+    fn chaincode_names_follow_fabric_rules() {
         for name in ["a", "asset-transfer_basic", "1a"] {
             assert_eq!(check_name(name), Ok(()), "{name}");
         }

@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_typing_error_changes_few_letters_and_no_numbers() {
+    fn typo_changes_few_letters_and_no_digits() {
         let name = "peer0.org1.example.com";
         for slip in ["peer0.org1.exmaple.com", "peer1.org1.exampel.com"] {
             assert!(is_slip(slip, name), "{slip}");

@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn budgets_add_up_to_what_the_consensus_survives() {
+    fn disruption_budgets_sum_to_the_fault_tolerance() {
         for (whole, held, dealt) in [
             (1, vec![3], vec![1]),
             (1, vec![0, 3, 0], vec![0, 1, 0]),

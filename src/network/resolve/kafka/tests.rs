@@ -23,7 +23,7 @@ fn larger_blocks_fit_with_their_headers() {
 }
 
 #[test]
-fn orderers_ask_for_as_many_replicas_as_there_can_be() {
+fn orderers_request_as_many_replicas_as_possible() {
     assert_eq!(crate::network::sample::two_orgs().topic_replicas, None);
     for (brokers, values, replicas) in [
         (&THREE[..1], "", 1),
@@ -39,7 +39,7 @@ fn orderers_ask_for_as_many_replicas_as_there_can_be() {
 }
 
 #[test]
-fn namespaces_of_brokers_are_created_except_default() {
+fn broker_namespaces_are_created_except_default() {
     let namespaces = |broker: &str| -> Vec<(String, bool)> {
         let (network, _) = by_kafka(&[broker], "");
         network

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_structure_that_a_field_holds_is_listed() {
+    fn every_nested_structure_is_listed() {
         let held = STRUCTURES
             .lines()
             .filter(|line| !line.starts_with('#'))

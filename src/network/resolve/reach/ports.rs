@@ -200,7 +200,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn consenters_and_clients_are_led_to_their_own_listeners() {
+    fn consenters_and_clients_are_routed_to_separate_listeners() {
         let address = |port: u16| HostPort {
             host: "a".to_owned(),
             port,

@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_org_of_any_name_has_one_in_kubernetes() {
+    fn every_org_name_maps_to_a_kubernetes_name() {
         let named = |name: &str| {
             object_name(&OrgSpec {
                 name: Spanned::nowhere(name.to_owned()),

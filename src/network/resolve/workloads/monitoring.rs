@@ -280,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_of_services_are_called_as_prometheus_calls_them() {
+    fn service_labels_use_prometheus_naming() {
         assert_eq!(
             source("app.kubernetes.io/part-of"),
             "__meta_kubernetes_service_label_app_kubernetes_io_part_of"

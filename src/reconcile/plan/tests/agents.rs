@@ -115,7 +115,7 @@ fn an_operator_ignores_the_channels_of_its_partners() {
 }
 
 #[test]
-fn no_node_restarts_into_other_keys() {
+fn no_node_restarts_with_different_keys() {
     let mut case = operated(outdate);
     assert_eq!(case.ready(), ["restart: o1"]);
     case.observed.other_secrets.insert(key("o1"));
@@ -187,7 +187,7 @@ fn signatures_for_other_files_or_configurations_do_not_count() {
 }
 
 #[test]
-fn a_partner_cannot_ask_for_what_the_files_do_not_say() {
+fn partner_cannot_request_changes_that_are_not_in_the_files() {
     let mut case = with_partners(|_| {});
     let member = SettingKey::new(&["Application", "a"], Part::Group);
     case.observed.inventory.signatures.push(Signature {

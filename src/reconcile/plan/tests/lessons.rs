@@ -89,7 +89,7 @@ fn an_update_comes_from_the_highest_ledger() {
 }
 
 #[test]
-fn only_those_sign_whom_the_policy_names() {
+fn only_orgs_in_the_policy_sign() {
     assert_eq!(
         Case::new(|world| world.files.batch_size = 1)
             .first()
@@ -99,7 +99,7 @@ fn only_those_sign_whom_the_policy_names() {
 }
 
 #[test]
-fn an_update_whose_answer_was_lost_is_not_sent_again() {
+fn update_is_not_resent_after_a_lost_response() {
     let mut case = Case::new(|world| {
         world.files.batch_size = 1;
         for _ in 0..2 {
@@ -167,7 +167,7 @@ fn a_member_without_the_package_approves_too() {
 }
 
 #[test]
-fn only_a_chaincode_that_says_so_is_initialized() {
+fn chaincode_is_initialized_only_if_required() {
     let ready = |answer| {
         let mut case = Case::running();
         case.chaincode().is_initialized = Some(answer);
@@ -246,7 +246,7 @@ fn orderers_without_metrics_restart() {
 }
 
 #[test]
-fn a_restarted_orderer_waits_for_no_leader_if_there_is_none() {
+fn restarted_orderer_does_not_wait_if_there_is_no_leader() {
     let mut case = Case::new(|world| {
         outdate(world);
         world.workloads.get_mut("o2").unwrap().setting = 1;

@@ -261,7 +261,7 @@ fn a_lost_approval_leads_to_the_next_sequence() {
 }
 
 #[test]
-fn an_update_names_those_who_must_sign() {
+fn update_lists_its_required_signers() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
     case.desired.signers.remove("o");
     let steps = case.plan().steps;

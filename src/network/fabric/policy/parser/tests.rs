@@ -8,7 +8,7 @@ fn read(rule: &str) -> Result<String, String> {
 }
 
 #[test]
-fn gates_have_the_spellings_that_fabric_knows() {
+fn gates_accept_the_same_spellings_as_fabric() {
     for and in ["AND", "And", "and"] {
         assert_eq!(
             read(&format!("{and}('A.member', 'B.peer')")).unwrap(),
@@ -35,7 +35,7 @@ fn gates_have_the_spellings_that_fabric_knows() {
 }
 
 #[test]
-fn the_number_of_out_of_may_be_quoted_or_broken() {
+fn out_of_count_can_be_quoted_or_fractional() {
     for k in ["2", "2.9", "'2'", "\"2.5\"", "0x2", " 2 ", "' 2'"] {
         assert_eq!(
             read(&format!("OutOf({k}, 'A.member', 'B.member', 'C.member')")).unwrap(),
@@ -65,7 +65,7 @@ fn the_number_of_out_of_may_be_quoted_or_broken() {
 }
 
 #[test]
-fn msp_ids_hold_dots_and_dashes_and_no_underscore() {
+fn msp_ids_allow_dots_and_dashes_but_not_underscores() {
     assert_eq!(
         read("OR('a.b-c.member.admin')").unwrap(),
         "OR('a.b-c.member.admin')"
@@ -85,7 +85,7 @@ fn msp_ids_hold_dots_and_dashes_and_no_underscore() {
 }
 
 #[test]
-fn what_fabric_lets_through_is_let_through() {
+fn parser_is_as_lenient_as_fabric() {
     assert_eq!(
         read("OR (\"A.member\" , 'B.member\")").unwrap(),
         "OR('A.member', 'B.member')"
@@ -98,7 +98,7 @@ fn what_fabric_lets_through_is_let_through() {
 }
 
 #[test]
-fn bad_rules_give_a_reason_and_never_a_panic() {
+fn invalid_rules_give_a_reason_without_panicking() {
     let deep = format!("{}'A.member'{}", "OR(".repeat(40), ")".repeat(40));
     let very_deep = "(".repeat(200_000);
     for rule in [
@@ -168,7 +168,7 @@ fn an_implicit_meta_rule_has_exactly_one_space() {
 }
 
 #[test]
-fn a_policy_tells_the_msps_that_it_names() {
+fn policy_lists_its_msps() {
     let policy = Policy::parse("Signature", "OR('B.member', AND('A.peer', 'B.admin'))").unwrap();
     assert_eq!(policy.msp_ids().into_iter().collect::<Vec<_>>(), ["A", "B"]);
     assert!(

@@ -43,7 +43,7 @@ fn fine(brokers: &[&str]) -> (String, String, String, u16, String, Option<usize>
 }
 
 #[test]
-fn names_of_pods_say_set_service_namespace_and_size() {
+fn pod_names_determine_set_service_namespace_and_size() {
     let expected = |namespace: &str, domain: &str, named| {
         (
             "kafka".into(),
@@ -81,7 +81,7 @@ fn names_of_pods_say_set_service_namespace_and_size() {
 }
 
 #[test]
-fn a_name_alone_is_a_service_in_the_orderers_namespace() {
+fn bare_name_is_a_service_in_the_orderer_namespace() {
     let expected = (
         "hlf".into(),
         "hlf-headless".into(),
@@ -102,7 +102,7 @@ fn a_name_alone_is_a_service_in_the_orderers_namespace() {
 }
 
 #[test]
-fn several_services_have_a_broker_each() {
+fn each_service_gets_one_broker() {
     for (brokers, name) in [
         (["kafka0:9092", "kafka1:9092", "kafka0:9092"], "kafka"),
         (["kafka-1:9092", "kafka-2:9092", "kafka-1:9092"], "kafka"),
@@ -122,7 +122,7 @@ fn several_services_have_a_broker_each() {
 }
 
 #[test]
-fn other_hosts_are_elsewhere() {
+fn other_hosts_are_external() {
     for broker in [
         "kafka.example.com:9092",
         "10.0.0.1:9092",
@@ -142,7 +142,7 @@ fn other_hosts_are_elsewhere() {
 }
 
 #[test]
-fn brokers_that_are_not_of_one_kafka_are_problems() {
+fn brokers_from_different_clusters_are_rejected() {
     for (brokers, part) in [
         (
             ["kafka-0.k.ord:9092", "kafka-2.k.ord:9092"],
@@ -186,7 +186,7 @@ fn brokers_that_are_not_of_one_kafka_are_problems() {
 }
 
 #[test]
-fn a_name_without_a_namespace_needs_orderers_in_one() {
+fn bare_name_requires_orderers_in_one_namespace() {
     let broker = Spanned::nowhere("kafka:9092".to_owned());
     let none = BTreeSet::new();
     let around = Surroundings {

@@ -179,7 +179,7 @@ mod tests {
     use crate::network::sample;
 
     #[test]
-    fn an_external_host_is_no_loopback_and_has_no_port() {
+    fn external_host_cannot_be_loopback_or_have_a_port() {
         for fine in ["peer0.example.com", "192.0.2.7", "Peer0.example.com"] {
             assert_eq!(host(fine, ByName::No), Ok(()), "{fine}");
         }
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_range_of_addresses_has_as_many_bits_as_its_kind() {
+    fn cidr_prefix_must_fit_the_address_family() {
         let inputs = sample::inputs("");
         let count = |text: &str| {
             let ranges = [Spanned::nowhere(text.to_owned())];

@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_stays_whatever_comes_goes_and_is_declared() {
+    fn allotted_ports_are_stable_across_changes() {
         let range = "30000-30009";
         let (ports, lock) = allotted(
             &[("a", None), ("b", None), ("c", None)],
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_declared_port_wins_and_two_of_one_are_an_error() {
+    fn declared_port_wins_and_duplicates_are_errors() {
         let (_, lock) = allotted(
             &[("a", None), ("b", None)],
             "30000-30009",
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn a_range_that_is_none_or_used_up_is_an_error() {
+    fn invalid_or_exhausted_range_is_an_error() {
         for range in ["", "30000", "30001-30000", "0-5", "a-b", "30000-70000"] {
             assert!(
                 allotted(&[("a", None)], range, &NodePorts::new())
