@@ -119,8 +119,11 @@ impl<'a> Planner<'a> {
             let mut step = self.join(node, view, from);
             // Blocks that only an unreachable node has must not be created a second time.
             let is_certain = view.is_new || view.comparison.is_some();
+            // A follower delivers no blocks, so nobody could read a channel that only it has.
+            let is_founded_here = quorum.own.iter().any(|it| self.desired.manages(&it.org));
             step = step.after(earlier([
                 !is_certain,
+                view.is_new && is_founded_here && !is_consenter,
                 lost.iter().any(|it| it.key == node.key),
             ]));
             if is_consenter {

@@ -277,3 +277,29 @@ fn an_empty_consenter_is_removed_joined_and_added() {
         ]
     );
 }
+
+#[test]
+fn a_follower_joins_a_new_channel_after_a_consenter() {
+    let mut world = World::default();
+    for _ in 0..3 {
+        let plan = world.plan();
+        let steps = plan
+            .ready()
+            .filter(|it| matches!(it.action, Action::Apply(_)));
+        steps.for_each(|it| world.execute(&it.action, Consent::Withheld));
+        world.tick(|| true);
+    }
+    let mut desired = world.desired();
+    let channel = &mut desired.channels[0];
+    channel.consenters.retain(|it| it.name != "o2");
+    let genesis = channel.genesis.as_mut().unwrap();
+    let membership = &mut genesis.comparison.as_mut().unwrap().membership;
+    membership.consenters.retain(|it| it != "o2");
+    let observed = world.observe(&desired);
+
+    let plan = Case { desired, observed }.plan();
+    let joins = plan
+        .ready()
+        .filter(|it| matches!(it.action, Action::Join { .. }));
+    assert_eq!(Vec::from_iter(joins.map(|it| &*it.subject)), ["o0", "o1"]);
+}
