@@ -9,4 +9,4 @@ bless:
 # Fabric's own programs judge; `bin` is a folder that has orderer, osnadmin and peer.
 conformance bin:
     FABKUBE_FABRIC_BIN={{bin}} cargo test --test it conformance -- --ignored --nocapture \
-        --skip fabric_ca:: --skip hsm:: --skip k8s_builder:: --skip upgrade:: --skip keys_of_cryptogen
+        --skip fabric_ca:: --skip hsm:: --skip k8s_builder:: --skip keys_of_cryptogen
