@@ -160,6 +160,9 @@ peer:
   # tolerations: []
   # How many seconds a pod has to shut down before Kubernetes kills it, 0 or more. No value: 30, the Kubernetes default.
   terminationGracePeriodSeconds:
+  # The port at which other orgs and SDKs discover a peer that is not exposed. No value: 7051. SDKs with `asLocalhost` tell peers apart
+  # only by their ports, so give each org its port of `fabkube connect`: 9051 for the second.
+  discoveryPort:
   # The ServiceAccount of the pod.
   serviceAccount:
     # Its annotations, for example to give the pod a cloud identity.
@@ -338,6 +341,11 @@ chaincode:
   # `dind`: peers build and start them in a privileged Docker container. `docker-socket`: the same with the Docker of the peers' machines,
   # which most clusters do not have. `none`: peers run no chaincodes. Empty: `ccaas` from Fabric 2.4.1 on, `dind` before.
   runtime: ""
+  # Where `fabkube apply` pushes the images that it builds from a chaincode's `path`: `registry.example.com/team`. Empty: it loads them
+  # into kind, k3d or minikube.
+  registry: ""
+  # The platform of these images, such as `linux/amd64`. Empty: that of the machine that builds them.
+  platform: ""
   # For `ccaas`: `org` (one server per chaincode for all peers of an org) or `peer` (one for each peer).
   servers: org
   # TLS between peers and chaincode servers.
@@ -448,8 +456,10 @@ monitoring:
 ca:
   # Whether to deploy Fabric CAs. The private keys of both CAs must be in the `crypto-config` folder.
   enabled: false
-  # The name of the first user, who can register others: letters, digits, `-`, `_`, `.` and `@`. The password is generated.
+  # The name of the first user, who can register others: letters, digits, `-`, `_`, `.` and `@`.
   user: admin
+  # The password that this user gets when the CA creates it. Empty: a generated one. Set it only for samples that expect `adminpw`.
+  initialPassword: ""
   # The log level: `debug`, `info`, `warning`, `error`, `fatal` or `critical`.
   logLevel: info
   image:
@@ -568,7 +578,8 @@ flow:
   serviceAccount: {annotations: {}}
 
 # Settings for one org, by its Domain: `name` (the prefix of its objects' names), `peer`, `orderer`, `gateway`, `couchdb`, `chaincode`,
-# `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`) and `attributes`:
+# `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`), `attributes`,
+# and a `secretNamespace`, in which an application gets the user's keys (`fabkube explain clients`):
 #   orgs:
 #     org1.example.com:
 #       name: org1
@@ -577,4 +588,5 @@ flow:
 #         peer1: {nodeSelector: {disk: ssd}, couchdb: {storage: {size: 20Gi}}}
 #       users:
 #         alice: {role: client, attributes: {department: sales}}
+#         shop: {secretNamespace: shop}
 orgs: {}

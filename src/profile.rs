@@ -8,7 +8,9 @@ use crate::crypto::PublicMaterial;
 use crate::diag::{Code, Problem, Problems, Stop, first};
 use crate::fs::slashed;
 use crate::network::addresses::port;
-use crate::network::{Channel, HostPort, Listener, Network, Node, Org, Role, Tls};
+use crate::network::{
+    Channel, Forward, HostPort, LOCALHOST, Listener, Network, Node, Org, Role, Tls,
+};
 use crate::yaml;
 use serde_json::{Map, Value, json};
 
@@ -26,6 +28,16 @@ impl Profile {
             org,
             public,
             reached: Reached::Within,
+        })
+    }
+
+    /// The profile for applications that run beside `fabkube connect`.
+    pub fn local(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
+        Self::of(&View {
+            network,
+            org,
+            public,
+            reached: Reached::Locally(&network.forwards()),
         })
     }
 
@@ -115,6 +127,18 @@ impl Profile {
     }
 }
 
+/// The address of an org's gateway in the cluster, or of its first peer if it has no gateway.
+pub fn gateway_address(network: &Network, org: &Org, public: &PublicMaterial) -> Option<String> {
+    let view = View {
+        network,
+        org,
+        public,
+        reached: Reached::Within,
+    };
+    let gateway = view.gateway_address().map(|it| it.to_string());
+    gateway.or_else(|| view.address(org.nodes.first()?))
+}
+
 /// Whether a node is an orderer of a channel. A channel created by a transaction has the orderers of the system channel.
 fn orders(channel: &Channel, node: &Node) -> bool {
     let config = &channel.config;
@@ -147,17 +171,18 @@ fn report(nodes: &[&Node], why: &str, problems: &mut Problems) {
 const NAMED: usize = 5;
 
 /// Where the applications run.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Reached {
+#[derive(Clone, Copy)]
+enum Reached<'a> {
     Within,
     Outside,
+    Locally(&'a [Forward]),
 }
 
 struct View<'a> {
     network: &'a Network,
     org: &'a Org,
     public: &'a PublicMaterial,
-    reached: Reached,
+    reached: Reached<'a>,
 }
 
 impl<'a> View<'a> {
@@ -183,12 +208,20 @@ impl<'a> View<'a> {
         match self.reached {
             Reached::Within => Some(node.address.clone()),
             Reached::Outside => Some(node.exposure.as_ref()?.address(Listener::Grpc)?.to_string()),
+            Reached::Locally(forwards) => {
+                let is_its =
+                    |it: &&Forward| it.upstreams.iter().any(|it| it.hosts.contains(&node.host));
+                Some(format!(
+                    "{LOCALHOST}:{}",
+                    forwards.iter().find(is_its)?.port
+                ))
+            }
         }
     }
 
     /// The gateway: the Service over all peers, for Fabric 2.4 and later. Certificates from other tools may not contain its name,
     /// and then nobody can connect to it.
-    fn gateway(&self) -> Option<(String, Value)> {
+    fn gateway_address(&self) -> Option<HostPort> {
         let service = self
             .org
             .service
@@ -213,6 +246,7 @@ impl<'a> View<'a> {
                 }
             }
             Reached::Outside => self.org.exposure.as_ref()?.address(Listener::Grpc)?,
+            Reached::Locally(_) => return None,
         };
         let names_it = |node: &Node| {
             self.public
@@ -221,9 +255,11 @@ impl<'a> View<'a> {
                 .certificate
                 .names(&address.host)
         };
-        if self.network.tls == Tls::On && !self.org.nodes.iter().all(names_it) {
-            return None;
-        }
+        (self.network.tls == Tls::Off || self.org.nodes.iter().all(names_it)).then_some(address)
+    }
+
+    fn gateway(&self) -> Option<(String, Value)> {
+        let (address, service) = (self.gateway_address()?, self.org.service.as_ref()?);
         let mut roots: Vec<&[u8]> = Vec::new();
         for node in &self.org.nodes {
             let root = self.public.node(node.id).tls.ca.as_slice();
@@ -238,28 +274,40 @@ impl<'a> View<'a> {
     }
 
     fn endpoint(&self, node: &Node) -> Option<(String, Value)> {
-        Some((
-            node.common_name.clone(),
-            self.entry(&self.address(node)?, &self.public.node(node.id).tls.ca),
-        ))
+        let mut entry = self.entry(&self.address(node)?, &self.public.node(node.id).tls.ca);
+        if let Reached::Locally(_) = self.reached {
+            // By this name, `connect` selects the node.
+            entry["grpcOptions"] =
+                json!({ "ssl-target-name-override": node.host, "hostnameOverride": node.host });
+        }
+        Some((node.common_name.clone(), entry))
     }
 
-    /// The org's Fabric CA, which is reachable only in the cluster. Of its two CAs, this is the one that issues identities.
+    /// The org's Fabric CA, which cannot be exposed. Of its two CAs, this is the one that issues identities.
     fn authority(&self) -> Option<(String, Value)> {
-        let ca = self
-            .org
-            .fabric_ca
-            .as_ref()
-            .filter(|_| self.reached == Reached::Within)?;
+        let ca = self.org.fabric_ca.as_ref()?;
+        let address = match self.reached {
+            Reached::Within => ca.address.clone(),
+            Reached::Outside => return None,
+            Reached::Locally(forwards) => {
+                let is_its = |it: &&Forward| it.org == self.org.id && it.role.is_none();
+                format!("{LOCALHOST}:{}", forwards.iter().find(is_its)?.port)
+            }
+        };
         let roots = String::from_utf8_lossy(&self.public.org(self.org.id).fabric_ca.as_ref()?.ca)
             .into_owned();
         let entry = json!({
-            "url": format!("https://{}", ca.address),
+            "url": format!("https://{address}"),
             "caName": "ca",
             "tlsCACerts": { "pem": [roots] },
             "httpOptions": { "verify": true },
         });
-        Some((ca.name.clone(), entry))
+        let name = match self.reached {
+            // Applications that were written for test-network look for this name.
+            Reached::Locally(_) => &self.org.ca.common_name,
+            Reached::Within | Reached::Outside => &ca.name,
+        };
+        Some((name.clone(), entry))
     }
 
     /// The certificate contains the address, so no `ssl-target-name-override` is needed.

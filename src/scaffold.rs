@@ -2,6 +2,7 @@
 
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::network::names;
+use serde_json::json;
 use std::fmt::Write;
 
 /// What a user chooses.
@@ -17,6 +18,9 @@ pub struct Choices {
     pub chaincode: Option<Chaincode>,
     /// The domain of the orderers; each organization has one below it.
     pub domain: String,
+    pub namespace: Option<String>,
+    /// See `chaincode.registry` in values.yaml.
+    pub registry: Option<String>,
 }
 
 /// How orderers agree; only the types that make sense for new networks.
@@ -37,7 +41,15 @@ pub struct Channel {
 #[derive(Clone, Debug)]
 pub struct Chaincode {
     pub name: String,
-    pub image: String,
+    pub origin: Origin,
+}
+
+/// Where the code of a chaincode comes from.
+#[derive(Clone, Debug)]
+pub enum Origin {
+    Image(String),
+    /// Relative to network.yaml.
+    Folder(String),
 }
 
 /// A file of the project folder.
@@ -57,11 +69,13 @@ pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>,
     check(choices, problems);
     problems.stop_on_errors()?;
     let file = |name, text| NewFile { name, text };
-    Ok(vec![
+    let mut files = vec![
         file("crypto-config.yaml", crypto_config(choices)),
         file("configtx.yaml", configtx(choices)),
         file("network.yaml", network(choices)),
-    ])
+    ];
+    files.extend(values(choices));
+    Ok(files)
 }
 
 /// Names that have another meaning in YAML or in the generated files.
@@ -130,16 +144,42 @@ fn check(choices: &Choices, problems: &mut Problems) {
             refuse(message, &format!("`--org {org}` adds it"));
         }
     }
-    if let Some(Chaincode { name, image }) = &choices.chaincode {
-        let is_image = !image.is_empty() && !image.contains(char::is_whitespace);
-        if !is_word(name) || !is_image {
-            let message = format!("invalid chaincode `{name}={image}`");
+    if let Some(Chaincode { name, origin }) = &choices.chaincode {
+        if !is_word(name) {
+            let help = "use letters, digits and `-`";
+            refuse(format!("invalid chaincode name `{name}`"), help);
+        }
+        if matches!(origin, Origin::Folder(path) if path == ".") {
             refuse(
-                message,
-                "write `NAME=IMAGE`: `basic=registry.example.com/basic:1.0`",
+                "the network's files cannot be in the chaincode's own folder".to_owned(),
+                &format!("name a folder for them: `fabkube init network --chaincode {name}=.`"),
+            );
+        }
+        if let Origin::Image(text) = origin
+            && (!text.contains(':') || text.contains(char::is_whitespace))
+        {
+            refuse(
+                format!("`{text}` is neither a folder nor an image with a tag"),
+                "name the folder with the chaincode's sources, or an image: `basic=registry.example.com/basic:1.0`",
             );
         }
     }
+}
+
+fn values(choices: &Choices) -> Option<NewFile> {
+    let mut text = String::new();
+    if let Some(name) = &choices.namespace {
+        let _ = writeln!(text, "namespaces: {{name: {}}}", json!(name));
+    }
+    if let Some(registry) = &choices.registry {
+        let _ = writeln!(text, "chaincode: {{registry: {}}}", json!(registry));
+    }
+    (!text.is_empty()).then(|| NewFile {
+        name: "values.yaml",
+        text: format!(
+            "# Settings for Kubernetes and the nodes. `fabkube values` lists all.\n{text}"
+        ),
+    })
 }
 
 fn crypto_config(choices: &Choices) -> String {
@@ -332,7 +372,11 @@ network:
             channel.name
         );
     }
-    if let Some(Chaincode { name, image }) = &choices.chaincode {
+    if let Some(Chaincode { name, origin }) = &choices.chaincode {
+        let origin = match origin {
+            Origin::Image(image) => format!("image: {image}"),
+            Origin::Folder(path) => format!("path: {} # fabkube builds this folder", json!(path)),
+        };
         let channels: Vec<String> = choices
             .channels
             .iter()
@@ -343,7 +387,7 @@ network:
             "  chaincodes:
     - name: {name}
       version: \"1.0\"
-      image: {image}
+      {origin}
       channels: [{}]
 ",
             channels.join(", ")

@@ -2,6 +2,7 @@
 
 mod archive;
 mod ids;
+pub mod image;
 mod package;
 mod source;
 mod sources;

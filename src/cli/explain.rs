@@ -59,6 +59,7 @@ fn without_comments(text: &str) -> String {
 fn guides() -> impl Iterator<Item = &'static str> {
     let names = DOCS
         .files()
+        .filter(|file| file.path().extension().is_some_and(|it| it == "md"))
         .filter_map(|file| file.path().file_stem()?.to_str());
     names.filter(|name| !GENERATED.contains(name))
 }

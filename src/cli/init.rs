@@ -4,7 +4,7 @@ use super::project_args::ProjectArgs;
 use super::{deploy, report};
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::fs::{self, Mode};
-use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile};
+use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
 use clap::ValueEnum;
 use std::io::{self, BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -32,9 +32,12 @@ pub struct Args {
     /// A channel with all organizations, or only with those after `=`; repeatable (default: mychannel)
     #[arg(long = "channel", value_name = "NAME[=ORG,ORG]", value_parser = channel)]
     channels: Vec<Channel>,
-    /// A chaincode for all channels, with its image
-    #[arg(long, value_name = "NAME=IMAGE", value_parser = chaincode)]
+    /// A chaincode for all channels, with the folder of its sources or with its image
+    #[arg(long, value_name = "NAME=FOLDER|IMAGE", value_parser = chaincode)]
     chaincode: Option<Chaincode>,
+    /// Where to push the chaincode's image; not needed with kind, k3d or minikube
+    #[arg(long, value_name = "HOST/PATH")]
+    registry: Option<String>,
     /// The domain of the network; each organization gets a subdomain
     #[arg(long, value_name = "DOMAIN", default_value = DOMAIN)]
     domain: String,
@@ -56,12 +59,15 @@ fn channel(text: &str) -> Result<Channel, String> {
 }
 
 fn chaincode(text: &str) -> Result<Chaincode, String> {
-    let (name, image) = text
+    let (name, origin) = text
         .split_once('=')
-        .ok_or("write `NAME=IMAGE`: `basic=registry.example.com/basic:1.0`")?;
+        .ok_or("write `NAME=FOLDER`, or `NAME=IMAGE:TAG`")?;
     Ok(Chaincode {
         name: name.to_owned(),
-        image: image.to_owned(),
+        origin: match Path::new(origin).is_dir() {
+            true => Origin::Folder(origin.to_owned()),
+            false => Origin::Image(origin.to_owned()),
+        },
     })
 }
 
@@ -77,7 +83,7 @@ fn listed(text: &str) -> Vec<String> {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let mut choices = self.choices();
+        let mut choices = self.choices(project);
         if self.has_no_options() && io::stdin().is_terminal() {
             ask(&mut choices)?;
         }
@@ -86,22 +92,15 @@ impl Args {
             (Some(dir), at) => at.join(dir),
             (None, at) => at.to_path_buf(),
         };
+        if let Some(Origin::Folder(path)) = choices.chaincode.as_mut().map(|it| &mut it.origin) {
+            *path = relative(Path::new(path), &dir)?;
+        }
         let files = project.reported(|problems| write(&choices, &dir, problems))?;
         for file in &files {
             report::line(&format!("wrote {}", file.display()));
         }
-        let image = choices.chaincode.as_ref().map(|chaincode| {
-            format!(
-                "build the image `{}` (`fabkube explain chaincode`)",
-                chaincode.image
-            )
-        });
         let deploy = deploy::command(&project.repeated_in(&dir));
-        report::next(&Vec::from_iter(
-            image
-                .into_iter()
-                .chain([format!("deploy the network: {deploy}")]),
-        ));
+        report::next(&[format!("deploy the network: {deploy}")]);
         Ok(())
     }
 
@@ -115,7 +114,7 @@ impl Args {
             && self.domain == DOMAIN
     }
 
-    fn choices(&self) -> Choices {
+    fn choices(&self, project: &ProjectArgs) -> Choices {
         let consensus = match self.consensus {
             ConsensusArg::Raft => Consensus::Raft,
             ConsensusArg::Bft => Consensus::Bft,
@@ -142,8 +141,26 @@ impl Args {
             channels,
             chaincode: self.chaincode.clone(),
             domain: self.domain.clone(),
+            namespace: project.namespace().map(str::to_owned),
+            registry: self.registry.clone(),
         }
     }
+}
+
+/// The way from the folder `from`, which need not exist yet, to the folder `to`.
+fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
+    let from = std::path::absolute(from)?;
+    let existing = from.ancestors().find(|it| it.exists()).unwrap_or(&from);
+    let from = fs::real(existing)?.join(from.strip_prefix(existing)?);
+    let to = fs::real(to)?;
+    let common = to.iter().zip(&from).take_while(|it| it.0 == it.1).count();
+    let up = from.iter().skip(common).map(|_| "..".as_ref());
+    let path = fs::slashed(&PathBuf::from_iter(up.chain(to.iter().skip(common))));
+    Ok(if path.is_empty() {
+        ".".to_owned()
+    } else {
+        path
+    })
 }
 
 /// Asks for the basic choices. An empty answer keeps the default.

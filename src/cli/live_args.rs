@@ -5,7 +5,7 @@ use super::report;
 use super::table::printable;
 use crate::cluster::{self, Cluster};
 use crate::crypto::Wallet;
-use crate::diag::{Severity, Stop};
+use crate::diag::{Problems, Severity, Stop};
 use crate::live::{Caller, Failure, Live};
 use crate::network::Network;
 use crate::pipeline::{self, SelectedCaller, WantedCaller};
@@ -38,25 +38,47 @@ pub struct CallerArgs {
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.
 pub fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
+    quietly(project, |problems| {
+        pipeline::wallets(&project.running_project(), problems)
+    })
+}
+
+/// Runs a stage, and prints only its errors.
+pub fn quietly<T>(
+    project: &ProjectArgs,
+    stage: impl FnOnce(&mut Problems) -> Result<T, Stop>,
+) -> anyhow::Result<T> {
     project.reported(|problems| {
-        let loaded = pipeline::wallets(&project.project(None), problems);
+        let result = stage(problems);
         problems.retain(|problem| problem.severity == Severity::Error);
-        loaded
+        result
     })
 }
 
 /// Ends at Ctrl-C or SIGTERM. From its first poll on, these no longer end the program.
 pub async fn interrupted() {
-    #[cfg(unix)]
-    if let Ok(mut term) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())
-    {
-        tokio::select! {
-            _ = term.recv() => {}
-            _ = tokio::signal::ctrl_c() => {}
-        }
-        return;
+    tokio::select! {
+        () = terminated() => {}
+        _ = tokio::signal::ctrl_c() => {}
     }
-    let _ = tokio::signal::ctrl_c().await;
+}
+
+/// The same for SIGTERM and the end of the terminal.
+pub async fn terminated() {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        if let (Ok(mut term), Ok(mut hangup)) = (
+            signal(SignalKind::terminate()),
+            signal(SignalKind::hangup()),
+        ) {
+            tokio::select! {
+                _ = term.recv() => return,
+                _ = hangup.recv() => return,
+            }
+        }
+    }
+    std::future::pending().await
 }
 
 impl ClusterArgs {
@@ -83,17 +105,20 @@ impl ClusterArgs {
         // A DNS lookup that hangs must not delay the exit.
         runtime.shutdown_background();
 
-        result.map_err(|error| {
-            match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
-                (Some(error), _) => anyhow!(
-                    "{}\n  help: {}",
-                    printable(&error.to_string()),
-                    error.help()
-                ),
-                (_, Some(failure)) => explained(failure, &self.commands(project)),
-                _ => error,
-            }
-        })
+        result.map_err(|error| self.with_help(error, project))
+    }
+
+    /// Adds the remedy to an error of the cluster or of a node.
+    pub fn with_help(&self, error: anyhow::Error, project: &ProjectArgs) -> anyhow::Error {
+        match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
+            (Some(error), _) => anyhow!(
+                "{}\n  help: {}",
+                printable(&error.to_string()),
+                error.help()
+            ),
+            (_, Some(failure)) => explained(failure, &self.commands(project)),
+            _ => error,
+        }
     }
 
     /// Writes commands for the same project and cluster.

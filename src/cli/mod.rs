@@ -8,6 +8,7 @@ mod channel;
 mod check;
 mod cluster;
 mod completions;
+mod connect;
 mod crypto;
 mod deploy;
 mod duration;
@@ -17,10 +18,12 @@ mod flow;
 mod formats;
 mod given_file;
 mod graph;
+mod help;
 mod images;
 mod import;
 mod init;
 mod live_args;
+mod logs;
 mod man;
 mod message_args;
 mod output;
@@ -41,7 +44,7 @@ pub use explain::reference as problems_reference;
 use crate::diag::Stop;
 use crate::input::schema;
 use crate::input::values::DEFAULTS;
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use project_args::ProjectArgs;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -52,7 +55,7 @@ use std::process::ExitCode;
     name = "fabkube",
     version,
     propagate_version = true,
-    after_help = "Examples:\n  fabkube init my-network\n  fabkube apply -C my-network\n  fabkube render --populate -C my-network | kubectl apply -f -"
+    after_help = "Examples:\n  fabkube init --chaincode assets=./chaincode\n  fabkube apply\n  fabkube chaincode query assets Read car1"
 )]
 struct Cli {
     #[command(flatten)]
@@ -63,7 +66,7 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Write the files of a new network: organizations, nodes and channels
+    /// Write the files of a new network
     ///
     /// In a terminal, it asks for the most important settings if you give no options. Existing files are never overwritten.
     #[command(
@@ -72,9 +75,11 @@ enum Command {
     Init(init::Args),
     /// Make the running network equal to your files
     ///
-    /// Shows the plan, asks, and carries it out. Generates missing keys and genesis blocks. If it is interrupted, run it again. Exits with
+    /// Shows the plan, asks, and carries it out. Generates missing keys and genesis blocks, and builds chaincodes. If it is interrupted, run it again. Exits with
     /// 0 only if the network equals the files, and with 3 if it waits for other companies.
-    #[command(after_help = "Examples:\n  fabkube apply\n  fabkube apply --yes --timeout 20m")]
+    #[command(
+        after_help = "Examples:\n  fabkube apply\n  fabkube apply --watch\n  fabkube apply --yes --timeout 20m"
+    )]
     Apply(apply::Args),
     /// Show what `apply` would change and why, without writing anything
     #[command(after_help = "Examples:\n  fabkube plan\n  fabkube plan -o markdown")]
@@ -82,9 +87,9 @@ enum Command {
     /// Remove the network from the cluster, and keep its volumes and keys
     #[command(after_help = "Examples:\n  fabkube destroy\n  fabkube destroy --delete-volumes")]
     Destroy(apply::destroy::Args),
-    /// Print the network's manifests, and generate missing keys and genesis blocks
+    /// Print the network's manifests, offline
     ///
-    /// Existing keys and blocks are never changed. Run it again after each change to your files.
+    /// Generates missing keys and genesis blocks, and never changes existing ones. Run it again after each change to your files.
     #[command(
         after_help = "Examples:\n  fabkube render --populate | kubectl apply -f -\n  fabkube render --output-dir manifests --secrets redact"
     )]
@@ -97,17 +102,28 @@ enum Command {
     /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything could be checked.
     #[command(after_help = "Examples:\n  fabkube status\n  fabkube status --wait --timeout 5m")]
     Status(status::Args),
+    /// Print the log of a node, a chaincode or an organization
+    #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets --follow")]
+    Logs(logs::Args),
+    /// Reach the network from your machine, or debug a chaincode there
+    ///
+    /// Forwards the gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054, …) to localhost, also after pods
+    /// restart. Prints the variables for Fabric's `peer` and for gateway applications.
+    #[command(
+        after_help = "Examples:\n  fabkube connect\n  fabkube connect --org Org2 -- npm start\n  fabkube connect --debug assets -- dlv debug"
+    )]
+    Connect(connect::Args),
     /// Explain a problem code, such as FK0101, or print a guide
     Explain(explain::Args),
     /// Show the network: organizations, nodes, addresses and channels
     #[command(after_help = "Examples:\n  fabkube show\n  fabkube show -o yaml")]
     Show(show::Args),
-    /// Draw the network: organizations, nodes, channels and what is reachable from outside
+    /// Draw the network as SVG or Mermaid
     Graph(graph::Args),
     /// List the container images that the network needs
     #[command(after_help = "Examples:\n  fabkube images")]
     Images(images::Args),
-    /// Generate, list, verify and renew keys and certificates
+    /// Generate, list, verify, renew and revoke keys and certificates
     #[command(
         subcommand,
         after_help = "Examples:\n  fabkube crypto generate\n  fabkube crypto list"
@@ -116,16 +132,16 @@ enum Command {
     /// Read running channels; create, inspect and update their configurations
     #[command(
         subcommand,
-        after_help = "Examples:\n  fabkube channel genesis\n  fabkube channel org Org1"
+        after_help = "Examples:\n  fabkube channel blocks\n  fabkube channel fetch config -o config.block"
     )]
     Channel(channel::Command),
-    /// Call chaincodes, follow their events, and create packages
+    /// Call, build and package chaincodes, and follow their events
     #[command(
         subcommand,
-        after_help = "Examples:\n  fabkube chaincode package basic"
+        after_help = "Examples:\n  fabkube chaincode query assets Read car1"
     )]
     Chaincode(chaincode::Command),
-    /// Print the data that other companies need for a channel with your organizations
+    /// Print what other companies need to share a channel with you
     ///
     /// Contains certificates, node addresses and genesis blocks, but no private keys. The other companies read the file with `fabkube import`.
     #[command(after_help = "Examples:\n  fabkube export --same-cluster > acme.yaml")]
@@ -194,7 +210,8 @@ struct Exit(u8);
 /// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other companies, 2 anything else. A closed
 /// pipe is 0.
 pub fn main() -> ExitCode {
-    let Cli { project, command } = Cli::parse();
+    let matches = help::grouped(Cli::command()).get_matches();
+    let Cli { project, command } = Cli::from_arg_matches(&matches).unwrap_or_else(|it| it.exit());
     project.messages.apply();
     let ended = match command {
         Command::Init(args) => args.run(&project),
@@ -204,6 +221,8 @@ pub fn main() -> ExitCode {
         Command::Render(args) => args.run(&project),
         Command::Check(args) => args.run(&project),
         Command::Status(args) => args.run(&project),
+        Command::Logs(args) => args.run(&project),
+        Command::Connect(args) => args.run(&project),
         Command::Explain(args) => args.run(),
         Command::Show(args) => args.run(&project),
         Command::Graph(args) => args.run(&project),
@@ -227,17 +246,20 @@ pub fn main() -> ExitCode {
         Command::Man(args) => args.run(),
         Command::Version => print(&format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
     };
-    match ended {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) if is_closed_pipe(&error) => ExitCode::SUCCESS,
-        Err(error) if matches!(error.downcast_ref(), Some(Stop::Reported)) => ExitCode::from(1),
-        Err(error) => ExitCode::from(error.downcast().map_or_else(
-            |error| {
-                report::error(&format!("error: {error:#}"));
-                2
-            },
-            |Exit(code)| code,
-        )),
+    ExitCode::from(ended.map_or_else(exit_code, |()| 0))
+}
+
+/// Prints an error, unless it has been reported.
+fn exit_code(error: anyhow::Error) -> u8 {
+    if is_closed_pipe(&error) {
+        0
+    } else if let Some(Stop::Reported) = error.downcast_ref() {
+        1
+    } else if let Some(Exit(code)) = error.downcast_ref() {
+        *code
+    } else {
+        report::error(&format!("error: {error:#}"));
+        2
     }
 }
 
@@ -272,7 +294,10 @@ pub fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\nGenerated from the program's own help; `just bless` renews it. The options of `fabkube` work with every command.\n",
     );
-    let mut pending = vec![(String::from("fabkube"), Cli::command().term_width(100))];
+    let mut pending = vec![(
+        String::from("fabkube"),
+        help::grouped(Cli::command()).term_width(100),
+    )];
     while let Some((name, mut command)) = pending.pop() {
         text.push_str(&format!(
             "\n## `{name}`\n\n```text\n{}\n```\n",

@@ -18,6 +18,9 @@ pub struct Args {
     /// Use the hosts set in `expose`, for applications outside the cluster
     #[arg(long)]
     outside: bool,
+    /// Use the ports of `fabkube connect`, for applications on this machine
+    #[arg(long, conflicts_with = "outside")]
+    local: bool,
     /// The output format
     #[arg(short, long, value_enum, default_value_t = Format::Json)]
     output: Format,
@@ -47,7 +50,12 @@ impl Args {
         if self.outside {
             return Profile::outside(&network, org, material.public(), problems);
         }
-        Ok(Profile::new(&network, org, material.public()))
+        let new = if self.local {
+            Profile::local
+        } else {
+            Profile::new
+        };
+        Ok(new(&network, org, material.public()))
     }
 
     fn org<'a>(&self, network: &'a Network, problems: &mut Problems) -> Result<&'a Org, Stop> {

@@ -110,6 +110,11 @@ impl ProjectArgs {
         text
     }
 
+    /// `-n`.
+    pub fn namespace(&self) -> Option<&str> {
+        self.namespace.as_deref()
+    }
+
     /// `--fabric-version`.
     pub fn fabric_version(&self) -> Option<&str> {
         self.fabric_version.as_deref()
@@ -117,6 +122,21 @@ impl ProjectArgs {
 
     /// The project that the options select.
     pub fn project(&self, channel: Option<ChannelChoice>) -> Project {
+        let project = Project {
+            channel,
+            ..self.running_project()
+        };
+        if let (None, Some(tree)) = (&self.crypto_dir, &project.crypto_dir) {
+            report::line(&format!(
+                "note: using the keys in `{}`, because `MSPDir` in configtx.yaml names this folder",
+                tree.display()
+            ));
+        }
+        project
+    }
+
+    /// The same without a note, for commands that only use a running network.
+    pub fn running_project(&self) -> Project {
         let of_kind = |kind: SetKind, texts: &[String]| -> Vec<Assignment> {
             texts
                 .iter()
@@ -142,15 +162,9 @@ impl ProjectArgs {
             artifacts_dir: self.artifacts_dir.clone(),
             namespace: self.namespace.clone(),
             fabric_version: self.fabric_version.clone(),
-            channel,
+            channel: None,
         };
-        if let Some(tree) = find::crypto_dir(&project) {
-            report::line(&format!(
-                "note: using the keys in `{}`, because `MSPDir` in configtx.yaml names this folder",
-                tree.display()
-            ));
-            project.crypto_dir = Some(tree);
-        }
+        project.crypto_dir = find::crypto_dir(&project).or(project.crypto_dir);
         project
     }
 }

@@ -208,7 +208,7 @@ impl Args {
             progress: &Bar::new(),
         };
         let mut generated = pipeline::generate(options, problems)?;
-        report::made(&project.crypto_store(), generated.material.made());
+        report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
         report::made(Path::new(""), &generated.ports);
         let populates = self.populate && generated.network.agents.operator.is_none();
@@ -250,6 +250,14 @@ impl Args {
             next.push(format!(
                 "commit `{}` to git, but never the private keys",
                 project.lock_file().display()
+            ));
+        }
+        if super::chaincode::build::built_servers(&generated.network)
+            .next()
+            .is_some()
+        {
+            next.push(format!(
+                "build the chaincodes' images: `fabkube chaincode build{again}`"
             ));
         }
         // fabkube cannot see whether nodes have joined a channel, but nobody has joined one whose block is new.

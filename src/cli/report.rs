@@ -113,6 +113,15 @@ pub fn made(dir: &Path, things: &[String]) {
     }
 }
 
+/// Prints one line about new keys. `folders` are below `dir`.
+pub fn keys(dir: &Path, folders: &[String]) {
+    match folders {
+        [] => {}
+        [one] => line(&format!("generated keys in `{}`", dir.join(one).display())),
+        _ => line(&format!("generated keys in `{}`", dir.display())),
+    }
+}
+
 /// Prints the next steps.
 pub fn next(steps: &[String]) {
     if !steps.is_empty() {

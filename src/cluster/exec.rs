@@ -125,7 +125,7 @@ impl Cluster {
         copied.map(drop).map_err(super::unexpected)
     }
 
-    async fn start(
+    pub(super) async fn start(
         &self,
         script: Script<'_>,
         options: AttachParams,

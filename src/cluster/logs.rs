@@ -1,11 +1,145 @@
-//! The few log lines that explain a problem. They are optional, so failures give no lines.
+//! The logs of pods: whole, or the few lines that explain a problem.
 
-use super::Cluster;
-use kube::api::LogParams;
+use super::manifests::collection;
+use super::{Cluster, Error, objects};
+use crate::network::Labels;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{AsyncBufReadExt, StreamExt};
+use kube::api::{ListParams, LogParams};
 use kube::core::Request;
+use std::collections::BTreeSet;
+use std::io;
 use std::time::Duration;
 
-/// Logs come from the pod's machine, which may be the one that is down.
+/// How often `follow` looks for new pods.
+const PERIOD: Duration = Duration::from_secs(1);
+
+/// The pods of a workload.
+pub struct Source<'a> {
+    pub namespace: &'a str,
+    pub selector: &'a Labels,
+}
+
+/// The logs of the main containers of some workloads.
+pub struct Logs<'a> {
+    pub sources: &'a [Source<'a>],
+    /// Whether to wait for new lines, also those of restarted and new pods.
+    pub follow: bool,
+    /// How many of each pod's earlier lines to print; `None` for all.
+    pub tail: Option<u32>,
+    /// Gets the name of a pod, and a line without its end.
+    pub print: &'a dyn Fn(&str, &str) -> io::Result<()>,
+}
+
+/// One run of a pod's main container.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Process {
+    namespace: String,
+    pod: String,
+    uid: String,
+    container: String,
+    restarts: u32,
+}
+
+impl Cluster {
+    /// Prints logs, and returns how many pods have one. It ends early if `print` fails.
+    pub async fn logs(&self, logs: &Logs<'_>) -> Result<usize, Error> {
+        let mut known = self.processes(logs.sources).await?;
+        let first = known.clone().into_iter();
+        let first = first.map(|it| self.print_log(it, logs.tail, logs));
+        if !logs.follow {
+            for log in first {
+                if log.await?.is_err() {
+                    break;
+                }
+            }
+            return Ok(known.len());
+        }
+
+        let mut streams = FuturesUnordered::from_iter(first);
+        loop {
+            let mut next = std::pin::pin!(async {
+                tokio::time::sleep(PERIOD).await;
+                self.processes(logs.sources).await.unwrap_or_default()
+            });
+            let found = loop {
+                tokio::select! {
+                    found = &mut next => break found,
+                    Some(ended) = streams.next() => match ended {
+                        Ok(Err(_)) => return Ok(known.len()),
+                        Err(error @ Error::Forbidden(_)) => return Err(error),
+                        // The pod has gone.
+                        _ => {}
+                    },
+                }
+            };
+            let new = found.into_iter().filter(|it| known.insert(it.clone()));
+            streams.extend(new.map(|it| self.print_log(it, None, logs)));
+        }
+    }
+
+    /// Those that have started.
+    async fn processes(&self, sources: &[Source<'_>]) -> Result<BTreeSet<Process>, Error> {
+        let mut all = BTreeSet::new();
+        for namespace in BTreeSet::from_iter(sources.iter().map(|it| it.namespace)) {
+            let selection = ListParams::default().labels(super::workloads::SELECTOR);
+            let path = collection("v1", "Pod", namespace).url_path;
+            let pods: Vec<objects::Pod> = self.list(path, &selection).await?;
+            let is_wanted = |pod: &&objects::Pod| {
+                (sources.iter()).any(|it| it.namespace == namespace && pod.has_labels(it.selector))
+            };
+            all.extend(pods.iter().filter(is_wanted).filter_map(|pod| {
+                let container = &pod.spec.containers.first()?.name;
+                let mut all = pod.status.container_statuses.iter();
+                let status = all.find(|it| it.name == *container)?;
+                let has_log =
+                    status.state.waiting.is_none() || status.last_state.terminated.is_some();
+                has_log.then(|| Process {
+                    namespace: namespace.to_owned(),
+                    pod: pod.metadata.name.clone(),
+                    uid: pod.metadata.uid.clone(),
+                    container: container.clone(),
+                    restarts: status.restart_count,
+                })
+            }));
+        }
+        Ok(all)
+    }
+
+    /// The inner error is that of printing.
+    async fn print_log(
+        &self,
+        process: Process,
+        tail: Option<u32>,
+        logs: &Logs<'_>,
+    ) -> Result<io::Result<()>, Error> {
+        let selection = LogParams {
+            container: Some(process.container),
+            follow: logs.follow,
+            tail_lines: tail.map(i64::from),
+            ..LogParams::default()
+        };
+        let request = collection("v1", "Pod", &process.namespace).logs(&process.pod, &selection);
+        let stream = self
+            .client
+            .request_stream(request.map_err(super::unexpected)?);
+        let (mut stream, mut line) = (std::pin::pin!(self.in_time(stream).await?), Vec::new());
+        while stream
+            .read_until(b'\n', &mut line)
+            .await
+            .is_ok_and(|it| it > 0)
+        {
+            let printed = (logs.print)(&process.pod, String::from_utf8_lossy(&line).trim_end());
+            if printed.is_err() {
+                return Ok(printed);
+            }
+            line.clear();
+        }
+        Ok(Ok(()))
+    }
+}
+
+/// For lines that explain a problem, which are optional. Their machine may be the one that is down.
 const LOG_DEADLINE: Duration = Duration::from_secs(3);
 
 impl Cluster {

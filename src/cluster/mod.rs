@@ -10,13 +10,18 @@ mod logs;
 mod manifests;
 mod objects;
 mod records;
+mod relay;
+mod tunnel;
 mod volumes;
 mod workloads;
 mod write;
 
 pub use agents::EventKind;
 pub use exec::{Script, Stream};
+pub use logs::{Logs, Source};
 pub use manifests::Manifests;
+pub use relay::{Relay, RelayEvent};
+pub use tunnel::Tunnel;
 pub use volumes::{HELPER, Restore, StatefulSet};
 pub use write::Mode;
 

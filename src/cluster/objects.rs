@@ -107,6 +107,24 @@ pub struct Pod {
     pub status: PodStatus,
 }
 
+impl Pod {
+    pub fn has_labels(&self, labels: &Labels) -> bool {
+        (labels.iter()).all(|(key, value)| self.metadata.labels.get(key) == Some(value))
+    }
+
+    /// Of its main container's image. Admission webhooks can change the registry, and add a digest.
+    pub fn tag(&self) -> Option<&str> {
+        let name = self.spec.containers.first()?.image.split('@').next()?;
+        Some(name.rsplit('/').next()?.split_once(':')?.1)
+    }
+
+    /// Stays true while it is being deleted, until its container has stopped.
+    pub fn is_ready(&self) -> bool {
+        let mut conditions = self.status.conditions.iter();
+        conditions.any(|it| it.r#type == "Ready" && it.status == "True")
+    }
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct PodSpec {

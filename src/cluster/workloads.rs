@@ -8,7 +8,8 @@ use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::BTreeMap;
 
-const SELECTOR: &str = "app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component!=flow";
+pub(super) const SELECTOR: &str =
+    "app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component!=flow";
 
 /// Reasons of waiting containers (kubernetes `pkg/kubelet/images/types.go`).
 const IMAGE_ERRORS: [&str; 4] = [
@@ -50,14 +51,22 @@ impl Cluster {
         all: &[objects::Pod],
     ) -> Workload {
         let is_selected = |pod: &&objects::Pod| {
-            let mut selector = found.spec.selector.match_labels.iter();
-            selector.all(|(key, value)| pod.metadata.labels.get(key) == Some(value))
+            pod.has_labels(&found.spec.selector.match_labels)
                 // Evicted pods of a Deployment stay after they are replaced.
                 && !matches!(&*pod.status.phase, "Failed" | "Succeeded")
         };
-        let mut pods = Vec::new();
+        let revision = found.status.update_revision.as_ref();
+        let (mut pods, mut has_old_image) = (Vec::new(), false);
         for selected in all.iter().filter(is_selected) {
-            let mut pod = read_pod(selected, found.status.update_revision.as_ref());
+            let mut pod = read_pod(selected, revision);
+            let tags = selected.tag().zip(found.spec.template.tag());
+            // A Deployment is replacing this pod. It only matters while it answers.
+            if revision.is_none() && tags.is_some_and(|(own, wanted)| own != wanted) {
+                if !selected.is_ready() {
+                    continue;
+                }
+                has_old_image = true;
+            }
             self.explain(namespace, selected, &mut pod).await;
             pods.push(pod);
         }
@@ -90,7 +99,9 @@ impl Cluster {
         Workload {
             settings: found.settings(),
             package: package.map(|it| it.value.clone()),
-            is_changing: status.observed_generation < found.metadata.generation || is_replacing,
+            is_changing: status.observed_generation < found.metadata.generation
+                || is_replacing
+                || has_old_image,
             network: label("app.kubernetes.io/instance").to_owned(),
             is_node: matches!(label("app.kubernetes.io/component"), "peer" | "orderer"),
             image: main.map(|it| it.image.clone()).unwrap_or_default(),
@@ -195,7 +206,7 @@ fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
         PodState::Unschedulable
     } else if !is_running {
         PodState::Starting
-    } else if condition("Ready", "True").is_some() {
+    } else if pod.is_ready() {
         PodState::Ready
     } else {
         PodState::NotReady

@@ -1,7 +1,7 @@
 //! The paths in cryptogen's folder layout. No other module defines them.
 
 use super::plan::{Member, Usage};
-use crate::network::{Org, Role};
+use crate::network::{Node, Org, Role, User};
 use std::path::{Path, PathBuf};
 
 /// The folder of the ordering orgs.
@@ -66,6 +66,16 @@ pub(super) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
     let mut dir = org.dir();
     dir.extend([section, member.common_name()]);
     dir
+}
+
+/// The folder of a user, below the store.
+pub fn user_dir(org: &Org, user: &User) -> PathBuf {
+    member_dir(org, Member::User(user))
+}
+
+/// The file with a node's TLS root, below the store.
+pub fn tls_root(org: &Org, node: &Node) -> PathBuf {
+    tls_ca(org, Member::Node(node))
 }
 
 /// The MSP of a member.

@@ -91,7 +91,7 @@ impl Missing {
             problems.push(
                 Problem::new(Code::FK0301, format!("{what} is missing, and this command does not generate it"))
                     .at(&Place::file(&request.store.path(path)))
-                    .help("on the machine with the network's keys, run `fabkube render` without `--frozen` or `--check`"),
+                    .help("on the machine with the network's keys, run `fabkube apply`, or `fabkube render` without `--frozen` or `--check`"),
             );
         };
         let members: Vec<Member<'_>> = Member::all(org).collect();

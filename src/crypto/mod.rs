@@ -40,6 +40,7 @@ pub use certificate::{Certificate, KeyKind, key_fingerprint};
 pub use check::check_of_others;
 pub use inventory::{Entry, EntryRole, list};
 pub use key::password;
+pub use layout::{tls_root, user_dir};
 pub use material::{
     FabricCaKeys, HeldCertificate, IdentityPublic, Material, OrgPublic, PairKeys, PublicMaterial,
     TlsPublic,

@@ -29,6 +29,11 @@ impl Secret {
         }
     }
 
+    /// A value from the user's files. Its digest depends only on `purpose`, so nobody can guess the value from it.
+    pub fn given(value: &str, purpose: &str) -> Self {
+        Self::new("", purpose, Some(value.to_owned().into()))
+    }
+
     /// 64 hex digits that change when the key does. They do not depend on whether the value is known.
     pub fn digest(&self) -> &str {
         &self.digest

@@ -139,6 +139,15 @@ pub fn real(path: &Path) -> Result<PathBuf> {
     fs::canonicalize(path).map_err(failed("access", path))
 }
 
+/// Whether the owner may run a file. Never on Windows.
+pub fn is_executable(path: &Path) -> bool {
+    #[cfg(unix)]
+    if let Ok(metadata) = path.metadata() {
+        return std::os::unix::fs::MetadataExt::mode(&metadata) & 0o100 != 0;
+    }
+    false
+}
+
 /// The names in a folder, sorted; empty if the folder does not exist.
 pub fn list(dir: &Path) -> Result<Vec<OsString>> {
     let Some(entries) = if_there(dir, "list", fs::read_dir(dir))? else {

@@ -49,7 +49,7 @@ fn configtx_files(project: &Project) -> Vec<PathBuf> {
 }
 
 /// The folder with keys if the project folder has no `crypto-config`: the one in an `MSPDir` of configtx.yaml, such as `organizations` in
-/// Fabric's test-network.
+/// Fabric's test-network. It must have keys, or contain the crypto-config files, as it does there before the first run.
 pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
     if project.crypto_dir.is_some() || project.crypto_store().exists() {
         return None;
@@ -72,20 +72,34 @@ pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
         let tree = plain(&configtx.parent()?.join(tree));
         // Skip the folders of external orgs.
         let is_own = own.iter().any(|known| known == domain);
-        (is_own && tree.join(kind).join(domain).is_dir()).then_some(tree)
+        let below = tree
+            .strip_prefix(plain(&project.dir))
+            .ok()
+            .and_then(|it| it.components().next());
+        let is_below = matches!(below, Some(Component::Normal(_)));
+        let awaits_keys = is_below
+            && own_files(project)
+                .iter()
+                .all(|it| plain(it).starts_with(&tree));
+        (is_own && (awaits_keys || tree.join(kind).join(domain).is_dir())).then_some(tree)
     })
 }
 
 /// The Domains in the project's crypto-config files.
 fn domains(project: &Project) -> Vec<String> {
-    let mut files = project.crypto_config_files();
-    if !files.iter().any(|file| file.exists()) {
-        files = crypto_config_files(project);
-    }
+    let files = own_files(project);
     files
         .iter()
         .flat_map(|file| values(file, "Domain"))
         .collect()
+}
+
+fn own_files(project: &Project) -> Vec<PathBuf> {
+    let files = project.crypto_config_files();
+    match files.iter().any(|file| file.exists()) {
+        true => files,
+        false => crypto_config_files(project),
+    }
 }
 
 fn crypto_config_files(project: &Project) -> Vec<PathBuf> {

@@ -195,7 +195,7 @@ fn load_network(
         .as_ref()
         .and_then(|choice| Some((choice, choice.profile.as_ref()?)))
     else {
-        return Ok(exists.then_some(NetworkInput { content, dir }));
+        return Ok(exists.then(|| NetworkInput::new(content, dir)));
     };
     // `--channel` and `--profile` replace the channels of the file.
     let option = |text: &str, value: &str| Spanned {
@@ -214,7 +214,7 @@ fn load_network(
         value: entry,
         place,
     }];
-    Ok(Some(NetworkInput { content, dir }))
+    Ok(Some(NetworkInput::new(content, dir)))
 }
 
 fn has_value(tree: &Node) -> bool {

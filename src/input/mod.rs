@@ -10,7 +10,9 @@ pub mod network_file;
 mod org_names;
 mod pivt;
 pub mod schema;
+pub mod sources;
 pub mod values;
+pub mod watch;
 
 pub use load::{load, values as load_values};
 
@@ -19,7 +21,10 @@ use crate::yaml::{Rules, Spanned, Unknown};
 use configtx::ConfigTx;
 use crypto_config::CryptoConfig;
 use network_file::NetworkFile;
+use sources::Sources;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use values::Values;
 
 /// Everything that the user wrote.
@@ -51,6 +56,24 @@ pub struct NetworkInput {
     pub content: NetworkFile,
     /// The folder that its paths are relative to.
     pub dir: PathBuf,
+    /// The folders of chaincodes that have no `image`, by their `path`.
+    pub sources: BTreeMap<String, Result<Arc<Sources>, sources::Error>>,
+}
+
+impl NetworkInput {
+    /// Also reads the folders of its chaincodes.
+    pub fn new(content: NetworkFile, dir: PathBuf) -> Self {
+        let chaincodes = content.network.chaincodes.iter();
+        let paths = chaincodes
+            .filter(|it| given_text(&it.image).is_none())
+            .filter_map(|it| Some(&given_text(&it.path)?.value));
+        let read = |path: &String| Sources::read(&dir.join(path), &dir).map(Arc::new);
+        Self {
+            sources: paths.map(|it| (it.clone(), read(it))).collect(),
+            content,
+            dir,
+        }
+    }
 }
 
 /// For files with settings, with examples in help texts.

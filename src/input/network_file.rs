@@ -53,7 +53,7 @@ pub struct ChaincodeEntry {
     pub image: Option<Spanned<String>>,
     /// Overrides the `chaincode.runtime` of its orgs.
     pub runtime: Spanned<Choice<RuntimeKind>>,
-    /// The folder with its source code. A chaincode with an image needs only `META-INF`.
+    /// The folder with its source code, which fabkube or the peers build. A chaincode with an image needs only `META-INF`.
     pub path: Option<Spanned<String>>,
     /// If this is a path, the content of that file replaces it before this struct is read.
     pub collections: Vec<Spanned<CollectionEntry>>,

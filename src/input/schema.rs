@@ -183,6 +183,9 @@ fn of_orgs(path: &str) -> Option<&'static str> {
         "orgs.nodes" => Some("Settings for single nodes, by hostname."),
         "orgs.users" => Some("Named users: `alice` gets keys as `alice@<Domain>`."),
         "orgs.users.role" => Some("`client` (the default), or `admin` for another administrator."),
+        "orgs.users.secretNamespace" => Some(
+            "The namespace in which an application gets the user's keys, in the Secret `<org>-user-<name>`.",
+        ),
         "orgs.users.attributes" => {
             Some("Texts in the user's certificate, for access control in chaincodes.")
         }

@@ -95,7 +95,7 @@ impl Network {
                     new.name
                 );
                 problems.push(Problem::new(Code::FK0700, message).at(&new.place).help(
-                    "run `fabkube render` without `--frozen` or `--check`, and commit fabkube.lock; or choose a port yourself with `nodePort`, next to `type`",
+                    "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check`, and commit fabkube.lock; or choose a port yourself with `nodePort`, next to `type`",
                 ));
             }
         }

@@ -3,10 +3,12 @@
 use super::{Channel, EnvVar, OrgId, Policy, Workload, workload::embeds};
 use crate::diag::Place;
 use crate::input::choices::Language;
+use crate::input::sources::Sources;
 use crate::yaml::{Spanned, Value};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// A chaincode in one version.
 #[derive(Clone, Debug, Serialize)]
@@ -178,6 +180,31 @@ pub struct ChaincodeServer {
     /// Its variables, except the package ID.
     pub env: Vec<EnvVar>,
     pub replicas: u32,
+    /// `None` if the user provides its image.
+    #[serde(skip)]
+    pub build: Option<Build>,
+    /// The image that takes its place while the chaincode is debugged.
+    #[serde(skip)]
+    pub relay_image: String,
+}
+
+impl ChaincodeServer {
+    /// The variables with the package ID, as Fabric's Go samples and its libraries for Java and Node call them.
+    pub const ID_VARIABLES: [&str; 3] = [
+        "CHAINCODE_ID",
+        "CORE_CHAINCODE_ID_NAME",
+        "CORE_CHAINCODE_ID",
+    ];
+}
+
+/// How fabkube builds the image of a server.
+#[derive(Clone, Debug)]
+pub struct Build {
+    pub sources: Arc<Sources>,
+    /// Such as `linux/amd64`; `None` for that of the builder.
+    pub platform: Option<String>,
+    /// Whether the image goes to a registry. Otherwise, it is loaded into a local cluster.
+    pub is_pushed: bool,
 }
 
 embeds!(ChaincodeServer, workload: Workload);

@@ -21,8 +21,11 @@ pub struct FabricCa {
     /// The names in a generated TLS certificate.
     pub sans: Vec<String>,
     pub secrets: FabricCaSecrets,
-    /// The first user, who may register others. Its password is generated.
+    /// The first user, who may register others.
     pub user: String,
+    /// That user's password in values.yaml; `None` if it is generated.
+    #[serde(skip)]
+    pub password: Option<String>,
     /// The first affiliation.
     pub affiliation: String,
     pub log_level: CaLogLevel,

@@ -16,6 +16,7 @@ mod external_node;
 mod external_secrets;
 mod fabric;
 mod fabric_ca;
+mod forward;
 mod host_port;
 mod kafka;
 mod kubernetes;
@@ -39,8 +40,8 @@ pub use crate::input::choices::{Addressing, JoinBy, Language, Rollout};
 pub use allotted_port::AllottedPort;
 pub use application::take_definitions;
 pub use chaincode::{
-    Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, ChaincodeTls, Collection,
-    Content, Endorsement, Indexes, Install, Lifecycle, ServerTls,
+    Build, Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, ChaincodeTls,
+    Collection, Content, Endorsement, Indexes, Install, Lifecycle, ServerTls,
 };
 pub use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
@@ -61,6 +62,7 @@ pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
 pub use fabric::versions::FabricVersion;
 pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
+pub use forward::{Forward, LOCALHOST, Upstream};
 pub use host_port::HostPort;
 pub use kafka::{BrokerService, DataPaths, Kafka, PodSet, ZooKeeper, ZooKeeperPorts};
 pub use kubernetes::quantity::quantity;

@@ -214,6 +214,23 @@ pub struct User {
 }
 
 impl User {
+    /// The part of its name before the `@`.
+    pub fn short_name(&self) -> &str {
+        self.common_name.split('@').next().unwrap_or_default()
+    }
+
+    /// Whether `--user` selects it: by its short or its whole name, in any case.
+    pub fn is_called(&self, name: &str) -> bool {
+        [self.short_name(), &self.common_name]
+            .iter()
+            .any(|it| it.eq_ignore_ascii_case(name))
+    }
+
+    /// See [`NamedUser::secret_namespace`].
+    pub fn secret_namespace(&self) -> Option<&str> {
+        self.named.as_ref()?.secret_namespace.as_deref()
+    }
+
     /// Whether it is `Admin`, or a named user with the same rights.
     pub fn administers(&self) -> bool {
         self.admin
@@ -230,6 +247,8 @@ pub struct NamedUser {
     pub role: UserRole,
     /// Chaincodes read them from its certificate.
     pub attributes: BTreeMap<String, String>,
+    /// Where an application gets its keys.
+    pub secret_namespace: Option<String>,
     pub place: Place,
 }
 

@@ -48,14 +48,7 @@ impl WantedCaller<'_> {
             orgs.iter()
                 .flat_map(|org| org.users.iter().map(|user| (org.id, user)))
         };
-        let is_meant = |user: &User| {
-            let short = user.common_name.split('@').next().unwrap_or_default();
-            self.user.is_none_or(|name| {
-                [short, &user.common_name]
-                    .iter()
-                    .any(|it| it.eq_ignore_ascii_case(name))
-            })
-        };
+        let is_meant = |user: &User| self.user.is_none_or(|name| user.is_called(name));
 
         let mut users = Vec::from_iter(all().filter(|(_, user)| is_meant(user)));
         users.sort_by_cached_key(|(org, user)| {
@@ -159,7 +152,7 @@ impl WantedCaller<'_> {
     }
 }
 
-fn wrong_option<'a>(
+pub(super) fn wrong_option<'a>(
     option: &str,
     message: String,
     known: impl Iterator<Item = &'a String>,

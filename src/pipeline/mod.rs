@@ -4,6 +4,7 @@ mod agents;
 mod bundle;
 mod certificates;
 mod channels;
+mod connect;
 mod deployment;
 mod first_blocks;
 mod live;
@@ -20,6 +21,7 @@ pub use certificates::{
     administrators, certificates, note_unnamed, renew, replace_keys, revoke, verify,
 };
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization};
+pub use connect::{LocalUser, WantedUser};
 pub use deployment::{
     AppliedBy, DeploymentOptions, Prepared, deployment, save_block, unsaved_blocks,
 };

@@ -1,6 +1,6 @@
 //! `fabkube graph`.
 
-use crate::support::{Project, root};
+use crate::support::{Project, compare_with_file, root};
 
 #[test]
 fn graph_shows_orgs_nodes_channels_and_addresses() {
@@ -20,4 +20,12 @@ fn graph_shows_orgs_nodes_channels_and_addresses() {
             );
         }
     }
+}
+
+#[test]
+fn picture_in_the_readme_is_current() {
+    let project = Project::empty();
+    project.run(&["init"]).ok();
+    let picture = project.run(&["graph"]).ok().stdout;
+    compare_with_file(&root().join("docs/network.svg"), &picture);
 }

@@ -43,6 +43,7 @@ fn invalid_names_are_rejected_before_writing() {
         &["--channel", "null"],
         &["--chaincode", "a b=c"],
         &["--chaincode", "basic="],
+        &["--chaincode", "basic=."],
         &["--domain", "a b"],
     ] {
         folder.run(&[&["init"], args].concat()).wrong();
@@ -57,7 +58,7 @@ fn render_in_an_empty_folder_suggests_init() {
 }
 
 #[test]
-fn the_next_step_names_the_image_to_build_and_repeats_options() {
+fn next_step_repeats_the_options() {
     let args = [
         "init",
         "net",
@@ -68,7 +69,7 @@ fn the_next_step_names_the_image_to_build_and_repeats_options() {
     ];
     let said = Project::empty().run(&args).ok().stderr;
     assert!(
-        said.contains("next: build the image `a/basic:1` (`fabkube explain chaincode`); deploy the network: `fabkube apply -C net -n trade`"),
+        said.contains("next: deploy the network: `fabkube apply -C net -n trade`"),
         "{said}"
     );
 }

@@ -16,9 +16,11 @@ mod support;
 
 mod agents;
 mod alarms;
+mod applications;
 mod authorities;
 mod block;
 mod chains;
+mod builds;
 mod chaincodes;
 mod channels;
 mod cli;

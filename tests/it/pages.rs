@@ -55,6 +55,7 @@ pages! {
     takeover "docs/takeover.md"
     teardown "docs/teardown.md"
     templates "docs/templates.md"
+    test_network "docs/test-network.md"
     troubleshoot "docs/troubleshoot.md"
     tutorial "docs/tutorial.md"
     upgrade "docs/upgrade.md"
@@ -106,6 +107,8 @@ const LIVE: &[&str] = &[
     "fabkube backup create",
     "fabkube backup restore",
     "fabkube status",
+    "fabkube logs",
+    "fabkube connect",
     "fabkube chaincode invoke",
     "fabkube chaincode query",
     "fabkube chaincode events",

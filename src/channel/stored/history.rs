@@ -140,7 +140,7 @@ fn missing(
             ),
         )
         .at(&channel.place)
-        .help("run `fabkube render` without `--frozen` or `--check` to create it, and keep a backup of the file")
+        .help("run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` to create it, and keep a backup of the file")
     })
 }
 

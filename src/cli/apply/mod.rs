@@ -1,11 +1,16 @@
 //! `fabkube plan`, `apply` and `destroy`: make the running network equal to the files.
 
+mod consent;
 pub mod destroy;
 pub mod plan;
 mod progress;
 mod proposals;
 pub(super) mod text;
+mod watch;
 
+pub(super) use consent::{ask, cancelled};
+
+use super::chaincode::build;
 use super::live_args::ClusterArgs;
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
@@ -14,21 +19,22 @@ use super::template_args::TemplateArgs;
 use super::{Exit, duration, print_styled, report, status};
 use crate::channel::Signable;
 use crate::cluster::Cluster;
-use crate::diag::{Code, Problem, Problems, Severity, Stop, count, first};
-use crate::live::{Consent, Deployment, Ending, Live, Proposals, Run};
+use crate::diag::{Problem, Problems, Severity, Stop, first};
+use crate::live::{Deployment, Ending, Live, Proposals, Run};
 use crate::lock::LockFile;
 use crate::network::Network;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Founding, Prepared};
 use crate::project::Project;
 use crate::reconcile::action::{Action, Step, Wait};
+use crate::reconcile::desired::Key;
 use crate::reconcile::status::Commands;
 use crate::reconcile::{self, Observed, Plan};
 use crate::store::Generate;
 use anyhow::anyhow;
+use consent::Question;
 use progress::Printer;
 use proposals::Waiting;
-use std::collections::BTreeSet;
-use std::io::{self, IsTerminal, Write};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
@@ -65,6 +71,9 @@ pub struct Args {
     /// Allow the steps that the plan marks as destructive
     #[arg(long)]
     allow_destructive: bool,
+    /// Apply again whenever a file or a chaincode's source changes, without asking
+    #[arg(short, long, conflicts_with_all = ["allow_destructive", "proposal"])]
+    watch: bool,
     /// Give up after this time; the next run continues
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
     timeout: Duration,
@@ -144,6 +153,33 @@ impl Target {
         refusal.map_or(Ok(observed), |it| Err(refuse(args, &[it])))
     }
 
+    /// Builds the images of chaincodes that do not run yet.
+    async fn build(&self) -> anyhow::Result<()> {
+        let Live {
+            cluster, desired, ..
+        } = &*self.live;
+        let managed = desired
+            .workloads
+            .iter()
+            .filter(|it| desired.manages(&it.org));
+        let managed = BTreeSet::from_iter(managed.map(|it| &it.key));
+        let mut servers = Vec::from_iter(build::built_servers(&self.network));
+        servers.retain(|it| managed.contains(&Key::from(&it.workload)));
+
+        let mut found = BTreeMap::new();
+        for namespace in BTreeSet::from_iter(servers.iter().map(|it| &it.namespace)) {
+            found.extend(cluster.workloads(namespace).await?);
+        }
+        servers.retain(|server| {
+            let found = found.get(&Key::from(&server.workload));
+            !found.is_some_and(|it| {
+                it.image == server.image.reference && it.is_ready() && !it.is_changing
+            })
+        });
+        build::images(servers.into_iter(), &cluster.context)?;
+        Ok(())
+    }
+
     fn heading(&self) -> String {
         text::heading(&self.live.desired, &self.live.cluster.context)
     }
@@ -152,64 +188,80 @@ impl Target {
 impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &args.project(None);
-        // Nothing is written before the plan is accepted.
-        let prepared =
-            args.reported(|problems| self.scope.prepare(project, Generate::InMemory, problems))?;
+        if self.watch {
+            return watch::run(self, project, args);
+        }
+        let prepared = self.rehearse(project, args)?;
+        let apply = async |cluster| self.apply(prepared, cluster, project, args).await;
+        self.scope.cluster.run(args, apply)
+    }
+
+    /// Nothing is written before the plan is accepted.
+    fn rehearse(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Prepared> {
+        args.reported(|problems| self.scope.prepare(project, Generate::InMemory, problems))
+    }
+
+    async fn apply(
+        &self,
+        prepared: Prepared,
+        cluster: Cluster,
+        project: &Project,
+        args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
         let given = proposals::read(&self.scope.proposal, args)?;
-        self.scope.cluster.run(args, async |cluster| {
-            let mut target = Target::new(prepared, cluster.clone());
-            let mut waiting = self.sign(&target, given, args).await?;
-            let mut plan = target.plan().await?;
-            let mut consent = self.confirm(&target, &plan, args)?;
-            if !plan.is_empty() || target.is_rehearsed {
-                target = Target::new(self.generate(project, args)?, cluster);
-            }
+        let mut target = Target::new(prepared, cluster.clone());
+        let mut waiting = self.sign(&target, given, args).await?;
+        let mut plan = target.plan().await?;
+        let mut consent = self.confirm(&target, &plan, args)?;
+        if !plan.is_empty() || target.is_rehearsed {
+            target = Target::new(self.generate(project, args)?, cluster);
+            target.build().await?;
+        }
 
-            let commands = &self.scope.cluster.commands(args);
-            while !plan.is_empty() {
-                let printer = Printer::new();
-                let run = Run {
-                    live: &target.live,
-                    deployment: &target.deployment,
-                    consent: &consent,
-                    timeout: self.timeout,
-                    commands,
-                    report: &|event| printer.show(event),
-                };
-                let ending = run.converge(&plan).await;
-                drop(printer);
-                plan = match ending? {
-                    Ending::Done => break,
-                    Ending::Unconfirmed(plan) => plan,
-                    Ending::Others(plan) => {
-                        proposals::write(&target, &plan, &mut waiting, args).await?;
-                        return Err(wait_for_others(&plan, &waiting));
-                    }
-                    ending => return Err(explain(ending, args, commands, self.timeout)),
-                };
-                consent = self.confirm(&target, &plan, args)?;
-            }
-
-            for channel in pipeline::unsaved_blocks(project, &target.network)? {
-                if let Some(block) = target.live.genesis_block(&channel).await {
-                    pipeline::save_block(project, &channel, &block)?;
+        let commands = &self.scope.cluster.commands(args);
+        while !plan.is_empty() {
+            let printer = Printer::new();
+            let run = Run {
+                live: &target.live,
+                deployment: &target.deployment,
+                consent: &consent,
+                timeout: self.timeout,
+                commands,
+                report: &|event| printer.show(event),
+            };
+            let ending = run.converge(&plan).await;
+            drop(printer);
+            plan = match ending? {
+                Ending::Done => break,
+                Ending::Unconfirmed(plan) => plan,
+                Ending::Others(plan) => {
+                    proposals::write(&target, &plan, &mut waiting, args).await?;
+                    return Err(wait_for_others(&plan, &waiting));
                 }
+                ending => return Err(explain(ending, args, commands, self.timeout)),
+            };
+            consent = self.confirm(&target, &plan, args)?;
+        }
+
+        for channel in pipeline::unsaved_blocks(project, &target.network)? {
+            if let Some(block) = target.live.genesis_block(&channel).await {
+                pipeline::save_block(project, &channel, &block)?;
             }
-            if !waiting.is_empty() {
-                return Err(wait_for_others(&Plan::default(), &waiting));
-            }
-            let part = self
-                .scope
-                .org
-                .as_ref()
-                .map(|it| format!("{it}'s part of "))
-                .unwrap_or_default();
-            report::line(&format!(
-                "{part}the network `{}` equals your files",
-                target.network.name
-            ));
-            Ok(())
-        })
+        }
+        if !waiting.is_empty() {
+            return Err(wait_for_others(&Plan::default(), &waiting));
+        }
+        let part = self
+            .scope
+            .org
+            .as_ref()
+            .map(|it| format!("{it}'s part of "))
+            .unwrap_or_default();
+        report::line(&format!(
+            "{part}the network `{}` equals your files",
+            target.network.name
+        ));
+        Ok(())
     }
 
     /// Shows the proposals of others, and signs them with consent. Returns those that still lack signatures.
@@ -241,12 +293,7 @@ impl Args {
             prepared
         })?;
         let generated = &prepared.generated;
-        if !generated.material.made().is_empty() {
-            report::line(&format!(
-                "generated keys in `{}`",
-                project.crypto_store().display()
-            ));
-        }
+        report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
         if generated.lock == LockFile::Renewed && !generated.material.made().is_empty() {
             let file = project.lock_file();
@@ -257,77 +304,6 @@ impl Args {
         }
         Ok(prepared)
     }
-
-    /// Shows a plan, and gets the consent for it.
-    fn confirm(&self, target: &Target, plan: &Plan, args: &ProjectArgs) -> anyhow::Result<Consent> {
-        if !plan.refusals.is_empty() {
-            report::line(&target.heading());
-            return Err(refuse(args, &plan.refusals));
-        }
-        // A closed pipe must not end the run with exit code 0.
-        let _ = print_styled(&text::text(plan, &target.heading()));
-
-        let hazards = plan.hazards();
-        if hazards.is_empty() && !self.yes && plan.changes().next().is_none() {
-            return Ok(Consent::Nothing);
-        }
-        self.ask(Question::Plan, hazards.len(), args)?;
-        Ok(match self.allow_destructive {
-            true => Consent::All,
-            false => Consent::Only(hazards),
-        })
-    }
-
-    /// Fails unless the options or the user accept what was printed.
-    fn ask(&self, question: Question, hazards: usize, args: &ProjectArgs) -> anyhow::Result<()> {
-        let (verb, what, step) = match question {
-            Question::Plan => ("apply", "plan", "destructive step"),
-            Question::Proposal => ("sign", "proposal", "destructive effect"),
-        };
-        let refuse = |message: String, help: String| {
-            Err(refuse(
-                args,
-                &[Problem::new(Code::FK0928, message).help(help)],
-            ))
-        };
-        let is_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
-        let is_accepted = if hazards > 0 && !self.allow_destructive {
-            if self.yes || !is_terminal {
-                let yes = if self.yes { "" } else { " --yes" };
-                return refuse(
-                    format!("the {what} has {}", count(hazards, step)),
-                    format!(
-                        "if your files are up to date, and you want what is marked above, add `--allow-destructive{yes}`"
-                    ),
-                );
-            }
-            ask(&format!(
-                "This {what} is destructive. Type `yes` to {verb} it: "
-            ))? == "yes"
-        } else if self.yes {
-            true
-        } else if is_terminal {
-            let question = format!(
-                "{}{} this {what}? [y/N] ",
-                verb[..1].to_uppercase(),
-                &verb[1..]
-            );
-            ["y", "yes"].contains(&&*ask(&question)?.to_lowercase())
-        } else {
-            return refuse(
-                "cannot ask without a terminal".to_owned(),
-                format!("add `--yes` to {verb} this {what}"),
-            );
-        };
-        is_accepted.then_some(()).ok_or_else(cancelled)
-    }
-}
-
-/// What needs consent.
-#[derive(Clone, Copy)]
-enum Question {
-    Plan,
-    Proposal,
 }
 
 /// Names the companies that the rest depends on, and returns the error for exit code 3.
@@ -409,20 +385,4 @@ pub(super) fn refuse(args: &ProjectArgs, refusals: &[Problem]) -> anyhow::Error 
     problems.extend(refusals.iter().map(text::sanitized));
     report::error(report::text(&problems).trim_end());
     Stop::Reported.into()
-}
-
-pub(super) fn cancelled() -> anyhow::Error {
-    report::error("cancelled");
-    Stop::Reported.into()
-}
-
-/// Returns the next line of stdin, without the white space around it.
-pub(super) fn ask(question: &str) -> io::Result<String> {
-    write!(io::stderr(), "{question}")?;
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer)?;
-    if !io::stdin().is_terminal() {
-        report::error("");
-    }
-    Ok(answer.trim().to_owned())
 }

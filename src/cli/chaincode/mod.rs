@@ -1,5 +1,6 @@
-//! `fabkube chaincode`: calls, events, packages and their IDs.
+//! `fabkube chaincode`: calls, events, images, packages and their IDs.
 
+pub(super) mod build;
 mod call;
 mod events;
 mod id;
@@ -24,6 +25,12 @@ pub enum Command {
     /// Follow the events of a chaincode's valid transactions, as one JSON object per line
     #[command(after_help = "Examples:\n  fabkube chaincode events assets --from 0")]
     Events(events::Events),
+    /// Build the images of chaincodes from their `path`, and print their names
+    ///
+    /// Pushes them to `chaincode.registry`, or loads them into kind, k3d or minikube. You need this with `render`; `apply` builds them
+    /// automatically.
+    #[command(after_help = "Examples:\n  fabkube chaincode build")]
+    Build(build::Args),
     /// Create the package of a chaincode, for `peer lifecycle chaincode install`
     ///
     /// The same input always gives the same package. For Fabric 1.4, creates a package for `peer chaincode install`.
@@ -66,6 +73,7 @@ impl Command {
             Self::Invoke(args) => args.invoke(project),
             Self::Query(args) => args.query(project),
             Self::Events(args) => args.run(project),
+            Self::Build(args) => args.run(project),
             Self::Package(args) => args.run(project),
             Self::Id(args) => args.run(project),
         }

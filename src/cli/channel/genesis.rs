@@ -66,13 +66,13 @@ impl Genesis {
             (None, true) => return Ok(vec![pipeline::replace_block(options, problems)?]),
             (None, false) => {
                 let generated = pipeline::generate(options, problems)?;
-                report::made(&project.crypto_store(), generated.material.made());
+                report::keys(&project.crypto_store(), generated.material.made());
                 return Ok(generated.artifacts.made().to_vec());
             }
         };
         check_output(&target, "a block", problems)?;
         let keys = pipeline::channel_keys(options, problems)?;
-        report::made(&project.crypto_store(), keys.material.made());
+        report::keys(&project.crypto_store(), keys.material.made());
         let block = pipeline::fresh_block(&keys, hosts, problems)?;
         super::written(&target, &block)
     }

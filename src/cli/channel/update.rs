@@ -176,7 +176,7 @@ impl Update {
         self.check_output(problems, tried.updates.len())?;
         problems.clear();
         let done = updates(Generate::Missing, problems)?;
-        report::made(&project.crypto_store(), done.material.made());
+        report::keys(&project.crypto_store(), done.material.made());
         Ok(done.updates)
     }
 

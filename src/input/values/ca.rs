@@ -9,6 +9,7 @@ pod_section! {
     CaSettings {
         enabled: Spanned<bool>,
         user: Spanned<String>,
+        initial_password: Spanned<String>,
         log_level: Spanned<Choice<CaLogLevel>>,
         image: ImageSettings,
         config: FreeMap,

@@ -11,6 +11,8 @@ use serde::Deserialize;
 pod_section! {
     ChaincodeSettings {
         runtime: Spanned<Choice<RuntimeKind>>,
+        registry: Spanned<String>,
+        platform: Spanned<String>,
         k8s: K8sSettings,
         dind: DindSettings,
         docker_socket: DockerSocketSettings,

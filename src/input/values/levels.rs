@@ -7,7 +7,7 @@ use super::{
 use crate::diag::{Place, Problems};
 use crate::input::{STRICT, STRICT_BUT_PARTIAL};
 use crate::memo::Memo;
-use crate::yaml::{self, Content, Node};
+use crate::yaml::{self, Content, Node, Spanned};
 use serde::de::DeserializeOwned;
 
 /// Reports unknown keys and wrong values in the user's values.
@@ -123,6 +123,21 @@ impl Values {
             self.tree.get(component),
             self.of_org(domain, component),
         ])
+    }
+
+    /// Only the `discoveryPort` of a node.
+    pub fn discovery_port(
+        &self,
+        component: &str,
+        domain: &str,
+        hostname: &str,
+    ) -> Option<Spanned<i64>> {
+        let levels = [
+            self.tree.get(component),
+            self.of_org(domain, component),
+            self.of_node(domain, hostname),
+        ];
+        merged(levels.map(|level| level?.get("discoveryPort")))
     }
 
     /// Only the `expose` settings of a node.

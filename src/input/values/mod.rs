@@ -190,6 +190,7 @@ node_section! {
         state_database: Spanned<Choice<DatabaseKind>>,
         join_by: Spanned<Choice<JoinBy>>,
         termination_grace_period_seconds: Option<Spanned<i64>>,
+        discovery_port: Option<Spanned<i64>>,
     }
 }
 node_section! {
@@ -198,6 +199,7 @@ node_section! {
         state_database: Spanned<Choice<DatabaseKind>>,
         join_by: Spanned<Choice<JoinBy>>,
         termination_grace_period_seconds: Option<Spanned<i64>>,
+        discovery_port: Option<Spanned<i64>>,
         couchdb: Option<Spanned<CouchDbSettings>>,
     }
 }
@@ -345,4 +347,5 @@ pub struct OrgSettings {
 pub struct UserSettings {
     pub role: Spanned<Choice<UserRole>>,
     pub attributes: Ordered<Spanned<String>>,
+    pub secret_namespace: Spanned<String>,
 }

@@ -118,6 +118,9 @@ impl Desired {
             channels: channels.collect(),
             certificates: certificates.collect(),
             objects: None,
+            application_namespaces: (network.orgs.iter().flat_map(|it| &it.users))
+                .filter_map(|it| Some(it.secret_namespace()?.to_owned()))
+                .collect(),
             former_system_channel: None,
             signers: BTreeSet::new(),
             allowed: network.agents.allowed.clone(),

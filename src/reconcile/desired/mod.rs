@@ -37,6 +37,9 @@ pub struct Desired {
     /// `None` if others apply the manifests.
     #[serde(skip)]
     pub objects: Option<Vec<ObjectKey>>,
+    /// Those in which applications get Secrets.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub application_namespaces: BTreeSet<String>,
     /// The name of the system channel, if the files no longer have it.
     pub former_system_channel: Option<String>,
     /// The MSP IDs of the administrators who sign.

@@ -188,7 +188,8 @@ impl<'a> Planner<'a> {
         Record {
             channel: view.name().to_owned(),
             authorities: orgs.flat_map(|it| it.authorities.clone()).collect(),
-            namespaces: namespaces.map(str::to_owned).collect(),
+            namespaces: &namespaces.map(str::to_owned).collect()
+                | &self.desired.application_namespaces,
             is_shared: !view.desired.others.is_empty(),
             fabric_version: oldest
                 .map(|it| it.to_string())

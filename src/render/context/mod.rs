@@ -9,8 +9,10 @@ use super::{Scope, ScopeKind, Secrets};
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, HeldCertificate, Material, OrgPublic};
-use crate::network::{Beginning, Kafka, Network, Node, Org, Role, StateDatabase, Workload};
-use crate::profile::Profile;
+use crate::network::{
+    Beginning, Kafka, Network, Node, Org, Role, StateDatabase, User, Workload, names,
+};
+use crate::profile::{self, Profile};
 use rayon::prelude::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -249,6 +251,7 @@ impl<'a> View<'a> {
             ("msp", variable(self.msp(&public.msp, None))),
             ("nodes", variable(nodes)),
             ("certificates", variable(self.certificates(org, public))),
+            ("applications", variable(self.applications(org))),
         ];
         if let Some(admin) = org.users.iter().position(|user| user.admin) {
             let identity =
@@ -269,6 +272,31 @@ impl<'a> View<'a> {
             ));
         }
         variables
+    }
+
+    /// The Secrets of the users that applications sign as.
+    fn applications(&self, org: &Org) -> Vec<Value> {
+        let public = self.material.public();
+        let secret = |(index, user): (usize, &User)| {
+            let namespace = user.secret_namespace()?;
+            let own = &public.org(org.id).users[index];
+            let keys = self.material.user_keys(org.id, index);
+            let address = profile::gateway_address(self.network, org, public).unwrap_or_default();
+            let mut data = json!({
+                "address": self.public(address.as_bytes()),
+                "msp-id": self.public(org.msp_id.as_bytes()),
+                "ca.crt": self.public(&public.org(org.id).tls_roots()),
+                "cert.pem": self.public(&own.certificate.pem),
+                "key.pem": self.secret(keys.identity.as_ref()?),
+            });
+            if self.network.has_mutual_tls {
+                data["tls.crt"] = self.public(&own.tls.certificate.pem).into();
+                data["tls.key"] = self.secret(&keys.tls).into();
+            }
+            let name = names::user_secret(&org.name, user.short_name());
+            Some(json!({ "name": name, "namespace": namespace, "data": data }))
+        };
+        org.users.iter().enumerate().filter_map(secret).collect()
     }
 
     /// When the certificates of an org expire, in seconds since 1970.

@@ -75,7 +75,10 @@ impl View<'_> {
         let public = self.material.public().org(org.id);
         let keys = self.material.fabric_ca_keys(org.id)?;
         let tls = public.fabric_ca.as_ref()?;
-        let password = crypto::password(&public.ca, &keys.ca, &format!("fabric-ca {}", ca.name));
+        let password = match &ca.password {
+            Some(text) => crypto::Secret::given(text, &ca.name),
+            None => crypto::password(&public.ca, &keys.ca, &format!("fabric-ca {}", ca.name)),
+        };
         let authorities = [
             ("ca", public.ca_chain(), &keys.ca),
             ("tlsca", public.tlsca_chain(), &keys.tlsca),

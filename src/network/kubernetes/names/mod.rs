@@ -45,6 +45,11 @@ pub fn connection_profile(org: &str) -> String {
     format!("{org}-connection-profile")
 }
 
+/// The Secret in which an application gets the keys of a user.
+pub fn user_secret(org: &str, user: &str) -> String {
+    format!("{org}-user-{}", user.to_lowercase())
+}
+
 /// The Service for an org's orderers.
 pub fn orderers(org: &str) -> String {
     format!("{org}-orderer-svc")

@@ -2,26 +2,25 @@
 
 use super::{Reading, revision};
 use crate::diag::{Code, Problem};
-use crate::input::choices::Sharing;
+use crate::input::choices::{PullPolicy, Sharing};
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
+use crate::input::sources::{self, Sources};
 use crate::input::values::{ChaincodeSettings, NodeSettings};
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
+use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image, OrgId, Reach, names,
+    Build, Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image, OrgId, Reach, names,
 };
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-/// The variables with the package ID, as Fabric's Go samples and its libraries for Java and Node call them.
-const OF_PACKAGE: [&str; 3] = [
-    "CHAINCODE_ID",
-    "CORE_CHAINCODE_ID_NAME",
-    "CORE_CHAINCODE_ID",
-];
+/// For `fabkube connect --debug`, which needs `nc`.
+const RELAY_IMAGE: &str = "library/busybox:1.37.0";
 
 /// The defaults of `chaincode.logging` in core.yaml.
 const LOGGING: [(&str, &str); 3] = [
@@ -40,6 +39,9 @@ const KEEP: [(&str, &str); 3] = [
     ("helm.sh/resource-policy", "keep"),
     ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 ];
+
+/// The registry in the names of images that are not pushed. Clusters cannot pull from it by mistake.
+const LOCAL: &str = "localhost";
 
 /// Where a server's TLS key and certificate are mounted.
 const TLS: &str = "/etc/hyperledger/tls";
@@ -60,25 +62,13 @@ impl Reading<'_> {
             }
             return Vec::new();
         };
-        let Some(image) = given_text(&self.entry.image) else {
-            let name = names::chaincode_server(&first.name, &chaincode.name, &chaincode.version);
-            let message = format!(
-                "the chaincode `{}` has no `image`, so fabkube cannot run its server `{name}`",
-                chaincode.name
-            );
-            let help = "write `image: registry.example.com/basic:1.0` to let fabkube run it, or `chaincode: {runtime: dind}` in values.yaml to let peers build it";
-            self.cx.report(
-                Problem::new(Code::FK0814, message)
-                    .at(&self.entry.place)
-                    .help(help),
-            );
+        let Some(origin) = self.origin(chaincode, first) else {
             return Vec::new();
         };
-        let image = settings::named_image(self.cx, image);
         let generate = Servers {
             chaincode,
             entry: self.entry,
-            image: &image,
+            origin,
             cx: self.cx,
         };
         let mut servers = Vec::new();
@@ -87,6 +77,53 @@ impl Reading<'_> {
             servers.extend(of_org.map(|server| (org.id, server)));
         }
         servers
+    }
+
+    /// Where the image comes from; `None` if a problem was reported.
+    fn origin(&self, chaincode: &Chaincode, first: &OrgDraft) -> Option<Origin> {
+        if let Some(image) = given_text(&self.entry.image) {
+            return Some(Origin::Given(settings::named_image(self.cx, image)));
+        }
+        let Some(path) = given_text(&self.entry.path) else {
+            let name = names::chaincode_server(&first.name, &chaincode.name, &chaincode.version);
+            let message = format!(
+                "the chaincode `{}` has no `path` and no `image`, so fabkube cannot run its server `{name}`",
+                chaincode.name
+            );
+            let help = "write `path: FOLDER` to build it from source, or `image: registry.example.com/basic:1.0`";
+            let problem = Problem::new(Code::FK0814, message).at(&self.entry.place);
+            self.cx.report(problem.help(help));
+            return None;
+        };
+        let error = match self.cx.inputs.network.as_ref()?.sources.get(&path.value)? {
+            Ok(sources) => return Some(Origin::Built(sources.clone())),
+            Err(error) => error,
+        };
+        let help = match error {
+            sources::Error::IsProject => {
+                "move the chaincode or the project's files into a subfolder"
+            }
+            sources::Error::Unreadable(_) => {
+                "make the file readable, or list it in a `.dockerignore`"
+            }
+            sources::Error::Pattern(_) => {
+                "write a `.dockerignore` with patterns such as `**/*.pem`"
+            }
+            _ => "set `path` to the folder with the chaincode's sources, relative to network.yaml",
+        };
+        let message = format!("the chaincode's folder `{path}` {error}");
+        // Commands about keys and channels work without the sources.
+        if self.cx.purpose == Purpose::Deployment {
+            (self.cx).report(
+                Problem::new(Code::FK0806, message)
+                    .at(&path.place)
+                    .help(help),
+            );
+        }
+        Some(Origin::Given(Image {
+            reference: String::new(),
+            pull_policy: PullPolicy::Never,
+        }))
     }
 
     /// Reports settings for servers in a chaincode that has none.
@@ -110,11 +147,17 @@ impl Reading<'_> {
     }
 }
 
+/// Where the image of a chaincode comes from.
+enum Origin {
+    Given(Image),
+    Built(Arc<Sources>),
+}
+
 /// Builds the servers of one chaincode.
 struct Servers<'a> {
     chaincode: &'a Chaincode,
     entry: &'a ChaincodeEntry,
-    image: &'a Image,
+    origin: Origin,
     cx: &'a Context<'a>,
 }
 
@@ -155,13 +198,14 @@ impl Servers<'_> {
     ) -> ChaincodeServer {
         let tls = own.tls.enabled.then(|| self.tls(&name, org));
         let env = self.env(org, own, tls.as_ref());
+        let (image, build) = self.image(own);
         let labels = names::chaincode_labels(&self.cx.network, Some(&org.name));
         let base = pod::Base {
             siblings: Some(pod::Siblings {
                 selector: names::node_selector(&name),
                 reach: Reach::Namespace,
             }),
-            ..pod::Base::new(labels, self.image.clone())
+            ..pod::Base::new(labels, image)
         };
         let mut workload = pod::workload(self.cx, &name, &org.namespace, of_pod, base);
         let annotations =
@@ -181,11 +225,46 @@ impl Servers<'_> {
             port: port::CHAINCODE,
             tls,
             env,
+            build,
+            relay_image: settings::with_registry(self.cx, RELAY_IMAGE),
             replicas: replicas(
                 self.cx,
                 self.entry.replicas.as_ref().unwrap_or(&own.replicas),
             ),
         }
+    }
+
+    fn image(&self, own: &ChaincodeSettings) -> (Image, Option<Build>) {
+        let sources = match &self.origin {
+            Origin::Given(image) => return (image.clone(), None),
+            Origin::Built(sources) => sources.clone(),
+        };
+        let given = own.registry.trim_end_matches('/');
+        settings::check_registry(self.cx, given, &own.registry.place);
+        let registry = if given.is_empty() { LOCAL } else { given };
+        let name = self.chaincode.name.to_lowercase();
+        let platform = Some(own.platform.value.clone()).filter(|it| !it.is_empty());
+        // Machines keep an image, so another platform needs another tag.
+        let suffix = platform.as_ref().map(|it| format!("-{}", names::slug(it)));
+        let reference = format!(
+            "{registry}/{name}:{}{}",
+            sources.tag,
+            suffix.unwrap_or_default()
+        );
+        let image = Image {
+            reference: settings::with_registry(self.cx, &reference),
+            // The tag changes with the sources.
+            pull_policy: PullPolicy::IfNotPresent,
+        };
+        let is_pushed = !given.is_empty();
+        (
+            image,
+            Some(Build {
+                sources,
+                platform,
+                is_pushed,
+            }),
+        )
     }
 
     /// All variables of a server except the package ID, which is added with the package.
@@ -197,7 +276,7 @@ impl Servers<'_> {
     ) -> Vec<EnvVar> {
         let mut env = connection_env(tls);
         env.push(EnvVar::plain("CORE_PEER_LOCALMSPID", &org.msp_id));
-        let of_package = OF_PACKAGE.map(|name| EnvVar::plain(name, ""));
+        let of_package = ChaincodeServer::ID_VARIABLES.map(|name| EnvVar::plain(name, ""));
         let reserved = [env.as_slice(), &of_package].concat();
 
         env.extend(self.logging_env(org));

@@ -156,7 +156,7 @@ pub fn with_registry(cx: &Context<'_>, image: &str) -> String {
 }
 
 /// Refuses a user or password before a registry's host: it would be in every manifest, without any effect.
-fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
+pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
     if registry.contains("://") || registry.contains('@') {
         let message = format!(
             "invalid registry `{}`: it has a scheme or a user before its host",

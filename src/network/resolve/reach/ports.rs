@@ -3,6 +3,7 @@
 use super::exposure::{Exposures, Outside};
 use super::hosts;
 use super::ordering::{ClusterPort, Ordering};
+use crate::diag::{Code, Problem};
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::Roster;
@@ -24,6 +25,8 @@ pub struct Endpoint {
     pub host: String,
     /// `host:port` of its gRPC listener.
     pub address: String,
+    /// The same, with the `discoveryPort` of a peer.
+    pub discovered: String,
     /// Every host that it is dialled by, `host` first.
     pub dialled: Vec<String>,
     /// What its containers listen on.
@@ -47,11 +50,21 @@ impl Endpoints {
     ) -> Self {
         let outside = exposures.addresses();
         let written = written(channels, ordering, &outside);
-        let endpoint = |node: &NodeDraft| {
-            let written = written.get(&node.id).map_or(&[][..], Vec::as_slice);
-            endpoint(cx, node, ordering, written)
+        let endpoint = |org: &OrgDraft, node: &NodeDraft| {
+            let discovered = discovery_port(cx, org, node).map(|port| HostPort {
+                host: hosts::dialled(cx, node),
+                port,
+            });
+            let mut written = written.get(&node.id).cloned().unwrap_or_default();
+            let listener = Listener::Grpc;
+            written.extend(discovered.iter().map(|at| Written { at, listener }));
+            let mut endpoint = endpoint(cx, node, ordering, &written);
+            if let Some(discovered) = &discovered {
+                endpoint.discovered = discovered.to_string();
+            }
+            endpoint
         };
-        let of_org = |org: &OrgDraft| org.nodes.iter().map(endpoint).collect();
+        let of_org = |org: &OrgDraft| org.nodes.iter().map(|it| endpoint(org, it)).collect();
         Self(roster.orgs.iter().map(of_org).collect())
     }
 
@@ -78,11 +91,25 @@ fn endpoint(
     let grpc = ports.first().map_or(0, |port| port.port);
     Endpoint {
         address: format!("{host}:{grpc}"),
+        discovered: format!("{host}:{grpc}"),
         host,
         dialled,
         ports,
         service_ports,
     }
+}
+
+fn discovery_port(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Option<u16> {
+    let values = &cx.inputs.values;
+    let setting = values.discovery_port(node.role.as_str(), &org.domain, &node.hostname)?;
+    let port = u16::try_from(setting.value).ok();
+    let port = port.filter(|it| *it > 0 && node.role == Role::Peer);
+    if port.is_none() {
+        let problem = Problem::new(Code::FK0216, format!("invalid `discoveryPort` `{setting}`"));
+        let help = "write a number from 1 to 65535, and only for peers";
+        cx.report(problem.at(&setting.place).help(help));
+    }
+    port
 }
 
 /// Collects the addresses of each node: those in channels, then external ones.

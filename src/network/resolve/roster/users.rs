@@ -3,9 +3,10 @@
 use super::orgs::{Expansion, check_file_name, ignored};
 use crate::diag::{Code, Problem};
 use crate::input::choices::UserRole;
+use crate::input::given;
 use crate::input::values::UserSettings;
 use crate::network::resolve::pod::settings::choice;
-use crate::network::{KeyAlgorithm, NamedUser, NodeOus, OrgKind, User};
+use crate::network::{KeyAlgorithm, NamedUser, NodeOus, OrgKind, User, names};
 use crate::yaml::Spanned;
 
 impl Expansion<'_> {
@@ -73,12 +74,26 @@ impl Expansion<'_> {
             let problem = Problem::new(Code::FK0335, message).at(&settings.role.place);
             self.cx.report(problem.help(help));
         }
+        let namespace = &settings.secret_namespace;
+        let checked = [&namespace.value, &name.to_lowercase()]
+            .map(|it| names::check_label(it, names::LABEL_LIMIT));
+        if let (true, Some(Err(reason))) =
+            (given(namespace), checked.into_iter().find(Result::is_err))
+        {
+            let message =
+                format!("the user `{name}` cannot have a Secret in `{namespace}`: {reason}");
+            let problem = Problem::new(Code::FK0211, message).at(&namespace.place);
+            self.cx.report(problem.help(
+                "use only letters, digits and `-` in the names of the user and the namespace",
+            ));
+        }
         let attributes = settings.attributes.iter();
         NamedUser {
             role: role.unwrap_or(UserRole::Client),
             attributes: attributes
                 .map(|(key, it)| (key.value.clone(), it.value.clone()))
                 .collect(),
+            secret_namespace: given(namespace).then(|| namespace.value.clone()),
             place: name.place.clone(),
         }
     }

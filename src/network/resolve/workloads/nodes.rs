@@ -63,7 +63,7 @@ impl NodeBuilder<'_> {
                 let outside = exposure
                     .and_then(|exposure| exposure.address(Listener::Grpc))
                     .map(|outside| outside.to_string());
-                let external = outside.as_deref().unwrap_or(address);
+                let external = outside.as_deref().unwrap_or(&endpoint.discovered);
                 environment::peer(
                     &common,
                     &environment::Peer {

@@ -43,6 +43,7 @@ spec:
       serviceAccountName: org1-peer1-cc-assets-1-1
       automountServiceAccountToken: false
       enableServiceLinks: false
+      terminationGracePeriodSeconds: 2
       securityContext:
         fsGroup: 7051
         fsGroupChangePolicy: OnRootMismatch
@@ -116,8 +117,8 @@ spec:
           startupProbe:
             tcpSocket:
               port: chaincode
-            periodSeconds: 2
-            failureThreshold: 150
+            periodSeconds: 1
+            failureThreshold: 300
           readinessProbe:
             tcpSocket:
               port: chaincode

@@ -1,0 +1,198 @@
+//! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
+
+use crate::input::sources;
+use crate::network::addresses::port;
+use crate::network::{Build, ChaincodeServer};
+use std::io::{self, Write};
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+/// Contexts of clusters that share their images with Docker.
+const SHARING_DOCKER: [&str; 4] = ["docker-desktop", "rancher-desktop", "orbstack", "colima"];
+
+/// Why an image has not reached the cluster.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("no working Docker, Podman or Buildah was found")]
+    NoBuilder,
+    #[error(
+        "cannot load images into the cluster `{0}`, because it is not of kind, k3d or minikube"
+    )]
+    NoRegistry(String),
+    #[error("the folder `{dir}` {error}")]
+    Sources { dir: String, error: sources::Error },
+    #[error("the chaincode in `{0}` does not build")]
+    Build(String),
+    #[error("cannot push `{image}`")]
+    Push {
+        image: String,
+        builder: &'static str,
+    },
+    #[error("`{0}` cannot load the image into the cluster")]
+    Load(&'static str),
+    #[error("cannot run `{program}`: {source}")]
+    Start { program: String, source: io::Error },
+    #[error("cannot use a temporary folder: {0}")]
+    Scratch(#[from] io::Error),
+}
+
+impl Error {
+    /// The remedy.
+    pub fn help(&self) -> String {
+        const REGISTRY: &str =
+            "write `chaincode: {registry: registry.example.com/team}` in values.yaml";
+        match self {
+            Self::NoBuilder => {
+                "install one of them, or start Docker; `docker info` and `docker buildx version` must work".into()
+            }
+            Self::NoRegistry(_) => {
+                format!("{REGISTRY}, with a registry that the cluster can pull from")
+            }
+            Self::Sources { .. } => "run the command again".into(),
+            Self::Build(_) => "correct the error above; nothing has changed in the cluster".into(),
+            Self::Push { builder, .. } => {
+                format!("run `{builder} login`, or correct `chaincode.registry` in values.yaml")
+            }
+            Self::Load(_) | Self::Start { .. } => {
+                format!("make sure that it works; or use a registry: {REGISTRY}")
+            }
+            Self::Scratch(_) => "set `TMPDIR` to a writable folder with free space".into(),
+        }
+    }
+}
+
+/// When the output of the tools appears on stderr.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Output {
+    Always,
+    OnFailure,
+}
+
+/// How an image gets to the cluster.
+#[derive(Debug, PartialEq, Eq)]
+enum Delivery<'a> {
+    Push,
+    /// A program with its arguments, which the path of an archive follows.
+    Load(&'static str, Vec<&'a str>),
+    Shared,
+}
+
+impl<'a> Delivery<'a> {
+    /// Without a registry, by the names that the tools give to their contexts.
+    fn local(context: &'a str) -> Result<Self, Error> {
+        Ok(if let Some(name) = context.strip_prefix("kind-") {
+            Self::Load("kind", vec!["load", "image-archive", "--name", name])
+        } else if let Some(name) = context.strip_prefix("k3d-") {
+            Self::Load("k3d", vec!["image", "import", "--cluster", name])
+        } else if context == "minikube" {
+            Self::Load("minikube", vec!["image", "load", "--profile", context])
+        } else if SHARING_DOCKER.contains(&context) {
+            Self::Shared
+        } else {
+            return Err(Error::NoRegistry(context.to_owned()));
+        })
+    }
+}
+
+/// Docker, Podman or Buildah.
+pub struct Builder {
+    program: &'static str,
+    output: Output,
+}
+
+impl Builder {
+    /// The first one that works.
+    pub fn find(output: Output) -> Result<Self, Error> {
+        let runs = |program, arguments: &[&str]| {
+            let ended = Command::new(program).args(arguments).output();
+            ended.is_ok_and(|it| it.status.success())
+        };
+        // Without its plug-in, Docker cannot keep the caches of the standard Dockerfiles.
+        let works = |&program: &&'static str| {
+            runs(program, &["info"])
+                && (program != "docker" || runs(program, &["buildx", "version"]))
+        };
+        let program = ["docker", "podman", "buildah"].into_iter().find(works);
+        let program = program.ok_or(Error::NoBuilder)?;
+        Ok(Self { program, output })
+    }
+
+    /// Builds a server's image, and pushes it or loads it into the cluster of a kubeconfig context.
+    pub fn provide(
+        &self,
+        server: &ChaincodeServer,
+        build: &Build,
+        context: &str,
+    ) -> Result<(), Error> {
+        let delivery = match build.is_pushed {
+            true => Delivery::Push,
+            false => Delivery::local(context)?,
+        };
+        let (image, scratch) = (&server.image.reference, tempfile::tempdir()?);
+        // BuildKit finds its copy from the last build by the name of the folder.
+        self.build(image, build, &scratch.path().join(&server.chaincode))?;
+
+        let builder = self.program;
+        match delivery {
+            Delivery::Shared => Ok(()),
+            Delivery::Push => {
+                let failure = Error::Push {
+                    image: image.clone(),
+                    builder,
+                };
+                self.run(Command::new(builder).args(["push", image]), failure)
+            }
+            Delivery::Load(program, arguments) => {
+                let archive = scratch.path().join("image.tar");
+                let mut save = Command::new(builder);
+                match builder {
+                    "buildah" => {
+                        let target = format!("docker-archive:{}:{image}", archive.display());
+                        save.args(["push", image, &target])
+                    }
+                    _ => save.args(["save", "--output"]).arg(&archive).arg(image),
+                };
+                self.run(&mut save, Error::Load(builder))?;
+                let mut load = Command::new(program);
+                self.run(load.args(arguments).arg(archive), Error::Load(program))
+            }
+        }
+    }
+
+    fn build(&self, image: &str, build: &Build, copy: &Path) -> Result<(), Error> {
+        let dir = build.sources.context.dir.display().to_string();
+        if let Err(error) = build.sources.copy_to(copy) {
+            return Err(Error::Sources { dir, error });
+        }
+        let mut command = Command::new(self.program);
+        command.args(["build", "--tag", image]);
+        command.args(build.platform.iter().flat_map(|it| ["--platform", it]));
+        // The Dockerfiles of fabric-samples need this argument.
+        let text = crate::fs::read(&copy.join(sources::DOCKERFILE)).unwrap_or_default();
+        if String::from_utf8_lossy(&text).contains("CC_SERVER_PORT") {
+            command.args([
+                "--build-arg",
+                &format!("CC_SERVER_PORT={}", port::CHAINCODE),
+            ]);
+        }
+        // Unlike the others, Buildah caches nothing by default.
+        command.args((self.program == "buildah").then_some("--layers"));
+        self.run(command.arg(copy), Error::Build(dir))
+    }
+
+    fn run(&self, command: &mut Command, failure: Error) -> Result<(), Error> {
+        if self.output == Output::Always {
+            command.stdout(io::stderr()).stderr(io::stderr());
+        }
+        let ended = command.stdin(Stdio::null()).output();
+        let ended = ended.map_err(|source| Error::Start {
+            program: command.get_program().to_string_lossy().into_owned(),
+            source,
+        })?;
+        if ended.status.success() {
+            return Ok(());
+        }
+        let _ = io::stderr().write_all(&[ended.stdout, ended.stderr].concat());
+        Err(failure)
+    }
+}

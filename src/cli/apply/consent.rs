@@ -1,0 +1,117 @@
+//! Asks the user before a plan is applied or a proposal is signed.
+
+use super::{Args, Target, refuse, text};
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{print_styled, report};
+use crate::diag::{Code, Problem, Stop, count};
+use crate::live::Consent;
+use crate::reconcile::Plan;
+use std::io::{self, IsTerminal, Write};
+
+impl Args {
+    /// Shows a plan, and gets the consent for it.
+    pub(super) fn confirm(
+        &self,
+        target: &Target,
+        plan: &Plan,
+        args: &ProjectArgs,
+    ) -> anyhow::Result<Consent> {
+        if !plan.refusals.is_empty() {
+            report::line(&target.heading());
+            return Err(refuse(args, &plan.refusals));
+        }
+        // A closed pipe must not end the run with exit code 0.
+        let _ = print_styled(&text::text(plan, &target.heading()));
+
+        let hazards = plan.hazards();
+        if hazards.is_empty() && !self.is_accepted() && plan.changes().next().is_none() {
+            return Ok(Consent::Nothing);
+        }
+        self.ask(Question::Plan, hazards.len(), args)?;
+        Ok(match self.allow_destructive {
+            true => Consent::All,
+            false => Consent::Only(hazards),
+        })
+    }
+
+    fn is_accepted(&self) -> bool {
+        self.yes || self.watch
+    }
+
+    /// Fails unless the options or the user accept what was printed.
+    pub(super) fn ask(
+        &self,
+        question: Question,
+        hazards: usize,
+        args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
+        let (verb, what, step) = match question {
+            Question::Plan => ("apply", "plan", "destructive step"),
+            Question::Proposal => ("sign", "proposal", "destructive effect"),
+        };
+        let refuse = |message: String, help: String| {
+            Err(refuse(
+                args,
+                &[Problem::new(Code::FK0928, message).help(help)],
+            ))
+        };
+        let is_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
+        let is_accepted = if hazards > 0 && !self.allow_destructive {
+            if self.is_accepted() || !is_terminal {
+                let yes = if self.is_accepted() { "" } else { " --yes" };
+                let once = if self.watch {
+                    " to one run without `--watch`"
+                } else {
+                    ""
+                };
+                return refuse(
+                    format!("the {what} has {}", count(hazards, step)),
+                    format!(
+                        "if your files are up to date, and you want what is marked above, add `--allow-destructive{yes}`{once}"
+                    ),
+                );
+            }
+            ask(&format!(
+                "This {what} is destructive. Type `yes` to {verb} it: "
+            ))? == "yes"
+        } else if self.is_accepted() {
+            true
+        } else if is_terminal {
+            let question = format!(
+                "{}{} this {what}? [y/N] ",
+                verb[..1].to_uppercase(),
+                &verb[1..]
+            );
+            ["y", "yes"].contains(&&*ask(&question)?.to_lowercase())
+        } else {
+            return refuse(
+                "cannot ask without a terminal".to_owned(),
+                format!("add `--yes` to {verb} this {what}"),
+            );
+        };
+        is_accepted.then_some(()).ok_or_else(cancelled)
+    }
+}
+
+/// What needs consent.
+#[derive(Clone, Copy)]
+pub(super) enum Question {
+    Plan,
+    Proposal,
+}
+
+pub fn cancelled() -> anyhow::Error {
+    report::error("cancelled");
+    Stop::Reported.into()
+}
+
+/// Returns the next line of stdin, without the white space around it.
+pub fn ask(question: &str) -> io::Result<String> {
+    write!(io::stderr(), "{question}")?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    if !io::stdin().is_terminal() {
+        report::error("");
+    }
+    Ok(answer.trim().to_owned())
+}

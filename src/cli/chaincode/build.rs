@@ -1,0 +1,70 @@
+//! `fabkube chaincode build`, and the same step of `apply`.
+
+use crate::chaincode::image::{self, Builder, Output};
+use crate::cli::live_args::{self, ClusterArgs};
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{print, report};
+use crate::diag::Stop;
+use crate::network::{ChaincodeServer, Network};
+use std::collections::BTreeMap;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let (network, _) = live_args::load(project)?;
+        self.cluster.run_optional(project, async |cluster| {
+            let mut builds = built_servers(&network).filter_map(|it| it.build.as_ref());
+            let context = match builds.all(|it| it.is_pushed) {
+                true => String::new(),
+                false => cluster?.context,
+            };
+            let images = images(built_servers(&network), &context)?;
+            if images.is_empty() {
+                report::line("nothing to build: no chaincode has a `path` without an `image`");
+            }
+            print(&String::from_iter(
+                images.iter().map(|it| format!("{it}\n")),
+            ))
+        })
+    }
+}
+
+/// The servers whose images fabkube builds.
+pub fn built_servers(network: &Network) -> impl Iterator<Item = &ChaincodeServer> {
+    let servers = network.orgs.iter().flat_map(|it| &it.chaincodes);
+    servers.filter(|it| it.build.is_some())
+}
+
+/// Builds the images of these servers for the cluster of a context, and returns their names.
+pub fn images<'a>(
+    servers: impl Iterator<Item = &'a ChaincodeServer>,
+    context: &str,
+) -> Result<Vec<&'a str>, Stop> {
+    let builds = servers.filter_map(|it| Some((&*it.image.reference, (it, it.build.as_ref()?))));
+    let builds = BTreeMap::from_iter(builds);
+    if builds.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let output = match report::is_quiet() {
+        true => Output::OnFailure,
+        false => Output::Always,
+    };
+    let builder = Builder::find(output).map_err(explained)?;
+    for (image, (server, build)) in &builds {
+        let dir = build.sources.context.dir.display();
+        report::line(&format!("building `{dir}` as `{image}`"));
+        builder.provide(server, build, context).map_err(explained)?;
+    }
+    Ok(builds.into_keys().collect())
+}
+
+fn explained(error: image::Error) -> Stop {
+    report::error(&format!("error: {error}\n  help: {}", error.help()));
+    Stop::Reported
+}

@@ -1,0 +1,63 @@
+//! `fabkube --help`, with its commands in groups. clap can group only options.
+
+use clap::Command;
+use std::fmt::Write;
+
+/// Every command that is not hidden, in the order in which users need them.
+const GROUPS: [(&str, &str); 7] = [
+    (
+        "Run a network",
+        "init plan apply status logs backup destroy",
+    ),
+    ("Develop applications", "chaincode connect profile"),
+    (
+        "Use kubectl or GitOps",
+        "render flow images cluster templates",
+    ),
+    ("Inspect your files", "check show graph values schema"),
+    ("Manage keys and channels", "crypto channel"),
+    ("Work with other companies", "export import"),
+    ("Get help", "explain help completions man version"),
+];
+
+/// Replaces the list of commands in the help.
+pub fn grouped(command: Command) -> Command {
+    let styles = command.get_styles();
+    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    for (heading, names) in GROUPS {
+        let _ = writeln!(text, "\n{header}{heading}:{header:#}");
+        for name in names.split(' ') {
+            let about = command.find_subcommand(name).and_then(Command::get_about);
+            let about = about.map_or_else(
+                || "Print the help of a command".to_owned(),
+                ToString::to_string,
+            );
+            let _ = writeln!(text, "  {literal}{name:<11}{literal:#}  {about}");
+        }
+    }
+    let _ = write!(
+        text,
+        "\n{header}Options:{header:#}\n{{options}}{{after-help}}"
+    );
+    command.help_template(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::CommandFactory;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn every_command_is_in_a_group() {
+        let mut command = crate::cli::Cli::command();
+        command.build();
+        let shown = command.get_subcommands().filter(|it| !it.is_hide_set());
+        let grouped = GROUPS.iter().flat_map(|it| it.1.split(' '));
+        assert_eq!(
+            BTreeSet::from_iter(shown.map(Command::get_name)),
+            BTreeSet::from_iter(grouped)
+        );
+    }
+}

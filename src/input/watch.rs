@@ -1,0 +1,78 @@
+//! Notices changes to a project's files, for `apply --watch`.
+
+use super::sources::Context;
+use super::{find, load};
+use crate::diag::Problems;
+use crate::project::Project;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+/// When a file was last changed, and its size; `None` if it does not exist.
+type Stamp = Option<(SystemTime, u64)>;
+
+/// A project's files and chaincode folders, as they were at one time.
+#[derive(Default)]
+pub struct Watch {
+    files: BTreeSet<PathBuf>,
+    folders: Vec<PathBuf>,
+    /// That of network.yaml.
+    dir: PathBuf,
+    stamps: BTreeMap<PathBuf, Stamp>,
+}
+
+impl Watch {
+    /// Starts again now. While the project has errors, the files of its last good state stay watched.
+    pub fn restart(&mut self, project: &Project) {
+        let ignored = &mut Problems::new();
+        let files = &mut self.files;
+        files.extend(find::crypto_config(project, ignored).unwrap_or_default());
+        files.extend(project.configtx_files());
+        files.extend(find::configtx(project, ignored));
+        files.extend([project.network_file(), project.values_file()]);
+        files.extend(project.values.iter().cloned());
+
+        if let Some(network) = load(project, ignored).ok().and_then(|it| it.network) {
+            let collections = network.content.network.chaincodes.iter();
+            let collections = collections.flat_map(|it| &it.collections);
+            files.extend(collections.map(|it| PathBuf::from(it.place.name())));
+            self.folders = network
+                .sources
+                .keys()
+                .map(|it| network.dir.join(it))
+                .collect();
+            self.dir = network.dir;
+        }
+        self.stamps = self.stamps();
+    }
+
+    /// A file that was changed, added or removed since the start.
+    pub fn change(&self) -> Option<PathBuf> {
+        let now = self.stamps();
+        let mut files = now.keys().chain(self.stamps.keys());
+        files
+            .find(|it| now.get(*it) != self.stamps.get(*it))
+            .cloned()
+    }
+
+    fn stamps(&self) -> BTreeMap<PathBuf, Stamp> {
+        let contexts = self.folders.iter();
+        let contexts = contexts.filter_map(|it| Context::list(it, &self.dir).ok());
+        let sources = contexts.flat_map(|Context { dir, files, .. }| {
+            files.into_iter().map(move |file| dir.join(file))
+        });
+        let stamp = |file: PathBuf| {
+            let metadata = file.metadata().ok();
+            (
+                file,
+                metadata.and_then(|it| Some((it.modified().ok()?, it.len()))),
+            )
+        };
+        self.files
+            .iter()
+            .cloned()
+            .chain(sources)
+            .map(stamp)
+            .collect()
+    }
+}

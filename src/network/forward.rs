@@ -1,0 +1,89 @@
+//! The ports on the user's machine that `fabkube connect` forwards. They depend only on the files,
+//! so a connection profile can name them, and they are those of Fabric's test-network.
+
+use super::{Listener, Network, Node, Org, OrgId, OrgKind, Port, Role, Workload};
+
+/// The host of all forwarded ports. Every generated TLS certificate contains it.
+pub const LOCALHOST: &str = "localhost";
+
+/// A port of a pod.
+#[derive(Clone, Debug)]
+pub struct Upstream {
+    pub namespace: String,
+    pub pod: String,
+    pub port: u16,
+    /// Clients that ask for one of these hosts in their TLS handshake mean this pod.
+    pub hosts: Vec<String>,
+}
+
+/// A port on localhost.
+#[derive(Clone, Debug)]
+pub struct Forward {
+    /// The Service or the node that it stands for.
+    pub name: String,
+    pub org: OrgId,
+    /// `None` for a Fabric CA.
+    pub role: Option<Role>,
+    /// 0 if the network is so large that no number is left.
+    pub port: u16,
+    /// The first of these that is ready gets a connection.
+    pub upstreams: Vec<Upstream>,
+}
+
+impl Network {
+    /// The gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054, …).
+    pub fn forwards(&self) -> Vec<Forward> {
+        let port = |first, step, index| u16::try_from(first + step * index).unwrap_or(0);
+        let mut orgs = Vec::from_iter(&self.orgs);
+        orgs.sort_by_key(|it| it.kind != OrgKind::Peer);
+
+        let of_peers = |org: &&&Org| org.kind == OrgKind::Peer && !org.nodes.is_empty();
+        let gateways = orgs.iter().filter(of_peers).enumerate();
+        let gateways = gateways.map(|(index, org)| Forward {
+            name: org
+                .service
+                .as_ref()
+                .map_or(&org.name, |it| &it.name)
+                .clone(),
+            org: org.id,
+            role: Some(Role::Peer),
+            port: port(7051, 2000, index),
+            upstreams: org.nodes.iter().filter_map(of_node).collect(),
+        });
+        let orderers = self.nodes().filter(|it| it.role == Role::Orderer);
+        let orderers = orderers.enumerate().map(|(index, node)| Forward {
+            name: node.name.clone(),
+            org: node.id.org(),
+            role: Some(Role::Orderer),
+            port: port(7050, 1000, index),
+            upstreams: Vec::from_iter(of_node(node)),
+        });
+        let authorities = orgs.iter().enumerate().filter_map(|(index, org)| {
+            let ca = org.fabric_ca.as_ref()?;
+            Some(Forward {
+                name: ca.name.clone(),
+                org: org.id,
+                role: None,
+                port: port(7054, 1000, index),
+                upstreams: Vec::from_iter(upstream(ca, &ca.ports, Listener::Https)),
+            })
+        });
+        gateways.chain(orderers).chain(authorities).collect()
+    }
+}
+
+fn of_node(node: &Node) -> Option<Upstream> {
+    Some(Upstream {
+        hosts: [&node.dialled[..], std::slice::from_ref(&node.common_name)].concat(),
+        ..upstream(node, &node.ports, Listener::Grpc)?
+    })
+}
+
+fn upstream(set: &Workload, ports: &[Port], listener: Listener) -> Option<Upstream> {
+    Some(Upstream {
+        namespace: set.namespace.clone(),
+        pod: format!("{}-0", set.name),
+        port: ports.iter().find(|it| it.name == listener)?.port,
+        hosts: Vec::new(),
+    })
+}
