@@ -69,7 +69,7 @@ impl Problem {
         self
     }
 
-    /// Adds the first [`MOST_PLACES`] of many places.
+    /// Adds the first `MOST_PLACES` of many places.
     pub fn at_all(self, places: impl IntoIterator<Item = Place>) -> Self {
         places
             .into_iter()

@@ -357,7 +357,7 @@ pub fn write(path: &Path, bytes: &[u8], mode: Mode) -> Result<()> {
         .map_err(|e| failed("write", path)(e.error))
 }
 
-/// Like [`write`], but through a folder on the same disk, so that a killed run leaves nothing beside the file.
+/// Like [`write()`], but through a folder on the same disk, so that a killed run leaves nothing beside the file.
 pub fn write_by(scratch: &Path, path: &Path, bytes: &[u8], mode: Mode) -> Result<()> {
     if read_if_there(path)?.as_deref() == Some(bytes) {
         return Ok(());

@@ -6,7 +6,7 @@ use crate::render::Object;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// The result of [`write`].
+/// The result of [`write()`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Written {
     pub files: usize,

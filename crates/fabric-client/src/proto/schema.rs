@@ -1,4 +1,4 @@
-//! Declares messages once, with the field numbers and names of fabric-protos. [`messages!`] turns a declaration into the struct
+//! Declares messages once, with the field numbers and names of fabric-protos. `messages!` turns a declaration into the struct
 //! to encode and the [`Schema`] for JSON.
 
 use super::wire::Fields;
@@ -59,7 +59,7 @@ impl Schema {
 /// A function, so that messages can contain each other.
 pub type SchemaOf = fn() -> &'static Schema;
 
-/// A message declared with [`messages!`].
+/// A message declared with `messages!`.
 pub trait Declared: Message + Default + PartialEq {
     fn schema() -> &'static Schema;
 }
