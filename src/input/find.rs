@@ -149,6 +149,16 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
     let Some(first) = found.first() else {
         return Ok(files);
     };
+    // With only some of another project's files, commands would act on another network.
+    let dir = fs::parent(first);
+    let has_own = project.network_file().exists() || project.lock_file().exists();
+    let other = Project::in_dir(dir);
+    if !has_own && (other.lock_file().exists() || other.network_file().exists()) {
+        let message = format!("the project is in the folder `{}`", dir.display());
+        let help = format!("run the command there, or use `-C {}`", dir.display());
+        problems.push(Problem::new(Code::FK0102, message).help(help));
+        return Err(Stop::Reported);
+    }
     let names = listed(project, &found);
     if found.iter().any(|file| file.parent() != first.parent()) {
         let options: Vec<String> = found
