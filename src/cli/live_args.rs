@@ -149,12 +149,20 @@ impl CallerArgs {
             user: self.user.as_deref(),
             chaincode,
         };
-        let SelectedCaller { channel, org, user } = project.reported(|problems| {
+        let SelectedCaller {
+            channel,
+            org,
+            user,
+            note,
+        } = project.reported(|problems| {
             wanted.select(&network, &wallets).map_err(|problem| {
                 problems.push(*problem);
                 Stop::Reported
             })
         })?;
+        if let Some(note) = note {
+            report::line(&format!("note: {note}"));
+        }
 
         self.cluster.run(project, async |cluster| {
             let desired = Desired::new(&network, &wallets);

@@ -33,6 +33,8 @@ pub struct SelectedCaller {
     pub channel: String,
     pub org: OrgId,
     pub user: Arc<Credentials>,
+    /// Says so if the user who was meant is revoked.
+    pub note: Option<String>,
 }
 
 impl WantedCaller<'_> {
@@ -51,10 +53,13 @@ impl WantedCaller<'_> {
         let is_meant = |user: &User| self.user.is_none_or(|name| user.is_called(name));
 
         let mut users = Vec::from_iter(all().filter(|(_, user)| is_meant(user)));
-        users.sort_by_cached_key(|(org, user)| {
+        let is_revoked = |org: OrgId, user: &User| {
             let mut entries = wallets[org.index()].certificates.iter();
             entries.any(|it| it.is_revoked && it.name == user.common_name)
-        });
+        };
+        let revoked = users.first().filter(|it| is_revoked(it.0, it.1));
+        let revoked = revoked.map(|it| it.1.common_name.clone());
+        users.sort_by_cached_key(|it| is_revoked(it.0, it.1));
         let Some((_, first)) = users.first() else {
             let name = self.user.unwrap_or_default();
             let known = all().map(|(_, user)| &user.common_name);
@@ -65,11 +70,17 @@ impl WantedCaller<'_> {
             ));
         };
         let with_key = users.iter().find_map(|&(org, user)| {
-            let user = wallets[org.index()].users.get(&user.common_name)?.clone();
+            let name = &user.common_name;
+            let user = wallets[org.index()].users.get(name)?.clone();
+            let note = revoked.as_ref().map(|revoked| match revoked == name {
+                true => format!("`{revoked}` is revoked"),
+                false => format!("`{revoked}` is revoked, so `{name}` signs"),
+            });
             Some(SelectedCaller {
                 channel: channel.name.clone(),
                 org,
                 user,
+                note,
             })
         });
         with_key.ok_or_else(|| {

@@ -124,3 +124,17 @@ fn nothing_is_written_before_a_plan_is_accepted() {
         assert!(!project.path().join(generated).exists(), "{generated}");
     }
 }
+
+#[test]
+fn a_revoked_default_user_is_not_replaced_silently() {
+    let project = Project::sample_with_stores();
+    project
+        .run(&["crypto", "revoke", "User1@org1.example.com"])
+        .ok();
+    let ran = run_in(&project, CLOSED, "{}", "chaincode query a b");
+    expect(
+        &ran,
+        '2',
+        "`User1@org1.example.com` is revoked, so `Admin@org1.example.com` signs",
+    );
+}

@@ -64,10 +64,14 @@ impl Args {
                 } else {
                     ""
                 };
+                let first = match question {
+                    Question::Plan => "update your files if they are outdated",
+                    Question::Proposal => "to agree, make the same change in your files",
+                };
                 return refuse(
                     format!("the {what} has {}", count(hazards, step)),
                     format!(
-                        "if your files are up to date, and you want what is marked above, add `--allow-destructive{yes}`{once}"
+                        "{first}; or, to accept what is marked above, add `--allow-destructive{yes}`{once}"
                     ),
                 );
             }

@@ -52,8 +52,12 @@ impl Args {
             .clone()
             .filter(|row| row.problems.is_empty() && !is_revoked(&row.subject))
             .count();
+        let revoked = match here.clone().filter(|row| is_revoked(&row.subject)).count() {
+            0 => String::new(),
+            number => format!("; revoked: {number}"),
+        };
         report::line(&format!(
-            "{right} of {} certificates and MSP folders are valid",
+            "{right} of {} certificates and MSP folders are valid{revoked}",
             here.count()
         ));
         Ok(problems.stop_on_errors()?)

@@ -12,7 +12,7 @@ use crate::network::{NodeOus, Org};
 /// The problem of a name on the command line.
 pub(super) fn unknown(name: &str) -> Problem {
     Problem::new(Code::FK0601, format!("unknown node or user `{name}`"))
-        .help("use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name that `fabkube show` prints")
+        .help("use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name of a node, such as `org1-peer0`; `fabkube crypto list` prints the common names")
 }
 
 impl Renewal<'_> {

@@ -136,7 +136,7 @@ impl Diagnosis<'_> {
             Error::Denied(_) => Cause::NoAnswer
                 .finding(
                     "the node does not accept the administrator of its organization",
-                    format!("if the organization is new or has new certificates, run {}; {} shows the reason", self.commands.deploy(), kubectl("logs")),
+                    format!("if somebody else has replaced its key, get the current `crypto-config`; if the organization is new or has new certificates, run {}; {} shows the reason", self.commands.deploy(), kubectl("logs")),
                 )
                 .with_details(&details),
             _ => Cause::NoAnswer.finding("the node gives no valid answer", format!("see {}", kubectl("logs"))).with_details(&details),
