@@ -99,7 +99,9 @@ impl Args {
         for file in &files {
             report::line(&format!("wrote {}", file.display()));
         }
-        let deploy = deploy::command(&project.repeated_in(&dir));
+        // values.yaml has the namespace.
+        let saved = format!(" -n {}", project.namespace().unwrap_or_default());
+        let deploy = deploy::command(&project.repeated_in(&dir).replace(&saved, ""));
         report::next(&[format!("deploy the network: {deploy}")]);
         Ok(())
     }

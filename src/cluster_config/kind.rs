@@ -1,4 +1,4 @@
-//! A configuration for kind, which runs clusters in containers: <https://kind.sigs.k8s.io,> `kind.x-k8s.io/v1alpha4`.
+//! A configuration for kind, which runs clusters in containers: <https://kind.sigs.k8s.io>, `kind.x-k8s.io/v1alpha4`.
 
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::yaml;

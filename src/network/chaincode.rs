@@ -189,6 +189,9 @@ pub struct ChaincodeServer {
 }
 
 impl ChaincodeServer {
+    /// For `fabkube connect --debug`, which needs `nc`. Without its registry.
+    pub const RELAY_IMAGE: &str = "library/busybox:1.37.0";
+
     /// The variables with the package ID, as Fabric's Go samples and its libraries for Java and Node call them.
     pub const ID_VARIABLES: [&str; 3] = [
         "CHAINCODE_ID",

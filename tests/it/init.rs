@@ -58,7 +58,7 @@ fn render_in_an_empty_folder_suggests_init() {
 }
 
 #[test]
-fn next_step_repeats_the_options() {
+fn next_step_names_the_folder() {
     let args = [
         "init",
         "net",
@@ -69,7 +69,7 @@ fn next_step_repeats_the_options() {
     ];
     let said = Project::empty().run(&args).ok().stderr;
     assert!(
-        said.contains("next: deploy the network: `fabkube apply -C net -n trade`"),
+        said.contains("next: deploy the network: `fabkube apply -C net`"),
         "{said}"
     );
 }

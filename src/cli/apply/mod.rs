@@ -17,6 +17,7 @@ use super::project_args::ProjectArgs;
 use super::table::printable;
 use super::template_args::TemplateArgs;
 use super::{Exit, duration, print_styled, report, status};
+use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
 use crate::diag::{Problem, Problems, Severity, Stop, first};
@@ -154,7 +155,7 @@ impl Target {
     }
 
     /// Builds the images of chaincodes that do not run yet.
-    async fn build(&self) -> anyhow::Result<()> {
+    async fn build(&self, output: Output) -> anyhow::Result<()> {
         let Live {
             cluster, desired, ..
         } = &*self.live;
@@ -176,7 +177,7 @@ impl Target {
                 it.image == server.image.reference && it.is_ready() && !it.is_changing
             })
         });
-        build::images(servers.into_iter(), &cluster.context)?;
+        build::images(servers.into_iter(), &cluster.context, output)?;
         Ok(())
     }
 
@@ -215,7 +216,13 @@ impl Args {
         let mut consent = self.confirm(&target, &plan, args)?;
         if !plan.is_empty() || target.is_rehearsed {
             target = Target::new(self.generate(project, args)?, cluster);
-            target.build().await?;
+            // While the user edits, only errors are of interest.
+            let output = if self.watch {
+                Output::OnFailure
+            } else {
+                Output::Always
+            };
+            target.build(output).await?;
         }
 
         let commands = &self.scope.cluster.commands(args);

@@ -23,7 +23,7 @@ impl Args {
                 true => String::new(),
                 false => cluster?.context,
             };
-            let images = images(built_servers(&network), &context)?;
+            let images = images(built_servers(&network), &context, Output::Always)?;
             if images.is_empty() {
                 report::line("nothing to build: no chaincode has a `path` without an `image`");
             }
@@ -44,6 +44,7 @@ pub fn built_servers(network: &Network) -> impl Iterator<Item = &ChaincodeServer
 pub fn images<'a>(
     servers: impl Iterator<Item = &'a ChaincodeServer>,
     context: &str,
+    output: Output,
 ) -> Result<Vec<&'a str>, Stop> {
     let builds = servers.filter_map(|it| Some((&*it.image.reference, (it, it.build.as_ref()?))));
     let builds = BTreeMap::from_iter(builds);
@@ -53,7 +54,7 @@ pub fn images<'a>(
 
     let output = match report::is_quiet() {
         true => Output::OnFailure,
-        false => Output::Always,
+        false => output,
     };
     let builder = Builder::find(output).map_err(explained)?;
     for (image, (server, build)) in &builds {

@@ -120,7 +120,8 @@ impl<'a> Debugged<'a> {
     ) -> anyhow::Result<()> {
         let (name, port) = (&self.first.chaincode, self.port);
         let org = &self.local.network.org(self.local.org).short_name;
-        let report = |event| match event {
+        let report = |event| {
+            match event {
             RelayEvent::Ready => report::line(&format!(
                 "the peers of {org} now call `{name}` at {LOCALHOST}:{port}"
             )),
@@ -128,8 +129,9 @@ impl<'a> Debugged<'a> {
                 messages.say(format!("warning: the relay does not start: {reason}"))
             }
             RelayEvent::Refused => messages.say(format!(
-                "warning: a peer calls `{name}`, but nothing listens at {LOCALHOST}:{port}"
+                "warning: a peer calls `{name}`, but nothing listens at {LOCALHOST}:{port}, so another organization may answer; start the chaincode, or type `continue` in your debugger"
             )),
+        }
         };
         // From here on, a signal must not end the program before the pods are restored.
         interrupted().now_or_never();

@@ -1,6 +1,7 @@
 //! Problems that Kubernetes shows: other networks, missing workloads, and pods that do not run.
 
 use super::{Cause, Diagnosis, Finding};
+use crate::network::ChaincodeServer;
 use crate::reconcile::desired::{self, Key};
 use crate::reconcile::observed::{Pod, PodState};
 use fabric_client::Error;
@@ -113,7 +114,14 @@ impl Diagnosis<'_> {
         let is_replaced = |pod: &Pod| pod.state == PodState::Stopping && found.is_ready();
         let pods = found.pods.iter().filter(|pod| !is_replaced(pod));
         let mut findings = Vec::from_iter(pods.filter_map(|pod| self.pod(key, pod)));
-        if found.image != desired.image {
+        if found.package.is_some() && found.image.ends_with(ChaincodeServer::RELAY_IMAGE) {
+            let message = "`fabkube connect --debug` sends its calls to a developer's machine";
+            let help = format!(
+                "to let the pod answer again, stop that command or {}",
+                deploy()
+            );
+            findings.push(Cause::Outdated.finding(message, help));
+        } else if found.image != desired.image {
             let message = format!(
                 "deployed with the image `{}`, but your files say `{}`",
                 found.image, desired.image

@@ -19,9 +19,6 @@ use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// For `fabkube connect --debug`, which needs `nc`.
-const RELAY_IMAGE: &str = "library/busybox:1.37.0";
-
 /// The defaults of `chaincode.logging` in core.yaml.
 const LOGGING: [(&str, &str); 3] = [
     ("level", "info"),
@@ -226,7 +223,7 @@ impl Servers<'_> {
             tls,
             env,
             build,
-            relay_image: settings::with_registry(self.cx, RELAY_IMAGE),
+            relay_image: settings::with_registry(self.cx, ChaincodeServer::RELAY_IMAGE),
             replicas: replicas(
                 self.cx,
                 self.entry.replicas.as_ref().unwrap_or(&own.replicas),
