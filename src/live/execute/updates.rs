@@ -43,6 +43,32 @@ fn signatures(
         .collect()
 }
 
+/// Sends as one administrator after another, until one is not denied.
+async fn until_admitted<S, T>(
+    senders: impl Iterator<Item = S>,
+    send: impl AsyncFn(S) -> Result<T, Error>,
+) -> Result<T, Error> {
+    let mut result = Err(Error::Outdated(
+        "no administrator can send the update".to_owned(),
+    ));
+    for sender in senders {
+        result = send(sender).await;
+        if !matches!(&result, Err(Error::Node(failure)) if is_denied(failure)) {
+            break;
+        }
+    }
+    result
+}
+
+/// A node denies access after an update that removes its organization.
+fn shows_update(answer: &Result<Config, Failure>, sequence: u64) -> bool {
+    (answer.as_ref()).map_or_else(is_denied, |it| it.sequence >= sequence)
+}
+
+fn is_denied(failure: &Failure) -> bool {
+    matches!(failure.error, fabric_client::Error::Denied(_))
+}
+
 impl Executor<'_> {
     pub(super) async fn create(&self, channel: &str, signers: &[String]) -> Result<(), Error> {
         let mut channels = self.live.desired.channels.iter();
@@ -155,31 +181,17 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
         let all = Vec::from_iter(self.live.desired.signers.iter().cloned());
-        let mut failure = Error::Outdated("no administrator can send the update".to_owned());
-        for sender in self.signers(senders).into_iter().chain(self.signers(&all)) {
-            let transaction = Transaction::config_update(
-                channel,
-                &update.config_update,
-                update.signatures.clone(),
-                sender,
-            );
-            let transaction = transaction.map_err(|it| failure_of(channel, it))?;
-            match self.submit(&transaction).await {
-                Ok(node) => {
-                    return self
-                        .wait_for_config(node, channel, sequence.saturating_add(1))
-                        .await;
-                }
-                Err(
-                    denied @ Error::Node(Failure {
-                        error: fabric_client::Error::Denied(_),
-                        ..
-                    }),
-                ) => failure = denied,
-                Err(error) => return Err(error),
-            }
-        }
-        Err(failure)
+        let senders = self.signers(senders).into_iter().chain(self.signers(&all));
+        let submit = async |sender| {
+            let signatures = update.signatures.clone();
+            let transaction =
+                Transaction::config_update(channel, &update.config_update, signatures, sender);
+            self.submit(&transaction.map_err(|it| failure_of(channel, it))?)
+                .await
+        };
+        let node = until_admitted(senders, submit).await?;
+        self.wait_for_config(node, channel, sequence.saturating_add(1))
+            .await
     }
 
     /// A change of the leader can lose an update that an orderer has accepted.
@@ -191,15 +203,10 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let until = Instant::now() + DEADLINE;
         while Instant::now() < until {
-            match self.config(node, channel).await {
-                Ok(config) if config.sequence >= sequence => return Ok(()),
-                // The update has removed this node's organization.
-                Err(Failure {
-                    error: fabric_client::Error::Denied(_),
-                    ..
-                }) => return Ok(()),
-                _ => tokio::time::sleep(PAUSE).await,
+            if shows_update(&self.config(node, channel).await, sequence) {
+                return Ok(());
             }
+            tokio::time::sleep(PAUSE).await;
         }
         Err(Error::Outdated(format!(
             "`{}` does not have the update yet",
@@ -230,5 +237,36 @@ impl Executor<'_> {
         all.filter(|it| msp_ids.iter().any(|id| id == it.msp_id()))
             .map(|it| it as &dyn Signer)
             .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabric_client::Error::{Denied, Refused};
+    use futures_util::FutureExt;
+
+    #[test]
+    fn every_administrator_is_tried_while_access_is_denied() {
+        let send = async |sender| match sender {
+            "excluded" => Err(failure_of("one", Denied(String::new())).into()),
+            "invalid" => Err(failure_of("one", Refused(String::new())).into()),
+            _ => Ok(sender),
+        };
+        let sent = |senders: [&'static str; 3]| {
+            until_admitted(senders.into_iter(), send)
+                .now_or_never()?
+                .ok()
+        };
+        assert_eq!(sent(["excluded", "writer", "other"]), Some("writer"));
+        assert_eq!(sent(["excluded", "invalid", "writer"]), None);
+    }
+
+    #[test]
+    fn denied_access_after_removing_yourself_counts_as_success() {
+        let shows = |error| shows_update(&Err(failure_of("one", error)), 1);
+        assert!(shows(Denied(String::new())));
+        assert!(!shows(Refused(String::new())));
+        assert!(!shows_update(&Ok(Config::default()), 1));
     }
 }
