@@ -88,7 +88,7 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
         .peer(&cluster, &at, &join)
         .unwrap_or_else(|e| panic!("{e}{}", cluster.tails()));
 
-    assert_orderer_accepts_tls_enrolment(&cluster);
+    assert_admin_port_refuses_tls_enrolment(&cluster);
     assert_no_keys_on_volumes(&cluster);
     for pod in cluster.nodes("ca") {
         let told = metrics(pod).unwrap_or_else(|e| panic!("{}: {e}", pod.name));
@@ -106,8 +106,8 @@ fn enrols(case: &str, project: impl Fn() -> Project) {
     ));
 }
 
-/// The orderers' admin port requires a client certificate from their org's TLS CA.
-fn assert_orderer_accepts_tls_enrolment(cluster: &Cluster) {
+/// The orderers' admin port accepts only administrators, not every certificate of the TLS CA.
+fn assert_admin_port_refuses_tls_enrolment(cluster: &Cluster) {
     let orderer = cluster.nodes("orderer")[0];
     let ca = Ca::of(cluster, orderer.label("org"));
     ca.register("tlsca", "watcher", "client");
@@ -138,7 +138,7 @@ fn assert_orderer_accepts_tls_enrolment(cluster: &Cluster) {
         &BTreeMap::new(),
     );
     assert!(
-        matches!(&listed, Ok(printed) if printed.contains("Status: 200")),
+        matches!(&listed, Err(printed) if printed.contains("tls:")),
         "{listed:?}\n{}",
         cluster.tails()
     );

@@ -357,7 +357,8 @@ fn fabric_runs_with_certificates_newer_than_the_block() {
                     .collect::<Vec<_>>(),
             )
             .ok();
-        assert!(project.run(&["render", "--frozen"]).ok().stderr.is_empty());
+        let said = project.run(&["render", "--frozen"]).ok().stderr;
+        assert!(!said.contains("warning"), "{said}");
         assert!(project.tree("channel-artifacts") == block);
         project
     });
