@@ -123,9 +123,16 @@ impl<'a> Run<'a> {
             for ordinal in 0..wanted.stateful_pods {
                 for name in set.volumes() {
                     let claim = set.claim(name, ordinal).name;
-                    let folder = format!("{run}/{}-{claim}", index.volumes.len());
+                    let mut folder = format!("{run}/{}-{claim}", index.volumes.len());
                     let pod = cluster.mount(&set, name, &claim, self.timeout).await?;
-                    let parts = self.pack(&pod, &claim, &index.name, &folder).await?;
+                    let mut parts = self.pack(&pod, &claim, &index.name, &folder).await?;
+                    // Busy machines can lose the end of a stream, and still report success.
+                    if parts.is_none() {
+                        folder += "-again";
+                        parts = self.pack(&pod, &claim, &index.name, &folder).await?;
+                    }
+                    let incomplete = format!("the archive of `{claim}` has arrived incomplete");
+                    let parts = parts.ok_or(Error::Failed(incomplete))?;
                     cluster.unmount(&pod, self.timeout).await?;
                     index.volumes.push(Volume {
                         owner: wanted.owner(ordinal),
@@ -140,13 +147,14 @@ impl<'a> Run<'a> {
         self.start().await
     }
 
+    /// `None` if the archive has arrived incomplete.
     async fn pack(
         &self,
         pod: &Key,
         claim: &str,
         backup: &str,
         folder: &str,
-    ) -> Result<Vec<Part>, Error> {
+    ) -> Result<Option<Vec<Part>>, Error> {
         let cluster = &self.live.cluster;
         let size = cluster
             .exec(script(pod, "du -sk /volume 2>/dev/null || true", &[]))
@@ -174,12 +182,6 @@ impl<'a> Run<'a> {
             .write_parts(backup, folder, parts, self.report)
             .await?;
         output.finish().await?;
-        // Proxies can lose the end of a stream, and still report success.
-        match has_end.get() {
-            true => Ok(parts),
-            false => Err(Error::Failed(format!(
-                "the archive of `{claim}` has arrived incomplete"
-            ))),
-        }
+        Ok(has_end.get().then_some(parts))
     }
 }
