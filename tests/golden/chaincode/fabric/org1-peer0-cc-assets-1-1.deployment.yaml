@@ -43,7 +43,7 @@ spec:
       serviceAccountName: org1-peer0-cc-assets-1-1
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 2
+      terminationGracePeriodSeconds: 4
       securityContext:
         fsGroup: 7051
         fsGroupChangePolicy: OnRootMismatch
@@ -114,6 +114,10 @@ spec:
             capabilities:
               drop:
                 - ALL
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 2
           startupProbe:
             tcpSocket:
               port: chaincode
