@@ -3,7 +3,7 @@
 use super::live_args::{self, ClusterArgs};
 use super::project_args::ProjectArgs;
 use super::report;
-use crate::cluster::{Logs, Source};
+use crate::cluster::Logs;
 use crate::diag::{Code, Place, Problem, Stop, names_or};
 use crate::network::{Network, Workload};
 use anyhow::bail;
@@ -33,15 +33,11 @@ impl Args {
                 Stop::Reported
             })
         })?;
-        let sources = Vec::from_iter(workloads.iter().map(|it| Source {
-            namespace: &it.namespace,
-            selector: &it.selector,
-        }));
         let logs = Logs {
-            sources: &sources,
+            workloads: &workloads,
             follow: self.follow,
             tail: self.tail.or(self.follow.then_some(10)),
-            print: &|pod, line| match sources.len() {
+            print: &|pod, line| match workloads.len() {
                 1 => writeln!(anstream::stdout(), "{line}"),
                 _ => writeln!(anstream::stdout(), "[{pod}] {line}"),
             },

@@ -2,7 +2,7 @@
 
 use super::manifests::collection;
 use super::{Cluster, Error, objects};
-use crate::network::Labels;
+use crate::network::Workload;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};
@@ -14,15 +14,9 @@ use std::time::Duration;
 /// How often `follow` looks for new pods.
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// The pods of a workload.
-pub struct Source<'a> {
-    pub namespace: &'a str,
-    pub selector: &'a Labels,
-}
-
 /// The logs of the main containers of some workloads.
 pub struct Logs<'a> {
-    pub sources: &'a [Source<'a>],
+    pub workloads: &'a [&'a Workload],
     /// Whether to wait for new lines, also those of restarted and new pods.
     pub follow: bool,
     /// How many of each pod's earlier lines to print; `None` for all.
@@ -44,7 +38,7 @@ struct Process {
 impl Cluster {
     /// Prints logs, and returns how many pods have one. It ends early if `print` fails.
     pub async fn logs(&self, logs: &Logs<'_>) -> Result<usize, Error> {
-        let mut known = self.processes(logs.sources).await?;
+        let mut known = self.processes(logs.workloads).await?;
         let first = known.clone().into_iter();
         let first = first.map(|it| self.print_log(it, logs.tail, logs));
         if !logs.follow {
@@ -60,7 +54,7 @@ impl Cluster {
         loop {
             let mut next = std::pin::pin!(async {
                 tokio::time::sleep(PERIOD).await;
-                self.processes(logs.sources).await.unwrap_or_default()
+                self.processes(logs.workloads).await.unwrap_or_default()
             });
             let found = loop {
                 tokio::select! {
@@ -79,14 +73,15 @@ impl Cluster {
     }
 
     /// Those that have started.
-    async fn processes(&self, sources: &[Source<'_>]) -> Result<BTreeSet<Process>, Error> {
+    async fn processes(&self, workloads: &[&Workload]) -> Result<BTreeSet<Process>, Error> {
         let mut all = BTreeSet::new();
-        for namespace in BTreeSet::from_iter(sources.iter().map(|it| it.namespace)) {
+        for namespace in BTreeSet::from_iter(workloads.iter().map(|it| &*it.namespace)) {
             let selection = ListParams::default().labels(super::workloads::SELECTOR);
             let path = collection("v1", "Pod", namespace).url_path;
             let pods: Vec<objects::Pod> = self.list(path, &selection).await?;
             let is_wanted = |pod: &&objects::Pod| {
-                (sources.iter()).any(|it| it.namespace == namespace && pod.has_labels(it.selector))
+                (workloads.iter())
+                    .any(|it| it.namespace == namespace && pod.has_labels(&it.selector))
             };
             all.extend(pods.iter().filter(is_wanted).filter_map(|pod| {
                 let container = &pod.spec.containers.first()?.name;
