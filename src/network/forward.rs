@@ -1,7 +1,7 @@
 //! The ports on the user's machine that `fabkube connect` forwards. They depend only on the files,
 //! so a connection profile can name them, and they are those of Fabric's test-network.
 
-use super::{Listener, Network, Node, Org, OrgId, OrgKind, Port, Role, Workload};
+use super::{Listener, Network, Node, OrgId, OrgKind, Port, Role, Workload};
 
 /// The host of all forwarded ports. Every generated TLS certificate contains it.
 pub const LOCALHOST: &str = "localhost";
@@ -37,8 +37,7 @@ impl Network {
         let mut orgs = Vec::from_iter(&self.orgs);
         orgs.sort_by_key(|it| it.kind != OrgKind::Peer);
 
-        let of_peers = |org: &&&Org| org.kind == OrgKind::Peer && !org.nodes.is_empty();
-        let gateways = orgs.iter().filter(of_peers).enumerate();
+        let gateways = orgs.iter().filter(|it| it.has_peers()).enumerate();
         let gateways = gateways.map(|(index, org)| Forward {
             name: org
                 .service

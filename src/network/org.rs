@@ -91,6 +91,11 @@ pub struct Org {
 }
 
 impl Org {
+    /// Whether this project runs peers for it.
+    pub fn has_peers(&self) -> bool {
+        self.kind == OrgKind::Peer && !self.nodes.is_empty()
+    }
+
     /// Whether a name means this org: its name in crypto-config.yaml, its Domain or its MSP ID, in any case.
     pub fn is_called(&self, name: &str) -> bool {
         [&self.short_name, &self.domain, &self.msp_id]

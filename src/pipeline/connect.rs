@@ -5,7 +5,7 @@ use super::{KeyedNetwork, RunOptions, keys};
 use crate::chaincode::{self, PackageIds};
 use crate::crypto;
 use crate::diag::{Problems, Stop};
-use crate::network::{LOCALHOST, Network, Org, OrgId, OrgKind, Role};
+use crate::network::{LOCALHOST, Network, OrgId, Role};
 use crate::project::Project;
 use std::path::PathBuf;
 
@@ -36,8 +36,7 @@ impl WantedUser<'_> {
         let public = material.public();
         let package_ids = chaincode::ids(&network, Some(public), problems)?;
 
-        let has_peers = |it: &&Org| it.kind == OrgKind::Peer && !it.nodes.is_empty();
-        let orgs = || network.orgs.iter().filter(has_peers);
+        let orgs = || network.orgs.iter().filter(|it| it.has_peers());
         let Some(org) = orgs().find(|it| self.org.is_none_or(|name| it.is_selected_by(name)))
         else {
             let name = self.org.map(|it| format!(" `{it}`")).unwrap_or_default();

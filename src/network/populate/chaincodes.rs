@@ -7,7 +7,7 @@ use super::{elsewhere, endorsers};
 use crate::diag::{Code, Problem, Problems};
 use crate::network::{
     Chaincode, ChaincodeChannel, ChaincodeServer, Channel, Endorsement, Lifecycle, MemberOrg,
-    Network, Node, Org, OrgId, OrgKind, addresses, names,
+    Network, Node, Org, OrgId, addresses, names,
 };
 
 fn label(chaincode: &Chaincode) -> String {
@@ -45,10 +45,7 @@ pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) 
         .then(|| collections_of(network));
     check_commits(network, &defined, problems);
     let mut steps = Vec::new();
-    let peers = network
-        .orgs
-        .iter()
-        .filter(|org| org.kind == OrgKind::Peer && !org.nodes.is_empty());
+    let peers = network.orgs.iter().filter(|org| org.has_peers());
     for org in peers {
         let mine = packages.iter().filter(|one| one.org == org.id);
         let mine: Vec<&Packaged> = mine.collect();

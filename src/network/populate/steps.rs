@@ -4,7 +4,7 @@
 use super::elsewhere;
 use crate::diag::{Code, Problem, Problems};
 use crate::network::{
-    CliPaths, EnvVar, Image, Labels, Network, Node, Org, OrgId, OrgKind, OrgRoot, Role, names,
+    CliPaths, EnvVar, Image, Labels, Network, Node, Org, OrgId, OrgRoot, Role, names,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -167,10 +167,7 @@ fn peers(network: &Network) -> String {
             peers.join(" ")
         )
     };
-    let orgs = network
-        .orgs
-        .iter()
-        .filter(|org| org.kind == OrgKind::Peer && !org.nodes.is_empty());
+    let orgs = network.orgs.iter().filter(|org| org.has_peers());
     orgs.map(line)
         .chain(elsewhere::peers(network))
         .collect::<Vec<_>>()
