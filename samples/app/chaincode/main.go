@@ -1,13 +1,11 @@
-// A chaincode that stores assets and their owners, and runs as a service.
+// A chaincode that stores assets and their owners.
 package main
 
 import (
 	"encoding/json"
 	"fmt"
 	"log"
-	"os"
 
-	"github.com/hyperledger/fabric-chaincode-go/v2/shim"
 	"github.com/hyperledger/fabric-contract-api-go/v2/contractapi"
 )
 
@@ -57,29 +55,11 @@ func put(ctx contractapi.TransactionContextInterface, asset *Asset) error {
 	return ctx.GetStub().PutState(asset.ID, bytes)
 }
 
-// fabkube sets these environment variables.
 func main() {
 	chaincode, err := contractapi.NewChaincode(new(Contract))
 	if err != nil {
 		log.Fatal(err)
 	}
-	server := shim.ChaincodeServer{
-		CCID:     os.Getenv("CHAINCODE_ID"),
-		Address:  os.Getenv("CHAINCODE_SERVER_ADDRESS"),
-		CC:       chaincode,
-		TLSProps: shim.TLSProperties{Disabled: os.Getenv("CHAINCODE_TLS_DISABLED") == "true"},
-	}
-	if !server.TLSProps.Disabled {
-		server.TLSProps.Key = readFile(os.Getenv("CHAINCODE_TLS_KEY"))
-		server.TLSProps.Cert = readFile(os.Getenv("CHAINCODE_TLS_CERT"))
-	}
-	log.Fatal(server.Start())
-}
-
-func readFile(path string) []byte {
-	bytes, err := os.ReadFile(path)
-	if err != nil {
-		log.Fatal(err)
-	}
-	return bytes
+	// Environment variables say whether it listens as a server, or connects to the peer that has started it.
+	log.Fatal(chaincode.Start())
 }
