@@ -32,8 +32,9 @@ pub struct CallerArgs {
     /// Sign as this user, such as `User1` or `Admin` (default: the organization's first user)
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
+    /// The cluster with the peers.
     #[command(flatten)]
-    cluster: ClusterArgs,
+    pub cluster: ClusterArgs,
 }
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.

@@ -3,9 +3,9 @@
 use super::live_args::{self, ClusterArgs};
 use super::project_args::ProjectArgs;
 use super::report;
-use crate::cluster::Logs;
+use crate::cluster::{Logs, Pods};
 use crate::diag::{Code, Place, Problem, Stop, names_or};
-use crate::network::{Network, Workload};
+use crate::network::{Content, Network, Org, Workload, names};
 use anyhow::bail;
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -27,26 +27,35 @@ pub struct Args {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (network, _) = live_args::load(project)?;
-        let workloads = project.reported(|problems| {
+        let pods = project.reported(|problems| {
             select(&network, &self.name).map_err(|problem| {
                 problems.push(*problem);
                 Stop::Reported
             })
         })?;
+        // A chaincode can have replicas, or a Job for each peer.
+        let is_one = pods.len() == 1 && !network.chaincodes.iter().any(|it| it.name == self.name);
         let logs = Logs {
-            workloads: &workloads,
+            pods: &pods,
             follow: self.follow,
             tail: self.tail.or(self.follow.then_some(10)),
-            print: &|pod, line| match workloads.len() {
-                1 => writeln!(anstream::stdout(), "{line}"),
-                _ => writeln!(anstream::stdout(), "[{pod}] {line}"),
+            print: &|pod, line| match is_one {
+                true => writeln!(anstream::stdout(), "{line}"),
+                false => writeln!(anstream::stdout(), "[{pod}] {line}"),
             },
         };
         self.cluster.run(project, async |cluster| {
             if cluster.logs(&logs).await? == 0 {
-                let status = self.cluster.commands(project).status();
+                let commands = self.cluster.commands(project);
+                // `status` does not see the Jobs that peers start.
+                let mut builders = network.orgs.iter().filter_map(Org::k8s_builder);
+                let next =
+                    match builders.find(|of| pods.iter().any(|it| it.namespace == of.namespace)) {
+                        Some(builder) => commands.kubectl(&builder.namespace, "get events"),
+                        None => commands.status(),
+                    };
                 report::error(&format!(
-                    "error: no pod of `{}` has started\n  help: run {status} to find the cause",
+                    "error: no pod of `{}` has started\n  help: run {next} to find the cause",
                     self.name
                 ));
                 bail!(Stop::Reported);
@@ -57,8 +66,8 @@ impl Args {
 }
 
 /// Everything that has this name.
-fn select<'a>(network: &'a Network, name: &str) -> Result<Vec<&'a Workload>, Box<Problem>> {
-    let mut found = Vec::new();
+fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Box<Problem>> {
+    let mut found = BTreeSet::new();
     for org in &network.orgs {
         let nodes = org.nodes.iter().filter(|it| it.common_name == name);
         let servers = org.chaincodes.iter().filter(|it| it.chaincode == name);
@@ -66,17 +75,41 @@ fn select<'a>(network: &'a Network, name: &str) -> Result<Vec<&'a Workload>, Box
         let is_meant = |it: &&Workload| {
             org.is_selected_by(name) || it.name == name || names.contains(&it.name)
         };
-        found.extend(org.workloads().filter(is_meant));
+        found.extend(org.workloads().filter(is_meant).map(pods_of));
+    }
+
+    let chaincodes = network.chaincodes.iter().filter(|it| it.name == name);
+    for install in chaincodes.flat_map(|it| &it.installs) {
+        let org = &network.orgs[install.org.index()];
+        match install.content {
+            Content::Service { .. } => {}
+            Content::Job { .. } => found.extend(org.k8s_builder().map(|builder| Pods {
+                namespace: &builder.namespace,
+                selector: names::package_jobs_selector(&install.label),
+            })),
+            // Its containers are not pods, but peers log why they cannot build or start them.
+            Content::Source { .. } => found.extend(org.nodes.iter().map(|it| pods_of(it))),
+        }
     }
     if !found.is_empty() {
         return Ok(found);
     }
 
-    let servers = network.orgs.iter().flat_map(|it| &it.chaincodes);
-    let mut known = Vec::from_iter(BTreeSet::from_iter(servers.map(|it| &*it.chaincode)));
+    let installed = network
+        .chaincodes
+        .iter()
+        .filter(|it| !it.installs.is_empty());
+    let mut known = Vec::from_iter(BTreeSet::from_iter(installed.map(|it| &*it.name)));
     known.extend(network.orgs.iter().map(|it| &*it.short_name));
     known.extend(network.nodes().map(|it| &*it.name));
-    let message = format!("no node, organization or chaincode server is called `{name}`");
+    let message = format!("no node, organization or installed chaincode is called `{name}`");
     let problem = Problem::new(Code::FK0601, message).at(&Place::option(name));
     Err(problem.help(names_or("use one of", &known, "")).into())
+}
+
+fn pods_of(workload: &Workload) -> Pods<'_> {
+    Pods {
+        namespace: &workload.namespace,
+        selector: workload.selector.clone(),
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::manifests::collection;
 use super::{Cluster, Error, objects};
-use crate::network::Workload;
+use crate::network::Labels;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};
@@ -14,9 +14,16 @@ use std::time::Duration;
 /// How often `follow` looks for new pods.
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// The logs of the main containers of some workloads.
+/// The pods with these labels in a namespace.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Pods<'a> {
+    pub namespace: &'a str,
+    pub selector: Labels,
+}
+
+/// The logs of the main containers of some pods.
 pub struct Logs<'a> {
-    pub workloads: &'a [&'a Workload],
+    pub pods: &'a BTreeSet<Pods<'a>>,
     /// Whether to wait for new lines, also those of restarted and new pods.
     pub follow: bool,
     /// How many of each pod's earlier lines to print; `None` for all.
@@ -38,7 +45,7 @@ struct Process {
 impl Cluster {
     /// Prints logs, and returns how many pods have one. It ends early if `print` fails.
     pub async fn logs(&self, logs: &Logs<'_>) -> Result<usize, Error> {
-        let mut known = self.processes(logs.workloads).await?;
+        let mut known = self.processes(logs.pods).await?;
         let first = known.clone().into_iter();
         let first = first.map(|it| self.print_log(it, logs.tail, logs));
         if !logs.follow {
@@ -54,7 +61,7 @@ impl Cluster {
         loop {
             let mut next = std::pin::pin!(async {
                 tokio::time::sleep(PERIOD).await;
-                self.processes(logs.workloads).await.unwrap_or_default()
+                self.processes(logs.pods).await.unwrap_or_default()
             });
             let found = loop {
                 tokio::select! {
@@ -73,15 +80,15 @@ impl Cluster {
     }
 
     /// Those that have started.
-    async fn processes(&self, workloads: &[&Workload]) -> Result<BTreeSet<Process>, Error> {
+    async fn processes(&self, wanted: &BTreeSet<Pods<'_>>) -> Result<BTreeSet<Process>, Error> {
         let mut all = BTreeSet::new();
-        for namespace in BTreeSet::from_iter(workloads.iter().map(|it| &*it.namespace)) {
-            let selection = ListParams::default().labels(super::workloads::SELECTOR);
+        for namespace in BTreeSet::from_iter(wanted.iter().map(|it| it.namespace)) {
+            // Not only fabkube's own pods, because peers can start chaincodes.
+            let selection = ListParams::default().labels("app.kubernetes.io/component");
             let path = collection("v1", "Pod", namespace).url_path;
             let pods: Vec<objects::Pod> = self.list(path, &selection).await?;
             let is_wanted = |pod: &&objects::Pod| {
-                (workloads.iter())
-                    .any(|it| it.namespace == namespace && pod.has_labels(&it.selector))
+                (wanted.iter()).any(|it| it.namespace == namespace && pod.has_labels(&it.selector))
             };
             all.extend(pods.iter().filter(is_wanted).filter_map(|pod| {
                 let container = &pod.spec.containers.first()?.name;

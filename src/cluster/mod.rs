@@ -18,7 +18,7 @@ mod write;
 
 pub use agents::EventKind;
 pub use exec::{Script, Stream};
-pub use logs::Logs;
+pub use logs::{Logs, Pods};
 pub use manifests::Manifests;
 pub use relay::{Relay, RelayEvent};
 pub use tunnel::Tunnel;

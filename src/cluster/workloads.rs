@@ -8,8 +8,7 @@ use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::BTreeMap;
 
-pub(super) const SELECTOR: &str =
-    "app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component!=flow";
+const SELECTOR: &str = "app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component!=flow";
 
 /// Reasons of waiting containers (kubernetes `pkg/kubelet/images/types.go`).
 const IMAGE_ERRORS: [&str; 4] = [

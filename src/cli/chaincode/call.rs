@@ -7,7 +7,7 @@ use crate::cli::report;
 use crate::cli::table::printable;
 use crate::diag::{Code, Problem, Problems, Stop, names_or};
 use crate::live::{Caller, Failure, Outcome};
-use anyhow::anyhow;
+use anyhow::{anyhow, bail};
 use fabric_client::{Commit, Error, Invocation, ValidationCode};
 use std::fmt;
 use std::io::{self, IsTerminal, Write};
@@ -127,10 +127,30 @@ impl Call {
                 .as_ref()
                 .err()
                 .and_then(|it| it.downcast_ref::<Failure>());
-            if failure
-                .is_some_and(|it| matches!(it.error, Error::NotFound(_) | Error::NoEndorsers(_)))
-            {
-                project.reported(|problems| self.check_name(&caller, problems))?;
+            let Some(failure) = failure else {
+                return result;
+            };
+            match failure.error {
+                Error::NotFound(_) | Error::NoEndorsers(_) => {
+                    project.reported(|problems| self.check_name(&caller, problems))?;
+                }
+                // `status` sees neither a function that hangs, nor a chaincode that a peer cannot start.
+                Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_)
+                    if caller
+                        .live
+                        .desired
+                        .chaincodes()
+                        .any(|it| it.name == self.name) =>
+                {
+                    let commands = self.caller.cluster.commands(project);
+                    bail!(
+                        "{}\n  help: run {} to find the cause; if the network is healthy, run {}",
+                        printable(&failure.to_string()),
+                        commands.status(),
+                        commands.logs(&self.name)
+                    );
+                }
+                _ => {}
             }
             result
         })

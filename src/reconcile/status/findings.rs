@@ -143,7 +143,13 @@ impl Commands {
         self.fabkube(&format!("status{}", self.kubectl_options))
     }
 
-    pub(super) fn kubectl(&self, namespace: &str, arguments: &str) -> String {
+    /// `fabkube logs` for a node, a chaincode or an org.
+    pub fn logs(&self, name: &str) -> String {
+        self.fabkube(&format!("logs {name}{}", self.kubectl_options))
+    }
+
+    /// A command of kubectl in a namespace, in backticks.
+    pub fn kubectl(&self, namespace: &str, arguments: &str) -> String {
         format!(
             "`kubectl{} -n {namespace} {arguments}`",
             self.kubectl_options

@@ -168,6 +168,13 @@ pub fn jobs_selector() -> Labels {
     ])
 }
 
+/// Selects those of them whose package has this label.
+pub fn package_jobs_selector(label: &str) -> Labels {
+    let mut selector = jobs_selector();
+    selector.insert("fabric-builder-k8s-cclabel".to_owned(), label.to_owned());
+    selector
+}
+
 /// The prefix of the Jobs of an org's chaincodes: at most 30 characters (fabric-builder-k8s `internal/cmd/run.go`).
 pub fn chaincode_jobs(org: &str) -> String {
     const LONGEST: usize = 30 - "-cc".len();
