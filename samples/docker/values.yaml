@@ -6,9 +6,11 @@ peer:
   stateDatabase: leveldb
 
 orgs:
-  # Each peer has its own Docker, in its pod.
+  # Each peer has its own Docker, in its pod. Without the volume, calls wait after each restart until the chaincode is built again.
   org1.example.com:
-    chaincode: {runtime: dind}
+    chaincode:
+      runtime: dind
+      dind: {storage: {size: 10Gi}}
   # All peers of the organization share one Docker, which keeps its images on a volume.
   org2.example.com:
     chaincode:

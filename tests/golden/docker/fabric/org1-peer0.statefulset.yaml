@@ -246,13 +246,24 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 1Mi
-        - name: dind-data
-          emptyDir: {}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
       metadata:
         name: data
+      spec:
+        accessModes:
+          - ReadWriteOnce
+        resources:
+          requests:
+            storage: 10Gi
+        volumeMode: Filesystem
+      status:
+        phase: Pending
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: dind-data
       spec:
         accessModes:
           - ReadWriteOnce
