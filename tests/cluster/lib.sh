@@ -54,9 +54,9 @@ in_client() {
     timeout "$1" kubectl exec -i -n "$namespace" client -- "${@:2}"
 }
 
-# Calls the chaincode at a Service of the organization. A peer may have to build it first, and allows five minutes for that.
+# Calls the chaincode at a Service of the organization. $call_seconds can change the time limit.
 client() {
-    in_client 300 "${client[@]}" -peer "$1:7051" "${@:2}" >"$work/answer" 2>&1 || fail "$1: ${*:2}: exit code $?: $(cat "$work/answer")"
+    in_client "${call_seconds:-120}" "${client[@]}" -peer "$1:7051" "${@:2}" >"$work/answer" 2>&1 || fail "$1: ${*:2}: exit code $?: $(cat "$work/answer")"
 }
 
 pods() {
