@@ -25,10 +25,11 @@ embeds!(Cli, workload: Workload);
 /// Where things are mounted in its container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct CliPaths {
-    /// core.yaml and `endpoints.sh`.
+    /// core.yaml.
     pub config: &'static str,
     pub msp: &'static str,
     pub tls: &'static str,
+    /// The root certificates, and `endpoints.sh`.
     pub roots: &'static str,
     /// The working directory. It is writable, and lost with the pod.
     pub work: &'static str,

@@ -2,6 +2,7 @@
 
 use crate::support::Project;
 use crate::variants::{Objects, changes, expect, parsed};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 
 /// The sample with these values instead of its own.
@@ -88,26 +89,33 @@ fn settings_cascade_from_defaults_to_an_orgs_cli() {
     );
 }
 
+/// The script `$ENDPOINTS` of a CLI pod.
+fn endpoints(objects: &Objects, org: &str) -> String {
+    let name = format!("Secret/{org}-cli");
+    let (_, secret) = objects
+        .iter()
+        .find(|(key, _)| key.starts_with(&name))
+        .unwrap();
+    let (_, rest) = secret.split_once("endpoints.sh: ").unwrap();
+    let encoded = rest.lines().next().unwrap().trim_matches('"');
+    String::from_utf8(BASE64_STANDARD.decode(encoded).unwrap()).unwrap()
+}
+
 #[test]
-fn new_peers_update_the_config_map_without_restarting_cli_pods() {
+fn new_peers_update_the_endpoints_without_restarting_cli_pods() {
     let project = with(ON);
-    let before = render(&project, &["--secrets", "omit"]);
+    let before = render(&project, &["--secrets", "redact"]);
     project.replace("crypto-config.yaml", "Count: 2", "Count: 3");
-    let after = render(&project, &["--secrets", "omit"]);
+    let after = render(&project, &["--secrets", "redact"]);
+    let line = "export ADDRESS_ORG2_PEER2='org2-peer2.fabric.svc.cluster.local:7051'";
+    assert!(endpoints(&after, "org1").contains(line));
     let of_cli = |objects: Objects| {
         objects
             .into_iter()
             .filter(|(name, _)| name.ends_with("-cli"))
             .collect::<Objects>()
     };
-    expect(
-        &changes(&of_cli(before), &of_cli(after)),
-        "
-        ConfigMap/org1-cli
-        + export ADDRESS_ORG1_PEER2='org1-peer2.fabric.svc.cluster.local:7051'
-        + export ADDRESS_ORG2_PEER2='org2-peer2.fabric.svc.cluster.local:7051'
-        ",
-    );
+    expect(&changes(&of_cli(before), &of_cli(after)), "");
 }
 
 #[test]
@@ -117,12 +125,7 @@ fn orgs_with_the_same_name_are_qualified_by_namespace() {
     project.remove("network.yaml");
     let values = "namespaces: {mode: per-org, of: {org1.example.com: one, org2.example.com: two}}\ncli: {enabled: true}\n";
     project.write("own.yaml", values);
-    let objects = render(&project, &["--secrets", "omit"]);
-    let file = objects
-        .iter()
-        .find(|(name, _)| name == "ConfigMap/orderer-cli")
-        .map(|(_, text)| text.as_str())
-        .unwrap();
+    let file = endpoints(&render(&project, &["--secrets", "redact"]), "orderer");
     let lines: Vec<&str> = file
         .lines()
         .map(str::trim)

@@ -127,8 +127,7 @@ fn adding_a_channel_and_a_chaincode_restarts_no_node() {
     expect(&grown(change),
         "
         ConfigMap/org1-peer0 ConfigMap/org1-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1
-        - cd /var/hyperledger/production && ls -d ledgersData/chains/chains/* >/dev/null 2>&1
-        + cd /var/hyperledger/production && ls -d ledgersData/chains/chains/* lifecycle/chaincodes/* >/dev/null 2>&1
+        + lifecycle/chaincodes
         ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 Deployment/org2-cc-basic-1-0
         (new)
         ");

@@ -2,6 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::support::Project;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -76,7 +77,8 @@ fn msp_ids_are_quoted_in_cli_pod_scripts() {
     let script = objects
         .iter()
         .find_map(|object| object["data"]["endpoints.sh"].as_str());
-    let script = format!("{}env", script.unwrap());
+    let script = BASE64_STANDARD.decode(script.unwrap()).unwrap();
+    let script = format!("{}env", String::from_utf8(script).unwrap());
     let output = Command::new("sh").args(["-c", &script]).output().unwrap();
     assert!(
         String::from_utf8_lossy(&output.stdout).contains("=A`B'sMSP\n"),

@@ -8,6 +8,7 @@ use crate::diag::{Problems, Stop};
 use crate::network::Beginning;
 use crate::network::populate::chaincodes::{self, Packaged};
 use crate::network::populate::channels;
+use crate::network::populate::steps::Step;
 use crate::render::{self, Object, Shown, Templates, View};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -39,6 +40,11 @@ pub fn populate(
     let packages = packages(generated, &mut known, problems)?;
     let mut steps = channels::steps(network);
     steps.extend(chaincodes::steps(network, &packages, problems));
+    let with_checksums = |step: Step| {
+        let checksums = checksums(&step, &known);
+        step.with_env(vec![("CHECKSUMS", checksums)])
+    };
+    let steps: Vec<Step> = steps.into_iter().map(with_checksums).collect();
     steps.iter().for_each(|it| it.check(problems));
     problems.stop_on_errors()?;
 
@@ -52,6 +58,20 @@ pub fn populate(
     let draft = render("0", &mut Problems::new()).unwrap_or_default();
     let text = String::from_iter(draft.iter().map(Object::text));
     render(&hex::encode(&Sha256::digest(text)[..5]), problems)
+}
+
+/// The SHA-256 and the name of each file of a step, on a line each.
+fn checksums(step: &Step, known: &ConfigMaps) -> String {
+    let files = step
+        .files
+        .iter()
+        .filter_map(|name| known.get(name))
+        .flatten();
+    let line = |(name, data): (&String, &String)| {
+        let bytes = BASE64_STANDARD.decode(data).unwrap_or_default();
+        format!("{} {name}\n", hex::encode(Sha256::digest(bytes)))
+    };
+    files.map(line).collect()
 }
 
 /// Packs all chaincodes, and adds their ConfigMaps to `known`.

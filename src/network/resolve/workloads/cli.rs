@@ -92,7 +92,7 @@ fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> 
     let mut all: Vec<EnvVar> = [
         ("FABRIC_CFG_PATH", PATHS.config.to_owned()),
         ("FABRIC_LOGGING_SPEC", own.log_spec.value.clone()),
-        ("ENDPOINTS", format!("{}/endpoints.sh", PATHS.config)),
+        ("ENDPOINTS", format!("{}/endpoints.sh", PATHS.roots)),
         // Shells and other programs store their history there.
         ("HOME", PATHS.work.to_owned()),
     ]

@@ -241,7 +241,8 @@ spec:
             exec:
               command:
                 - sh
-                - /etc/hyperledger/config/joined.sh
+                - -c
+                - while read -r folder; do ls -d /var/hyperledger/production/"$folder"/* >/dev/null 2>&1 || exit 1; done </etc/hyperledger/config/awaited
             periodSeconds: 2
             failureThreshold: 1000000000
           readinessProbe:
@@ -287,6 +288,13 @@ spec:
         - name: config
           configMap:
             name: org1-peer0
+            items:
+              - key: core.yaml
+                path: core.yaml
+              - key: 20-local.ini
+                path: 20-local.ini
+              - key: awaited
+                path: awaited
         - name: msp
           secret:
             secretName: org1-peer0-msp

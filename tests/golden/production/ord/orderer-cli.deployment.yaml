@@ -73,7 +73,7 @@ spec:
             - name: FABRIC_LOGGING_SPEC
               value: info
             - name: ENDPOINTS
-              value: /etc/hyperledger/config/endpoints.sh
+              value: /etc/hyperledger/roots/endpoints.sh
             - name: HOME
               value: /work
             - name: CORE_PEER_LOCALMSPID
@@ -131,6 +131,9 @@ spec:
         - name: config
           configMap:
             name: orderer-cli
+            items:
+              - key: core.yaml
+                path: core.yaml
         - name: msp
           secret:
             secretName: orderer-admin-msp

@@ -73,7 +73,7 @@ spec:
             - name: FABRIC_LOGGING_SPEC
               value: info
             - name: ENDPOINTS
-              value: /etc/hyperledger/config/endpoints.sh
+              value: /etc/hyperledger/roots/endpoints.sh
             - name: HOME
               value: /work
             - name: CORE_PEER_LOCALMSPID
@@ -127,6 +127,9 @@ spec:
         - name: config
           configMap:
             name: org1-cli
+            items:
+              - key: core.yaml
+                path: core.yaml
         - name: msp
           secret:
             secretName: org1-admin-msp

@@ -36,17 +36,3 @@ data:
           FileKeyStore:
             KeyStore: null
       localMspType: bccsp
-  endpoints.sh: |
-    export MSPID_ORDERER='OrdererMSP'
-    export CA_ORDERER='/etc/hyperledger/roots/orderer.ord.pem'
-    export ADDRESS_ORDERER_ORDERER0='orderer-orderer0.ord.svc.cluster.local:7050'
-    export ADDRESS_ORDERER_ORDERER1='orderer-orderer1.ord.svc.cluster.local:7050'
-    export ADDRESS_ORDERER_ORDERER2='orderer-orderer2.ord.svc.cluster.local:7050'
-    export MSPID_ORG1='Org1MSP'
-    export CA_ORG1='/etc/hyperledger/roots/org1.org1.pem'
-    export ADDRESS_ORG1_PEER0='org1-peer0.org1.svc.cluster.local:7051'
-    export ADDRESS_ORG1_PEER1='org1-peer1.org1.svc.cluster.local:7051'
-    export MSPID_ORG2='Org2MSP'
-    export CA_ORG2='/etc/hyperledger/roots/org2.org2.pem'
-    export ADDRESS_ORG2_PEER0='org2-peer0.org2.svc.cluster.local:7051'
-    export ADDRESS_ORG2_PEER1='org2-peer1.org2.svc.cluster.local:7051'

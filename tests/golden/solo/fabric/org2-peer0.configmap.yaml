@@ -193,5 +193,5 @@ data:
         address: "127.0.0.1:8125"
         writeInterval: 10s
         prefix: null
-  joined.sh: |
-    cd /var/hyperledger/production && ls -d ledgersData/chains/chains/* >/dev/null 2>&1
+  awaited: |
+    ledgersData/chains/chains

@@ -171,7 +171,8 @@ spec:
             exec:
               command:
                 - sh
-                - /etc/hyperledger/config/joined.sh
+                - -c
+                - while read -r folder; do ls -d /var/hyperledger/production/"$folder"/* >/dev/null 2>&1 || exit 1; done </etc/hyperledger/config/awaited
             periodSeconds: 2
             failureThreshold: 1000000000
           readinessProbe:
@@ -217,6 +218,11 @@ spec:
         - name: config
           configMap:
             name: org2-peer0
+            items:
+              - key: core.yaml
+                path: core.yaml
+              - key: awaited
+                path: awaited
         - name: msp
           secret:
             secretName: org2-peer0-msp
