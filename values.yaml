@@ -35,6 +35,8 @@ namespaces:
   # For `mode: per-org`: the namespace of each org, by its Name or Domain, such as `{Orderer: ord}`. Orgs can share a namespace. By
   # default, the namespace has the org's name.
   of: {}
+  # The namespaces in which fabkube may create Services that redirect to the nodes of other companies (`fabkube explain parties`).
+  partners: []
   # Whether to include the Namespace objects in the manifests.
   create: true
 

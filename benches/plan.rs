@@ -96,6 +96,7 @@ fn outdated(desired: &Desired) -> Observed {
         height: 1,
         comparison: Some(Ok(Compared {
             sequence: 0,
+            current: fabkube::channel::Current::new(&channel.name, Default::default()),
             comparison,
         })),
         ..Default::default()

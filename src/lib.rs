@@ -3,6 +3,7 @@
 //! and each uses only those above it. This library exists only for the program and has no stable API.
 
 pub mod memo;
+pub mod guard;
 pub mod fs;
 pub mod diag;
 pub mod yaml;

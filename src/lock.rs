@@ -2,7 +2,7 @@
 //! `crypto` and `channel` compare it with the stores.
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, Mode};
+use crate::fs::{self, Dir, Mode};
 use crate::yaml::{self, Dialect, Rules};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -203,6 +203,7 @@ impl Lock {
     ) -> Result<Self, Stop> {
         let mut found = Problems::new();
         let lock = Self::read(file, &mut found);
+        let lock = found.absorb(lock);
         if lock_policy == LockPolicy::Replace {
             // External nodes stay, because they belong to other companies. An unreadable lock file is ignored.
             let before = lock.unwrap_or_default().unwrap_or_default();
@@ -221,7 +222,7 @@ impl Lock {
 
     /// Reads a lock file; `None` if it does not exist.
     fn read(file: &Path, problems: &mut Problems) -> Result<Option<Self>, Stop> {
-        let Some(bytes) = fs::read_if_there(file)? else {
+        let Some(bytes) = fs::named::read(file)? else {
             return Ok(None);
         };
         let text = String::from_utf8_lossy(&bytes);
@@ -287,11 +288,11 @@ impl Lock {
     /// Writes the lock file if it has changed.
     pub fn save(&self, file: &Path) -> Result<(), Stop> {
         let value = yaml::value_of(self).map_err(Stop::Internal)?;
-        fs::write(
+        fs::named::write(
             file,
             format!("{HEADER}{PROMISE}\n{}{END}\n", yaml::to_text(&value)).as_bytes(),
             Mode::Public,
         )?;
-        Ok(fs::keep(fs::parent(file))?)
+        Ok(Dir::named(fs::parent(file))?.keep()?)
     }
 }

@@ -132,7 +132,7 @@ pub fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop>
             if !source::has_indexes(dir)? {
                 let message = format!(
                     "`{}` has no `META-INF` folder with the chaincode's indexes",
-                    dir.display()
+                    dir.shown().display()
                 );
                 let help = "set `path` to the folder that contains `META-INF`, relative to network.yaml; if the chaincode has no CouchDB indexes, remove `path`";
                 problems.push(Problem::new(Code::FK0806, message).at(place).help(help));

@@ -160,7 +160,13 @@ impl Builder {
     }
 
     fn build(&self, image: &str, build: &Build, copy: &Path) -> Result<(), Error> {
-        let dir = build.sources.context.dir.display().to_string();
+        let dir = build
+            .sources
+            .context
+            .dir
+            .path(Path::new(""))
+            .display()
+            .to_string();
         if let Err(error) = build.sources.copy_to(copy) {
             return Err(Error::Sources { dir, error });
         }
@@ -168,7 +174,8 @@ impl Builder {
         command.args(["build", "--tag", image]);
         command.args(build.platform.iter().flat_map(|it| ["--platform", it]));
         // The Dockerfiles of fabric-samples need this argument.
-        let text = crate::fs::read(&copy.join(sources::DOCKERFILE)).unwrap_or_default();
+        let text = crate::fs::named::read(&copy.join(sources::DOCKERFILE));
+        let text = text.ok().flatten().unwrap_or_default();
         if String::from_utf8_lossy(&text).contains("CC_SERVER_PORT") {
             command.args([
                 "--build-arg",

@@ -2,7 +2,7 @@
 
 use super::live_args::{ClusterArgs, interrupted};
 use super::project_args::ProjectArgs;
-use super::table::printable;
+use super::terminal::one_line;
 use super::{Exit, apply, backup, duration, report};
 use crate::cluster::{Cluster, EventKind};
 use crate::live::{self, Agent, Ending, Entry, Loaded, Log};
@@ -64,11 +64,11 @@ fn as_json(entry: &Entry) {
         "reason": entry.reason,
         "message": entry.message,
     });
-    report::error(&line.to_string());
+    report::error(line.to_string());
 }
 
 fn as_text(entry: &Entry) {
-    report::error(&printable(&format!("{}: {}", entry.reason, entry.message)));
+    report::error(one_line(&format!("{}: {}", entry.reason, entry.message)));
 }
 
 impl Args {

@@ -4,8 +4,9 @@ use super::apply::{ask, cancelled, refuse, text};
 use super::live_args::{ClusterArgs, interrupted};
 use super::progress::Bytes;
 use super::project_args::ProjectArgs;
-use super::table::{Table, printable};
+use super::table::Table;
 use super::{duration, print, report};
+use crate::cli::terminal::one_line;
 use crate::cluster::{self, Cluster};
 use crate::diag::{Code, Problem, Severity, Silent, count, first};
 use crate::live::Live;
@@ -140,7 +141,7 @@ impl Command {
             };
             let live = |cluster: Result<Cluster, cluster::Error>| {
                 let cluster = cluster?;
-                report::line(&text::heading(&desired, &cluster.context));
+                report::line(text::heading(&desired, &cluster.context));
                 Ok::<_, cluster::Error>(Live::new(desired.clone(), wallets, cluster))
             };
             let result = async {
@@ -185,7 +186,7 @@ impl Restore {
             .restore(&index, &targets, interrupted())
             .await?;
         drop(bar);
-        report::line(&format!("restored `{name}`"));
+        report::line(format!("restored `{name}`"));
         report::next(&[
             "`fabkube apply` waits for the nodes, and adds what your files have gained since"
                 .to_owned(),
@@ -224,7 +225,7 @@ pub async fn scheduled(
                 .exclusively(&namespaces, TIMEOUT, |_| {}, work)
                 .await??
             {
-                report::line(&format!("deleted `{name}`"));
+                report::line(format!("deleted `{name}`"));
             }
             Ok::<_, Error>(())
         };
@@ -248,7 +249,7 @@ async fn create(live: &Live, store: &Store, name: &str, timeout: Duration) -> Re
         .create(name, interrupted())
         .await?;
     drop(bar);
-    report::line(&format!("saved `{name}`: {}", content(&index)));
+    report::line(format!("saved `{name}`: {}", content(&index)));
     Ok(())
 }
 
@@ -256,7 +257,7 @@ async fn verify(desired: &Desired, store: &Store, name: &str) -> Result<(), Erro
     let index = store.index(name).await?;
     index.check_network(desired)?;
     store.verify(&index, &Bytes::new()).await?;
-    report::line(&format!("`{name}` is intact: {}", content(&index)));
+    report::line(format!("`{name}` is intact: {}", content(&index)));
     Ok(())
 }
 
@@ -278,7 +279,7 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
         };
         table.row(&[name.clone(), created, content]);
     }
-    print(&table.text())
+    print(table.text())
 }
 
 fn content(index: &Index) -> String {
@@ -305,7 +306,7 @@ fn time(index: &Index) -> String {
 }
 
 fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {
-    let text = printable(&error.to_string());
+    let text = one_line(&error.to_string());
     match error {
         Error::Cluster(error) => error.into(),
         Error::Refused(problem) => refuse(args, &[*problem]),

@@ -7,7 +7,6 @@ use super::{deploy, pending, print};
 use crate::diag::{Problems, Stop};
 use crate::pipeline::{self, Checked};
 use crate::project::Project;
-use std::io::Write as _;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -22,18 +21,17 @@ impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut problems = project.problems();
         let result = self.check(&project.project(None), &mut problems);
-        // The stream removes colors where they are not wanted.
-        let text = formats::text(self.output, &problems)?;
-        write!(anstream::stdout(), "{text}")?;
+        let result = problems.absorb(result);
+        print(formats::text(self.output, &problems)?)?;
         let checked = result?;
         if self.output == Format::Text {
             if problems.is_empty() {
                 let objects = checked.objects;
-                print(&format!(
+                print(format!(
                     "no problems; {objects} objects would be rendered\n"
                 ))?;
             }
-            print(&of_nodes(&checked, &project.repeated()))?;
+            print(of_nodes(&checked, &project.repeated()))?;
             pending::say(&checked.pending, &project.repeated());
         }
         // The program ends here, and freeing a large network takes time.

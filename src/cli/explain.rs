@@ -20,17 +20,17 @@ pub struct Args {
 impl Args {
     pub fn run(&self) -> anyhow::Result<()> {
         let Some(topic) = &self.topic else {
-            return print(&list());
+            return print(list());
         };
         if let Ok(code) = topic.parse::<Code>() {
             let (severity, title, text) = (code.severity(), code.title(), code.explanation());
-            print(&format!("{code} ({severity}): {title}\n\n{text}\n"))?;
+            print(format!("{code} ({severity}): {title}\n\n{text}\n"))?;
         } else if let Some(text) = guide(topic) {
-            print(&without_comments(text))?;
+            print(without_comments(text))?;
         } else {
             let near = near(topic, &Vec::from_iter(guides()))
                 .map(|name| format!("; did you mean `{name}`?"));
-            report::error(&format!(
+            report::error(format!(
                 "error: no problem code or guide `{topic}`{}\n  help: `fabkube explain` lists them",
                 near.unwrap_or_default()
             ));

@@ -1,11 +1,12 @@
 //! `fabkube export`: the data that other companies need from this network.
 
 use super::project_args::ProjectArgs;
-use super::{given_file, print, report};
+use super::{given_file, report, terminal};
 use crate::diag::{Problems, Stop};
 use crate::network::names;
 use crate::party::{ExportOptions, ExternalAccess, Machines, Readers, Services};
 use crate::pipeline;
+use std::io::Write;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -51,8 +52,8 @@ impl Args {
             pipeline::export(&project.project(None), asked, problems)
         })?;
         report::line("the other companies must see the same fingerprints when they import this:");
-        export.fingerprints.iter().for_each(|it| report::line(it));
-        print(&export.yaml)
+        export.fingerprints.iter().for_each(report::line);
+        Ok(terminal::exact().write_all(export.yaml.as_bytes())?)
     }
 
     fn outside(&self, problems: &mut Problems) -> Result<ExternalAccess, Stop> {

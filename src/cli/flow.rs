@@ -9,7 +9,6 @@ use crate::pipeline;
 use crate::render::Object;
 use clap::{Subcommand, ValueEnum};
 use std::collections::BTreeSet;
-use std::io;
 use std::time::Duration;
 
 #[derive(Debug, Subcommand)]
@@ -76,7 +75,7 @@ impl Command {
             pipeline::flow(&project.project(None), &flow, &templates, problems)
         })?;
 
-        output::stream(&objects, &mut io::stdout().lock())?;
+        output::stream(&objects, &mut super::terminal::exact())?;
         let logs = Vec::from_iter(objects.iter().filter_map(log));
         report::next(&[format!(
             "after `kubectl apply`, follow the log: {}",

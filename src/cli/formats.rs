@@ -1,5 +1,6 @@
 //! Problems for other programs: JSON, SARIF (code scanning) and GitHub's workflow commands.
 
+use super::terminal::Text;
 use crate::diag::{Code, Place, Problem, Problems, Severity};
 use clap::ValueEnum;
 use serde_json::{Value, json};
@@ -17,14 +18,14 @@ pub enum Format {
 }
 
 /// All problems in a format.
-pub fn text(format: Format, problems: &Problems) -> serde_json::Result<String> {
+pub fn text(format: Format, problems: &Problems) -> serde_json::Result<Text> {
     let value = match format {
         Format::Text => return Ok(super::report::text(problems)),
-        Format::Github => return Ok(problems.iter().map(annotation).collect()),
+        Format::Github => return Ok(problems.iter().map(annotation).collect::<String>().into()),
         Format::Json => json!({ "problems": problems.iter().map(object).collect::<Vec<_>>() }),
         Format::Sarif => sarif(problems),
     };
-    Ok(serde_json::to_string_pretty(&value)? + "\n")
+    Ok((serde_json::to_string_pretty(&value)? + "\n").into())
 }
 
 fn object(problem: &Problem) -> Value {

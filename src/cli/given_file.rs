@@ -23,7 +23,7 @@ pub fn read(file: &Path, source: &str, problems: &mut Problems) -> Result<GivenF
             place: Place::option("stdin"),
         });
     }
-    let Some(bytes) = fs::read_if_there(file)? else {
+    let Some(bytes) = fs::named::read(file)? else {
         let problem = Problem::new(Code::FK0102, format!("`{}` was not found", file.display()));
         problems.push(problem.help(format!("check the path; {source} creates the file")));
         return Err(Stop::Reported);

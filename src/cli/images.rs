@@ -18,7 +18,7 @@ impl Args {
             pipeline::images(&project.project(None), &templates, problems)
         })?;
         print(
-            &images
+            images
                 .iter()
                 .map(|image| format!("{image}\n"))
                 .collect::<String>(),

@@ -13,7 +13,7 @@ pub struct Args {
     /// Files from `fabkube export` (`-`: stdin)
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Accept a new CA or administrator of a known organization, or a genesis block that differs from your files; repeatable
+    /// Accept new CAs, administrators or addresses of a known organization, or a genesis block that differs from your files; repeatable
     #[arg(long, value_name = "FINGERPRINT")]
     trust: Vec<String>,
 }
@@ -30,17 +30,14 @@ impl Args {
                 &Bar::new(),
             )
         })?;
-        import.messages.iter().for_each(|said| report::line(said));
-        import
-            .external_addresses()
-            .for_each(|(address, at)| report::line(&format!("`{address}` will resolve to {at}")));
+        import.messages.iter().for_each(report::line);
         report::made(Path::new(""), &generated);
-        print(&import.for_configtx())?;
+        print(import.for_configtx())?;
         let mut next = vec![
             "add the printed entries to configtx.yaml, unless it has them already (`fabkube explain parties`)"
                 .to_owned(),
         ];
-        if import.external_addresses().next().is_some() {
+        if import.has_redirections() {
             next.push(format!(
                 "before a channel uses these nodes, run {}, so that their names resolve",
                 deploy::command(&project.repeated())

@@ -2,11 +2,12 @@
 
 use super::project_args::ProjectArgs;
 use super::{deploy, report};
-use crate::diag::{Code, Problem, Problems, Stop};
-use crate::fs::{self, Mode};
+use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::fs::{self, Dir, Mode};
+use crate::input::sources::misplaced;
 use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
 use clap::ValueEnum;
-use std::io::{self, BufRead, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 const PEERS: u32 = 2;
@@ -97,7 +98,7 @@ impl Args {
         }
         let files = project.reported(|problems| write(&choices, &dir, problems))?;
         for file in &files {
-            report::line(&format!("wrote {}", file.display()));
+            report::line(format!("wrote {}", file.display()));
         }
         // values.yaml has the namespace.
         let saved = format!(" -n {}", project.namespace().unwrap_or_default());
@@ -151,11 +152,14 @@ impl Args {
 
 /// The way from the folder `from`, which need not exist yet, to the folder `to`.
 fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
-    let from = std::path::absolute(from)?;
-    let existing = from.ancestors().find(|it| it.exists()).unwrap_or(&from);
-    let from = fs::real(existing)?.join(from.strip_prefix(existing)?);
-    let to = fs::real(to)?;
-    let common = to.iter().zip(&from).take_while(|it| it.0 == it.1).count();
+    let (project, sources) = (Dir::named(from)?, Dir::named(to)?);
+    let (from, to) = (project.real(), sources.real());
+    let place = Place::option("--chaincode");
+    project
+        .nearby(to)
+        .map_err(|error| misplaced(error, &place))?;
+
+    let common = to.iter().zip(from).take_while(|it| it.0 == it.1).count();
     let up = from.iter().skip(common).map(|_| "..".as_ref());
     let path = fs::slashed(&PathBuf::from_iter(up.chain(to.iter().skip(common))));
     Ok(if path.is_empty() {
@@ -200,12 +204,8 @@ fn ask(choices: &mut Choices) -> io::Result<()> {
 
 /// The user's answer; `None` if it is empty.
 fn answer(question: &str, default: &str) -> io::Result<Option<String>> {
-    let mut out = io::stderr();
-    write!(out, "{question} [{default}]: ")?;
-    out.flush()?;
-    let mut line = String::new();
-    io::stdin().lock().read_line(&mut line)?;
-    Ok(Some(line.trim().to_owned()).filter(|line| !line.is_empty()))
+    let answer = super::terminal::ask(&format!("{question} [{default}]: "))?;
+    Ok(Some(answer).filter(|answer| !answer.is_empty()))
 }
 
 /// Writes all files, or none if one of them exists. Keeps private keys out of git, unless the folder has its own `.gitignore`.
@@ -217,7 +217,7 @@ fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<P
     };
     let mut paths: Vec<PathBuf> = files.iter().map(path).collect();
     for path in &paths {
-        if fs::exists(path)? {
+        if fs::named::exists(path)? {
             let problem =
                 Problem::new(Code::FK0602, format!("`{}` already exists", path.display()));
             problems.push(
@@ -226,13 +226,12 @@ fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<P
             return Err(Stop::Reported);
         }
     }
-    fs::make_dir(dir)?;
     for (path, file) in paths.iter().zip(&files) {
-        fs::write_new(path, file.text.as_bytes(), Mode::Public)?;
+        fs::named::write_new(path, file.text.as_bytes(), Mode::Public)?;
     }
     let ignored = dir.join(".gitignore");
-    if !fs::exists(&ignored)? {
-        fs::write_new(
+    if !fs::named::exists(&ignored)? {
+        fs::named::write_new(
             &ignored,
             b"# Private keys\n*_sk\n*.key\n*.secret.yaml\n",
             Mode::Public,

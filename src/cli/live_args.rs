@@ -2,7 +2,7 @@
 
 use super::project_args::ProjectArgs;
 use super::report;
-use super::table::printable;
+use super::terminal::one_line;
 use crate::cluster::{self, Cluster};
 use crate::crypto::Wallet;
 use crate::diag::{Problems, Severity, Stop};
@@ -112,11 +112,9 @@ impl ClusterArgs {
     /// Adds the remedy to an error of the cluster or of a node.
     pub fn with_help(&self, error: anyhow::Error, project: &ProjectArgs) -> anyhow::Error {
         match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
-            (Some(error), _) => anyhow!(
-                "{}\n  help: {}",
-                printable(&error.to_string()),
-                error.help()
-            ),
+            (Some(error), _) => {
+                anyhow!("{}\n  help: {}", one_line(&error.to_string()), error.help())
+            }
             (_, Some(failure)) => explained(failure, &self.commands(project)),
             _ => error,
         }
@@ -162,7 +160,7 @@ impl CallerArgs {
             })
         })?;
         if let Some(note) = note {
-            report::line(&format!("note: {note}"));
+            report::line(format!("note: {note}"));
         }
 
         self.cluster.run(project, async |cluster| {
@@ -182,9 +180,9 @@ impl CallerArgs {
 
 /// Errors that the user's arguments cause end with exit code 1.
 fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
-    let (text, status) = (printable(&failure.to_string()), commands.status());
+    let (text, status) = (one_line(&failure.to_string()), commands.status());
     report::error(&match &failure.error {
-        Error::Chaincode(message) => format!("error: the chaincode failed: {}", printable(message)),
+        Error::Chaincode(message) => format!("error: the chaincode failed: {}", one_line(message)),
         Error::NotFound(_) => {
             format!("error: {text}\n  help: {status} lists the chaincodes, channels and heights")
         }

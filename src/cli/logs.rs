@@ -2,13 +2,12 @@
 
 use super::live_args::{self, ClusterArgs};
 use super::project_args::ProjectArgs;
-use super::report;
+use super::{report, terminal};
 use crate::cluster::{Logs, Pods};
 use crate::diag::{Code, Place, Problem, Stop, names_or};
 use crate::network::{Content, Network, Org, Workload, names};
 use anyhow::bail;
 use std::collections::BTreeSet;
-use std::io::Write;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -39,9 +38,13 @@ impl Args {
             pods: &pods,
             follow: self.follow,
             tail: self.tail.or(self.follow.then_some(10)),
-            print: &|pod, line| match is_one {
-                true => writeln!(anstream::stdout(), "{line}"),
-                false => writeln!(anstream::stdout(), "[{pod}] {line}"),
+            print: &|pod, line| {
+                // Fabric's logs have colors, which would be printed as escapes.
+                let line = anstream::adapter::strip_str(line);
+                terminal::print(match is_one {
+                    true => format!("{line}\n"),
+                    false => format!("[{pod}] {line}\n"),
+                })
             },
         };
         self.cluster.run(project, async |cluster| {
@@ -54,7 +57,7 @@ impl Args {
                         Some(builder) => commands.kubectl(&builder.namespace, "get events"),
                         None => commands.status(),
                     };
-                report::error(&format!(
+                report::error(format!(
                     "error: no pod of `{}` has started\n  help: run {next} to find the cause",
                     self.name
                 ));

@@ -14,9 +14,10 @@ pub struct Args {
 
 impl Args {
     pub fn run(&self) -> anyhow::Result<()> {
-        fs::make_dir(&self.dir)?;
+        let dir = fs::Dir::named(&self.dir)?;
+        dir.create()?;
         clap_mangen::generate_to(Cli::command(), &self.dir)?;
-        report::line(&format!("wrote man pages to `{}`", self.dir.display()));
+        report::line(format!("wrote man pages to `{}`", self.dir.display()));
         Ok(())
     }
 }

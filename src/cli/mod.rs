@@ -38,15 +38,17 @@ mod status;
 mod table;
 mod template_args;
 mod templates;
+mod terminal;
 
 pub use explain::reference as problems_reference;
 
-use crate::diag::Stop;
+use crate::diag::{Problem, Problems, Stop};
+use crate::fs;
 use crate::input::schema;
 use crate::input::values::DEFAULTS;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use project_args::ProjectArgs;
-use std::io::{self, Write};
+use std::io;
 use std::process::ExitCode;
 
 /// Run a Hyperledger Fabric network on Kubernetes from its crypto-config.yaml and configtx.yaml
@@ -241,24 +243,33 @@ pub fn main() -> ExitCode {
         Command::Values => print(DEFAULTS),
         Command::Schema => schema::schema()
             .map_err(anyhow::Error::msg)
-            .and_then(|schema| print(&format!("{schema:#}\n"))),
+            .and_then(|schema| print(format!("{schema:#}\n"))),
         Command::Completions(args) => args.run(),
         Command::Man(args) => args.run(),
-        Command::Version => print(&format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
+        Command::Version => print(format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
     };
     ExitCode::from(ended.map_or_else(exit_code, |()| 0))
 }
 
 /// Prints an error, unless it has been reported.
 fn exit_code(error: anyhow::Error) -> u8 {
+    let error = match error.downcast::<fs::Error>() {
+        Ok(error) => Stop::from(error).into(),
+        Err(error) => error,
+    };
     if is_closed_pipe(&error) {
         0
     } else if let Some(Stop::Reported) = error.downcast_ref() {
         1
+    } else if let Some(Stop::Refused(problem)) = error.downcast_ref() {
+        let mut problems = Problems::new();
+        problems.push(Problem::clone(problem));
+        report::error(report::text(&problems).trimmed());
+        1
     } else if let Some(Exit(code)) = error.downcast_ref() {
         *code
     } else {
-        report::error(&format!("error: {error:#}"));
+        report::error(format!("error: {error:#}"));
         2
     }
 }
@@ -271,15 +282,8 @@ fn is_closed_pipe(error: &anyhow::Error) -> bool {
 }
 
 /// Writes a product to stdout.
-fn print(text: &str) -> anyhow::Result<()> {
-    let mut out = io::stdout().lock();
-    out.write_all(text.as_bytes())?;
-    Ok(out.flush()?)
-}
-
-/// The same for a text with colors, which are removed where they are not wanted.
-fn print_styled(text: &str) -> anyhow::Result<()> {
-    Ok(anstream::stdout().write_all(text.as_bytes())?)
+fn print(text: impl Into<terminal::Text>) -> anyhow::Result<()> {
+    Ok(terminal::print(text)?)
 }
 
 /// `docs/values.md`: all settings with their defaults.

@@ -35,7 +35,7 @@ pub(super) fn check_not_there(
 ) -> Result<(), Stop> {
     let mut checked = Ok(());
     for file in files.iter().map(AsRef::as_ref) {
-        if fs::exists(file)? {
+        if fs::named::exists(file)? {
             let problem =
                 Problem::new(Code::FK0602, format!("`{}` already exists", file.display()));
             problems.push(problem.help(format!(

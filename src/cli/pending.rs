@@ -10,7 +10,7 @@ pub fn say(pending: &Pending, again: &str) {
         .iter()
         .map(|(verb, names)| format!("{verb} {}", first(4, names.iter())));
     if !pending.is_empty() {
-        report::line(&format!(
+        report::line(format!(
             "note: kubectl cannot {}; if the network is running, use {}",
             Vec::from_iter(parts).join(", or "),
             deploy::command(again)

@@ -1,7 +1,6 @@
 //! Progress bars on stderr.
 
 use super::report;
-use super::table::printable;
 use crate::diag::Progress;
 use crate::live::backup;
 use indicatif::{HumanBytes, ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -71,7 +70,7 @@ impl backup::Progress for Bytes {
     }
 
     fn note(&self, text: &str) {
-        self.0.bar.suspend(|| report::line(&printable(text)));
+        self.0.bar.suspend(|| report::line(text));
     }
 }
 

@@ -59,7 +59,7 @@ impl ProjectArgs {
     ) -> anyhow::Result<T> {
         let mut problems = self.problems();
         let result = stage(&mut problems);
-        report::reported(&problems, result)
+        report::reported(&mut problems, result)
     }
 
     /// An empty list of problems, which treats warnings as the options say.
@@ -127,7 +127,7 @@ impl ProjectArgs {
             ..self.running_project()
         };
         if let (None, Some(tree)) = (&self.crypto_dir, &project.crypto_dir) {
-            report::line(&format!(
+            report::line(format!(
                 "note: using the keys in `{}`, because `MSPDir` in configtx.yaml names this folder",
                 tree.display()
             ));

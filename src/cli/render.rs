@@ -3,9 +3,10 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{pending, print, report};
+use super::{pending, print, report, terminal};
 use crate::crypto::Names;
 use crate::diag::{Code, Problem, Problems, Stop};
+use crate::fs::Dir;
 use crate::lock::{LockFile, LockPolicy};
 use crate::network::{AdminSecrets, Beginning, Purpose};
 use crate::output;
@@ -15,9 +16,8 @@ use crate::render::{self, Object, Secrets};
 use crate::store::{Generate, Policy};
 use clap::ValueEnum;
 use glob::Pattern;
-use std::io;
+use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -81,19 +81,21 @@ impl Args {
             "`--secrets store` prints to stdout: remove `--output-dir`"
         );
         let again = project.repeated();
-        let rendered =
-            project.reported(|problems| self.objects(&project.project(None), &again, problems))?;
+        let folder = self.output_dir.as_deref().map(output::open).transpose()?;
+        let rendered = project.reported(|problems| {
+            self.objects(&project.project(None), folder.as_ref(), &again, problems)
+        })?;
         let objects = rendered.objects;
         if self.secrets == SecretsArg::Store {
-            return print(&rendered.entries);
+            return Ok(terminal::exact().write_all(rendered.entries.as_bytes())?);
         }
-        let Some(dir) = &self.output_dir else {
-            output::stream(&objects, &mut io::stdout().lock())?;
+        let (Some(dir), Some(folder)) = (&self.output_dir, &folder) else {
+            output::stream(&objects, &mut terminal::exact())?;
             report::next(&rendered.next);
             return Ok(());
         };
         if self.check {
-            let differences = output::compare(&objects, dir, self.secrets.into())?;
+            let differences = output::compare(&objects, folder, self.secrets.into())?;
             print(&differences.diff)?;
             if differences.files == 0 {
                 return Ok(());
@@ -103,7 +105,7 @@ impl Args {
             } else {
                 format!("{} files differ", differences.files)
             };
-            report::line(&format!("{files} in `{}`", dir.display()));
+            report::line(format!("{files} in `{}`", dir.display()));
             report::next(&[match differences.stale {
                 0 => "run it again without `--check` to update the folder".to_owned(),
                 _ => "run it again without `--check` to update the folder, and delete the manifests that are no longer rendered"
@@ -111,14 +113,14 @@ impl Args {
             }]);
             return Err(Stop::Reported.into());
         }
-        let written = output::write(&objects, dir)?;
-        report::line(&format!(
+        let written = output::write(&objects, folder)?;
+        report::line(format!(
             "wrote {} manifests to `{}`",
             written.files,
             dir.display()
         ));
         for path in &written.left {
-            report::line(&format!(
+            report::line(format!(
                 "note: `{}` is no longer rendered, but was not deleted",
                 dir.join(path).display()
             ));
@@ -177,6 +179,7 @@ impl Args {
     fn objects(
         &self,
         project: &Project,
+        folder: Option<&Dir>,
         again: &str,
         problems: &mut Problems,
     ) -> Result<Rendered, Stop> {
@@ -240,7 +243,7 @@ impl Args {
             objects.extend(jobs);
         }
         self.choose(&mut objects, problems)?;
-        if let Some(dir) = &self.output_dir
+        if let Some(dir) = folder
             && !self.check
             && self.secrets != SecretsArg::Redact
         {
@@ -299,23 +302,15 @@ impl Args {
 }
 
 /// Warns before private keys are written where `git add` would take them.
-fn warn_of_git(objects: &[Object], dir: &Path, problems: &mut Problems) -> Result<(), Stop> {
+fn warn_of_git(objects: &[Object], dir: &Dir, problems: &mut Problems) -> Result<(), Stop> {
     let files = output::files(objects);
     let Some((file, _)) = files.iter().find(|(_, object)| object.is_secret()) else {
         return Ok(());
     };
-    let existing = dir.ancestors().find(|dir| dir.is_dir());
-    let ignored = Command::new("git")
-        .arg("-C")
-        .arg(existing.unwrap_or(Path::new(".")))
-        .args(["check-ignore", "--quiet"])
-        .arg(std::path::absolute(dir.join(file)).unwrap_or_default())
-        .output();
-    // 0: ignored, 1: not ignored, 128: no repository. Without git, nothing is committed.
-    if ignored.is_ok_and(|ended| ended.status.code() == Some(1)) {
+    if dir.would_commit(file) {
         let message = format!(
             "private keys are written to `{}`, which git does not ignore",
-            dir.display()
+            dir.path(Path::new("")).display()
         );
         problems.push(Problem::new(Code::FK0604, message).help(
             "add `*.secret.yaml` to .gitignore, or render without private keys: `--secrets redact` or `--secrets omit`",

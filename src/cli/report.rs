@@ -1,10 +1,9 @@
 //! Prints to stderr: problems, generated files and the next step.
 
+use super::terminal::{self, Text, one_line};
 use crate::diag::{Code, Problem, Problems, Severity, Stop, count};
-use anstyle::{AnsiColor, Style};
+use anstyle::AnsiColor;
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
-use std::io::Write as _;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -21,47 +20,59 @@ pub fn is_quiet() -> bool {
 }
 
 /// Prints a line of progress or advice to stderr.
-pub fn line(text: &str) {
+pub fn line(text: impl Into<Text>) {
     if !is_quiet() {
         error(text);
     }
 }
 
-/// Prints a line to stderr in any case. A closed stderr is ignored.
-pub fn error(text: &str) {
-    let _ = writeln!(anstream::stderr(), "{text}");
+/// Prints a line to stderr in any case.
+pub fn error(text: impl Into<Text>) {
+    let mut text = text.into();
+    text.push("\n");
+    terminal::eprint(text);
 }
 
 /// Prints all problems of a stage to stderr, and returns its result.
-pub fn reported<T>(problems: &Problems, result: Result<T, Stop>) -> anyhow::Result<T> {
+pub fn reported<T>(problems: &mut Problems, result: Result<T, Stop>) -> anyhow::Result<T> {
+    let result = problems.absorb(result);
     let text = text(problems);
     if !text.is_empty() {
-        error(text.trim_end());
+        error(text.trimmed());
     }
     Ok(result?)
 }
 
-/// A problem with its parts in color; the stream that it is printed to removes the colors where they are not wanted.
-fn in_color(problem: &Problem) -> String {
+/// A problem with its parts in color. Its message and places can quote anything, so each of them
+/// stays on its line.
+pub fn in_color(problem: &Problem) -> Text {
     let color = match problem.severity {
         Severity::Error => AnsiColor::Red,
         Severity::Warning => AnsiColor::Yellow,
         Severity::Note => AnsiColor::Cyan,
     };
-    let paint = |style: Style, text: &str| format!("{style}{text}{style:#}");
+    let mut text = Text::default();
     let head = format!("{}[{}]", problem.severity, problem.code);
-    let arrow = paint(AnsiColor::Blue.on_default(), "-->");
-    let help = paint(AnsiColor::Green.on_default(), "help:");
-    problem
-        .to_string()
-        .replacen(&head, &paint(color.on_default().bold(), &head), 1)
-        .replacen("\n  -->", &format!("\n  {arrow}"), 1)
-        .replacen("\n  help:", &format!("\n  {help}"), 1)
+    text.paint(color.on_default().bold(), &head);
+    text.push(": ").push(one_line(&problem.message));
+    for (index, place) in problem.places.iter().enumerate() {
+        match index {
+            0 => text.push("\n  ").paint(AnsiColor::Blue.on_default(), "-->"),
+            _ => text.push("\n  and"),
+        };
+        text.push(" ").push(one_line(&place.to_string()));
+    }
+    if let Some(help) = &problem.help {
+        text.push("\n  ")
+            .paint(AnsiColor::Green.on_default(), "help:");
+        text.push(" ").push(help.replace('\n', "\n        "));
+    }
+    text
 }
 
 /// All problems, the worst first, after ignored parts of files; and their number. Empty if there are none.
-pub fn text(problems: &Problems) -> String {
-    let mut text = String::new();
+pub fn text(problems: &Problems) -> Text {
+    let mut text = Text::default();
     let shown: &[Severity] = match is_quiet() {
         true => &[Severity::Error, Severity::Warning],
         false => &[Severity::Error, Severity::Warning, Severity::Note],
@@ -71,7 +82,7 @@ pub fn text(problems: &Problems) -> String {
     sorted.sort_by_key(|problem| (problem.code != Code::FK0109, problem.severity));
     for problem in sorted {
         if shown.contains(&problem.severity) {
-            let _ = writeln!(text, "{}\n", in_color(problem));
+            text.push(in_color(problem)).push("\n\n");
         }
     }
     let counts: Vec<String> = shown
@@ -81,18 +92,18 @@ pub fn text(problems: &Problems) -> String {
         .map(|(number, severity)| count(number, &severity.to_string()))
         .collect();
     if !counts.is_empty() {
-        let _ = writeln!(text, "{}", counts.join(", "));
+        text.push(counts.join(", ")).push("\n");
     }
     let codes: BTreeSet<Code> = problems
         .iter()
         .filter(|problem| problem.severity == Severity::Error)
         .map(|problem| problem.code)
         .collect();
-    let _ = match Vec::from_iter(codes).as_slice() {
-        [] => Ok(()),
-        [code] => writeln!(text, "`fabkube explain {code}` says more"),
-        _ => writeln!(text, "`fabkube explain CODE` says more about each"),
-    };
+    text.push(match Vec::from_iter(codes).as_slice() {
+        [] => String::new(),
+        [code] => format!("`fabkube explain {code}` says more\n"),
+        _ => "`fabkube explain CODE` says more about each\n".to_owned(),
+    });
     text
 }
 
@@ -102,10 +113,10 @@ pub const MOST_LINES: usize = 40;
 /// Prints new files, which are below `dir`, and other generated things.
 pub fn made(dir: &Path, things: &[String]) {
     for thing in things.iter().take(MOST_LINES) {
-        line(&format!("generated {}", dir.join(thing).display()));
+        line(format!("generated {}", dir.join(thing).display()));
     }
     if things.len() > MOST_LINES {
-        line(&format!(
+        line(format!(
             "generated {} more in `{}`",
             things.len() - MOST_LINES,
             dir.display()
@@ -117,14 +128,14 @@ pub fn made(dir: &Path, things: &[String]) {
 pub fn keys(dir: &Path, folders: &[String]) {
     match folders {
         [] => {}
-        [one] => line(&format!("generated keys in `{}`", dir.join(one).display())),
-        _ => line(&format!("generated keys in `{}`", dir.display())),
+        [one] => line(format!("generated keys in `{}`", dir.join(one).display())),
+        _ => line(format!("generated keys in `{}`", dir.display())),
     }
 }
 
 /// Prints the next steps.
 pub fn next(steps: &[String]) {
     if !steps.is_empty() {
-        line(&format!("next: {}", steps.join("; ")));
+        line(format!("next: {}", steps.join("; ")));
     }
 }

@@ -60,7 +60,7 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
     };
     let generated = pipeline::generate(options, problems)?;
     if !generated.ports.is_empty() {
-        report::line(&format!(
+        report::line(format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",
             first(NAMED, generated.ports.iter())
         ));

@@ -1,11 +1,6 @@
 //! Text tables.
 
-/// Replaces control characters: certificates, ledgers and logs can contain any text, and it is
-/// printed to a terminal.
-pub fn printable(text: &str) -> String {
-    text.replace(['\t', '\n'], " ")
-        .replace(char::is_control, "?")
-}
+use super::terminal::one_line;
 
 /// Rows under a heading, each column as wide as its widest cell.
 pub struct Table {
@@ -21,7 +16,7 @@ impl Table {
 
     pub fn row(&mut self, cells: &[String]) {
         self.rows
-            .push(cells.iter().map(|it| printable(it)).collect());
+            .push(cells.iter().map(|it| one_line(it)).collect());
     }
 
     /// Whether it has only its heading.
@@ -55,7 +50,7 @@ mod tests {
     #[test]
     fn columns_are_as_wide_as_their_widest_cell() {
         let mut table = Table::new(&["A", "NAME", "C"]);
-        table.row(&["züri\u{1b}h".into(), "b".into(), String::new()]);
-        assert_eq!(table.text(), "A       NAME  C\nzüri?h  b\n");
+        table.row(&["züri\nh".into(), "b".into(), String::new()]);
+        assert_eq!(table.text(), "A       NAME  C\nzüri h  b\n");
     }
 }

@@ -39,7 +39,7 @@ impl Command {
             Self::List(args) => list(args.templates.as_deref(), &mut problems),
             Self::Eject(args) => args.run(&mut problems),
         };
-        print(&report::reported(&problems, result)?)
+        print(&report::reported(&mut problems, result)?)
     }
 }
 
@@ -80,7 +80,7 @@ impl Eject {
         }
         for template in &chosen {
             let path = self.output_dir.join(&template.name);
-            if fs::exists(&path)? {
+            if fs::named::exists(&path)? {
                 let problem =
                     Problem::new(Code::FK0602, format!("`{}` already exists", path.display()));
                 problems.push(problem.help(
@@ -92,7 +92,7 @@ impl Eject {
         let mut written = Vec::new();
         for template in chosen {
             let path = self.output_dir.join(&template.name);
-            fs::write_new(&path, template.text.as_bytes(), Mode::Public)?;
+            fs::named::write_new(&path, template.text.as_bytes(), Mode::Public)?;
             written.push(path.display().to_string());
         }
         report::made(Path::new(""), &written);

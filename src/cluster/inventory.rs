@@ -2,16 +2,22 @@
 
 use super::diff::{self, Field};
 use super::manifests::{LAST_APPLIED, Manifests, PRUNED, collection};
-use super::write::{Mode, is_kubectl};
+use super::write::{MANAGER, Mode, is_kubectl};
 use super::{Cluster, Error, concurrently, objects, records};
-use crate::network::quantity;
+use crate::network::{names, quantity};
 use crate::reconcile::desired::{Key, ObjectKey, Volume};
 use crate::reconcile::observed::{Changed, Claim, Object};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use kube::api::{GetParams, ListParams, PostParams};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) const NETWORK: &str = "app.kubernetes.io/instance";
+
+/// The label of claims whose StatefulSet fabkube has deleted: the name of the network. Claim
+/// templates cannot change, so they have no such label from the start.
+pub(super) const FORMER_OWNER: &str = "fabkube/network";
+
 const TEMPLATES: &str = "volumeClaimTemplates";
 
 /// Selects everything that fabkube has created for a network.
@@ -19,10 +25,46 @@ pub(super) fn selector(network: &str) -> String {
     format!("app.kubernetes.io/managed-by=fabkube,{NETWORK}={network}")
 }
 
-fn label<'a>(object: &'a Value, name: &str) -> &'a str {
+pub(super) fn label<'a>(object: &'a Value, name: &str) -> &'a str {
     object["metadata"]["labels"][name]
         .as_str()
         .unwrap_or_default()
+}
+
+/// Whose an existing object is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Owner<'a> {
+    This,
+    /// A namespace of another network: networks can share one.
+    Shared,
+    Network(&'a str),
+    Unknown,
+}
+
+/// Helm replaces the label `managed-by`, and uses `instance` for its own releases.
+fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
+    let instance = label(live, NETWORK);
+    let is_of_fabkube = !instance.is_empty()
+        && (label(live, "app.kubernetes.io/managed-by") == MANAGER
+            || label(live, "app.kubernetes.io/part-of") == instance);
+    let mut managers = live["metadata"]["managedFields"]
+        .as_array()
+        .into_iter()
+        .flatten();
+    let is_other = is_of_fabkube && instance != network && label(manifest, NETWORK) == network;
+    match manifest["kind"] == "Namespace" {
+        true if is_other => Owner::Shared,
+        // The files name it, and its administrator often creates it.
+        true => Owner::This,
+        false if is_other => Owner::Network(instance),
+        // Objects of the user's own templates may have no labels.
+        false if is_of_fabkube || managers.any(|entry| entry["manager"] == MANAGER) => Owner::This,
+        false => Owner::Unknown,
+    }
+}
+
+fn is_redirection(object: &Value) -> bool {
+    label(object, "app.kubernetes.io/component") == names::EXTERNAL_NODE
 }
 
 impl Cluster {
@@ -120,6 +162,23 @@ impl Cluster {
         Ok(found)
     }
 
+    /// The files in all Secrets of a namespace that have the network's labels.
+    pub async fn secret_files(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Vec<Vec<u8>>, Error> {
+        let path = collection("v1", "Secret", namespace).url_path;
+        let selection = ListParams::default().labels(&selector(network));
+        let secrets: Vec<objects::Data> = self.list(path, &selection).await?;
+        let values = secrets
+            .into_iter()
+            .flat_map(|secret| secret.data.into_values());
+        Ok(values
+            .filter_map(|text| BASE64_STANDARD.decode(text).ok())
+            .collect())
+    }
+
     /// `None` if it does not exist.
     pub(super) async fn get(
         &self,
@@ -158,13 +217,12 @@ impl Cluster {
             let tried = self.patch(manifests, object, manifest, Mode::DryRun).await;
             return tried.map(|_| Object::Missing).or_else(rejected);
         };
-        let owner = label(&live, NETWORK);
-        if !owner.is_empty() && owner != network && label(manifest, NETWORK) == network {
-            // Networks can share a namespace.
-            return Ok(match &*object.kind {
-                "Namespace" => Object::Same,
-                _ => Object::Foreign(owner.to_owned()),
-            });
+        let owner = owner(&live, manifest, network);
+        match owner {
+            Owner::Network(other) => return Ok(Object::Foreign(other.to_owned())),
+            Owner::Shared => return Ok(Object::Same),
+            _ if is_redirection(manifest) && !is_redirection(&live) => return Ok(Object::Occupied),
+            Owner::This | Owner::Unknown => {}
         }
         if !live["metadata"]["deletionTimestamp"].is_null() {
             return Ok(Object::Deleting);
@@ -222,6 +280,7 @@ impl Cluster {
             false => Object::Changed(Changed {
                 fields: fields.into_iter().collect(),
                 claims,
+                is_unowned: owner == Owner::Unknown,
             }),
         })
     }
@@ -264,6 +323,11 @@ impl Cluster {
                 size,
                 class: found.spec.storage_class_name,
                 app: found.metadata.labels.remove("app").unwrap_or_default(),
+                network: found
+                    .metadata
+                    .labels
+                    .remove(FORMER_OWNER)
+                    .unwrap_or_default(),
                 refusal,
             };
             claims.insert(key, claim);
@@ -318,5 +382,27 @@ fn rejected(error: Error) -> Result<Object, Error> {
             Ok(Object::Rejected(reason))
         }
         error => Err(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_labels_of_fabkube_or_its_field_manager_show_an_owner() {
+        let labelled = |labels: Value| json!({"kind": "Service", "metadata": {"labels": labels}});
+        let of = |network| labelled(json!(names::labels(network, "fabric", "peer", None)));
+        let applied = json!({"metadata": {"managedFields": [{"manager": MANAGER}]}});
+        for (live, expected) in [
+            (of("net"), Owner::This),
+            (applied, Owner::This),
+            (of("other"), Owner::Network("other")),
+            (labelled(json!({})), Owner::Unknown),
+            (labelled(json!({NETWORK: "net"})), Owner::Unknown),
+        ] {
+            assert_eq!(owner(&live, &of("net"), "net"), expected, "{live}");
+        }
     }
 }

@@ -4,7 +4,7 @@ use super::inventory::NETWORK;
 use super::manifests::collection;
 use super::write::MANAGER;
 use super::{Cluster, Error, objects, unexpected};
-use crate::network::names;
+use crate::network::{check_channel_name, names};
 use crate::reconcile::desired::Key;
 use crate::reconcile::record::{Record, Signature};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
@@ -42,8 +42,11 @@ impl Cluster {
         let path = collection("v1", "ConfigMap", namespace).url_path;
         let selection = ListParams::default().labels(&selector);
         let all = self.list(path, &selection).await?;
+        let mut records: Vec<(String, Record)> = read(&all, RECORD);
+        // The channel becomes part of the name of a ConfigMap that fabkube deletes.
+        records.retain(|(_, record)| check_channel_name(&record.channel).is_ok());
         Ok(Notes {
-            records: read(&all, RECORD),
+            records,
             signatures: read(&all, SIGNATURES),
         })
     }

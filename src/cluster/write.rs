@@ -1,8 +1,8 @@
 //! Changes and deletes objects.
 
-use super::inventory::selector;
+use super::inventory::{FORMER_OWNER, NETWORK, label, selector};
 use super::manifests::{Manifests, annotated, collection};
-use super::{Cluster, DEADLINE, Error, concurrently, records};
+use super::{Cluster, DEADLINE, Error, concurrently, objects, records};
 use crate::reconcile::desired::{Key, ObjectKey};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
@@ -93,9 +93,37 @@ impl Cluster {
 
     /// Deletes an object of a built-in template, or a volume claim.
     pub async fn delete(&self, object: &ObjectKey) -> Result<(), Error> {
+        if object.kind == "StatefulSet" {
+            match self.label_claims(object).await {
+                // `destroy` then leaves them, and says so.
+                Err(Error::Forbidden(_)) => {}
+                labelled => labelled?,
+            }
+        }
         let request = Manifests::default().collection(object);
         self.remove(&request, &object.key.name, DeleteParams::background())
             .await
+    }
+
+    /// Gives the claims of a StatefulSet the label [`FORMER_OWNER`], because they outlive it.
+    async fn label_claims(&self, set: &ObjectKey) -> Result<(), Error> {
+        let Some(live) = self.get(&Manifests::default(), set).await? else {
+            return Ok(());
+        };
+        let patch = json!({"metadata": {"labels": {FORMER_OWNER: label(&live, NETWORK)}}});
+        let claims = collection("v1", "PersistentVolumeClaim", &set.key.namespace);
+        let selection = ListParams::default().labels(&format!("app={}", set.key));
+        for claim in self
+            .list::<objects::Claim>(claims.url_path.clone(), &selection)
+            .await?
+        {
+            let name = &claim.metadata.name;
+            if set.key.is_owner_of(name) {
+                let request = claims.patch(name, &PatchParams::default(), &Patch::Merge(&patch));
+                self.send::<IgnoredAny>(request).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Deletes a pod, unless it has been replaced by one with another UID.

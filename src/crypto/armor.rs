@@ -53,11 +53,6 @@ fn read_single_certificate(bytes: &[u8]) -> Option<Vec<u8>> {
     STANDARD.decode(body.lines().collect::<String>()).ok()
 }
 
-/// Whether a file contains a private key of any type, even an encrypted or damaged one.
-pub(super) fn holds_private_key(bytes: &[u8]) -> bool {
-    memchr::memmem::find(bytes, b"PRIVATE KEY-----").is_some()
-}
-
 pub(super) struct Block<'t> {
     /// `PRIVATE KEY`.
     pub label: &'t str,

@@ -32,6 +32,7 @@ mod signing_identity;
 mod tests;
 mod trace;
 mod trust;
+mod unignored;
 mod unnamed;
 mod verify;
 mod wallet;
@@ -45,7 +46,7 @@ pub use material::{
     FabricCaKeys, HeldCertificate, IdentityPublic, Material, OrgPublic, PairKeys, PublicMaterial,
     TlsPublic,
 };
-pub use msp::{MspFolder, PemFile};
+pub use msp::{MspFolder, PemFile, only_certificates};
 pub use ou_config::{NodeOus, OuConfig, OuIdentifier};
 pub use plan::Usage;
 pub use reissue::OldNames;
@@ -58,6 +59,7 @@ pub use secret::Secret;
 pub use signing_identity::{SigningIdentity, administrators, former_administrators};
 pub use trace::{issued, names_hosts_alone};
 pub use trust::{Trusted, is_administrator};
+pub use unignored::warn_of_unignored;
 pub use unnamed::note_unnamed;
 pub use verify::{Row, Subject, Verified, verify};
 pub use wallet::{Credentials, Wallet, wallets};
@@ -198,6 +200,14 @@ pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Check
     };
     if checked.lacks_keys() {
         store.try_adding()?;
+        for (org, missing) in network.orgs.iter().zip(&checked.missing) {
+            for dir in generate::made(org, missing)
+                .iter()
+                .filter(|_| store.generate().writes())
+            {
+                store.dir().writable(dir.as_ref())?;
+            }
+        }
     }
     Ok(checked)
 }

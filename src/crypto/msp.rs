@@ -4,8 +4,9 @@ use super::armor;
 use super::certificate::{self, Certificate};
 use super::plan::Usage;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, SecretBytes};
-use crate::store::Store;
+use crate::fs::{self, Dir, SecretBytes};
+use crate::guard;
+use crate::store::{Generate, Store};
 use std::ffi::OsStr;
 use std::fmt;
 use std::path::{Component, Path};
@@ -73,7 +74,20 @@ impl MspFolder {
         Reading::begin(store, below, Some(problems))?.folder(|_| true)
     }
 
-    /// The same, but without reporting problems.
+    /// Reads a folder that configtx.yaml names. It can be anywhere, so only certificates and
+    /// revocation lists are kept: see [`only_certificates`].
+    pub fn elsewhere(dir: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+        let store = Store::new(Dir::anywhere(dir)?, Generate::Never);
+        let mut msp = Self::read(&store, Path::new(""), problems)?;
+        for (_, files) in msp.folders_mut() {
+            let public =
+                |file: PemFile| Some(PemFile::new(file.name, only_certificates(file.bytes)?));
+            *files = files.drain(..).filter_map(public).collect();
+        }
+        Ok(msp)
+    }
+
+    /// Like [`MspFolder::read`], but without reporting problems.
     pub fn read_unchecked(store: &Store, below: &Path) -> Result<Self, Stop> {
         Reading::begin(store, below, None)?.folder(|_| true)
     }
@@ -271,6 +285,29 @@ impl<'a> Reading<'a> {
     }
 }
 
+/// The certificates and revocation lists of a PEM file; `None` if it has none. A file that contains
+/// nothing else keeps its bytes, as with configtxgen.
+pub fn only_certificates(bytes: Vec<u8>) -> Option<Vec<u8>> {
+    let blocks = pem::parse_many(&bytes).ok()?;
+    let public: String = blocks
+        .iter()
+        .filter(|block| ["CERTIFICATE", "X509 CRL"].contains(&block.tag()))
+        .map(|block| armor::write(block.tag(), block.contents()))
+        .collect();
+    let is_visible = |byte: &&u8| !byte.is_ascii_whitespace();
+    if public.is_empty() {
+        None
+    } else if bytes
+        .iter()
+        .filter(is_visible)
+        .eq(public.as_bytes().iter().filter(is_visible))
+    {
+        Some(bytes)
+    } else {
+        Some(public.into_bytes())
+    }
+}
+
 /// Splits a file into one file per certificate, because Fabric reads only the first certificate of each file.
 pub(super) fn split(path: &Path, bytes: &[u8]) -> Vec<PemFile> {
     let blocks: Vec<_> = pem::parse_many(bytes)
@@ -345,7 +382,7 @@ fn files<B, F>(
 
 /// Reports a private key in a certificate file, because such files are copied as a whole.
 pub(super) fn check_public(store: &Store, path: &Path, bytes: &[u8], problems: &mut Problems) {
-    if armor::holds_private_key(bytes) {
+    if guard::holds_key(bytes) {
         let message = "this certificate file also contains a private key, which would be published with the certificate";
         problems.push(Problem::new(Code::FK0362, message).at(&Place::file(&store.path(path))).help(
             "move the key into its own file; if others already have copies of this file, the key is compromised",

@@ -7,7 +7,7 @@ use super::plan::Member;
 use super::renew::is_kept;
 use super::signer::MessageSigner;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs;
+use crate::fs::Dir;
 use crate::network::Network;
 use fabric_client::proto::msp::SerializedIdentity;
 use std::fmt;
@@ -34,21 +34,31 @@ impl fmt::Debug for SigningIdentity {
 impl SigningIdentity {
     /// Reads the first certificate in `signcerts/`, as Fabric does, and its key in `keystore/`, whatever the key's file name. Older
     /// certificates for the same key come first: until a channel is updated, it knows an administrator by one of these.
-    pub fn read(dir: &Path, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
-        let certificate = signcert(dir, problems)?;
-        let key = key_of(dir, &certificate, problems)?;
+    pub fn read(dir: &Dir, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
+        Self::read_below(dir, Path::new(""), msp_id, problems)
+    }
+
+    /// The same for an MSP folder in a store.
+    fn read_below(
+        store: &Dir,
+        dir: &Path,
+        msp_id: &str,
+        problems: &mut Problems,
+    ) -> Result<Vec<Self>, Stop> {
+        let certificate = signcert(store, dir, problems)?;
+        let key = key_of(store, dir, &certificate, problems)?;
         let Some(signer) = MessageSigner::open(&key) else {
             let message = unsupported_key(&certificate);
-            let problem =
-                Problem::new(Code::FK0331, message).at(&Place::file(&dir.join("signcerts")));
+            let problem = Problem::new(Code::FK0331, message)
+                .at(&Place::file(&store.path(&dir.join("signcerts"))));
             problems.push(
                 problem.help("use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 an Ed25519 key"),
             );
             return Err(Stop::Reported);
         };
         let mut certificates = Vec::new();
-        for path in files(&dir.join("admincerts"))? {
-            certificates.extend(Certificate::parse(&fs::read(&path)?));
+        for path in files(store, &dir.join("admincerts"))? {
+            certificates.extend(Certificate::parse(&store.read(&path)?.unwrap_or_default()));
         }
         certificates.retain(|older| {
             older.key_fingerprint == certificate.key_fingerprint && !older.is_same_as(&certificate)
@@ -116,16 +126,17 @@ impl fabric_client::Signer for SigningIdentity {
 /// The administrators of a network's orgs whose keys are in its store.
 pub fn administrators(
     network: &Network,
-    store: &Path,
+    store: &Dir,
     problems: &mut Problems,
 ) -> Result<Vec<SigningIdentity>, Stop> {
     let mut found = Vec::new();
     for org in &network.orgs {
         let Some(admin) = org.admin() else { continue };
         let member = Member::User(admin);
-        if !files(&store.join(layout::keystore(org, member)))?.is_empty() {
-            found.extend(SigningIdentity::read(
-                &store.join(layout::member_msp(org, member)),
+        if !files(store, &layout::keystore(org, member))?.is_empty() {
+            found.extend(SigningIdentity::read_below(
+                store,
+                &layout::member_msp(org, member),
                 &org.msp_id,
                 problems,
             )?);
@@ -135,17 +146,15 @@ pub fn administrators(
 }
 
 /// The replaced keys of administrators whom channels know by their certificates. Only these can sign the update with the new ones.
-pub fn former_administrators(
-    network: &Network,
-    store: &Path,
-) -> Result<Vec<SigningIdentity>, Stop> {
+pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<SigningIdentity>, Stop> {
     let mut found = Vec::new();
     for org in network.orgs.iter().filter(|it| it.node_ous.lists_admins()) {
         let Some(admin) = org.admin() else { continue };
-        let dir = store.join(layout::member_dir(org, Member::User(admin)));
-        for name in fs::list_text(&dir)?.into_iter().filter(|it| is_kept(it)) {
+        let dir = layout::member_dir(org, Member::User(admin));
+        for name in store.list(&dir)?.into_iter().filter(|it| is_kept(it)) {
             // A renewal keeps no key.
-            let former = SigningIdentity::read(
+            let former = SigningIdentity::read_below(
+                store,
                 &dir.join(name).join("msp"),
                 &org.msp_id,
                 &mut Problems::new(),
@@ -163,20 +172,20 @@ fn unsupported_key(certificate: &Certificate) -> String {
     )
 }
 
-fn signcert(dir: &Path, problems: &mut Problems) -> Result<Certificate, Stop> {
+fn signcert(store: &Dir, dir: &Path, problems: &mut Problems) -> Result<Certificate, Stop> {
     let signcerts = dir.join("signcerts");
     let mut reason = "`signcerts` is empty".to_owned();
-    for path in files(&signcerts)? {
-        match Certificate::parse(&fs::read(&path)?) {
+    for path in files(store, &signcerts)? {
+        match Certificate::parse(&store.read(&path)?.unwrap_or_default()) {
             Ok(certificate) => return Ok(certificate),
-            Err(why) => reason = format!("`{}`: {why}", path.display()),
+            Err(why) => reason = format!("`{}`: {why}", store.path(&path).display()),
         }
     }
     let message = format!(
         "`{}` has no certificate to sign with: {reason}",
-        dir.display()
+        store.path(dir).display()
     );
-    problems.push(Problem::new(Code::FK0306, message).at(&Place::file(&signcerts)).help(
+    problems.push(Problem::new(Code::FK0306, message).at(&Place::file(&store.path(&signcerts))).help(
         "set `--msp-dir` to the MSP folder of an administrator: `crypto-config/peerOrganizations/<Domain>/users/Admin@<Domain>/msp`",
     ));
     Err(Stop::Reported)
@@ -184,14 +193,15 @@ fn signcert(dir: &Path, problems: &mut Problems) -> Result<Certificate, Stop> {
 
 /// The key of a certificate, whatever its file name.
 fn key_of(
+    store: &Dir,
     dir: &Path,
     certificate: &Certificate,
     problems: &mut Problems,
 ) -> Result<PrivateKey, Stop> {
     let keystore = dir.join("keystore");
     let mut passed_through = None;
-    for path in files(&keystore)? {
-        let bytes = fs::read_secret_if_there(&path)?;
+    for path in files(store, &keystore)? {
+        let bytes = store.read_secret(&path)?;
         let Some(key) = bytes.and_then(|bytes| PrivateKey::parse(bytes.expose())) else {
             continue;
         };
@@ -208,17 +218,17 @@ fn key_of(
         "the private key of `{}` was not found",
         certificate.common_name
     );
-    problems.push(Problem::new(Code::FK0307, message).at(&Place::file(&keystore)).help(
+    problems.push(Problem::new(Code::FK0307, message).at(&Place::file(&store.path(&keystore))).help(
         "put the private key that belongs to the certificate into the `keystore` folder, with any file name; it must be unencrypted (PKCS#8 or SEC1)",
     ));
     Err(Stop::Reported)
 }
 
 /// The files of a folder, sorted by name.
-fn files(dir: &Path) -> Result<Vec<PathBuf>, Stop> {
+fn files(store: &Dir, dir: &Path) -> Result<Vec<PathBuf>, Stop> {
     let mut files = Vec::new();
-    for path in fs::list(dir)?.into_iter().map(|name| dir.join(name)) {
-        if !fs::is_dir(&path)? {
+    for path in store.list(dir)?.into_iter().map(|name| dir.join(name)) {
+        if !store.is_dir(&path)? {
             files.push(path);
         }
     }
@@ -234,9 +244,17 @@ mod tests {
         let org = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("tests/fixtures/bft/crypto-config/ordererOrganizations/east.example.com");
         let msp = org.join("orderers/orderer.east.example.com/msp");
-        let pem = signcert(&msp, &mut Problems::new()).unwrap().pem.clone();
-        let with =
-            |key: PathBuf| SigningIdentity::from_bytes(&pem, &fs::read(&key).unwrap(), "East");
+        let pem = signcert(
+            &Dir::named(&org).unwrap(),
+            msp.strip_prefix(&org).unwrap(),
+            &mut Problems::new(),
+        )
+        .unwrap()
+        .pem
+        .clone();
+        let with = |key: PathBuf| {
+            SigningIdentity::from_bytes(&pem, &crate::fs::testing::read(&key).unwrap(), "East")
+        };
 
         let identity = with(msp.join("keystore/priv_sk")).unwrap();
         assert!(identity.sign(b"message").is_ok());

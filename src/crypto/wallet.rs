@@ -8,7 +8,7 @@ use super::plan::{Member, Usage};
 use super::signer::MessageSigner;
 use super::{Certificate, OrgPublic, SigningIdentity};
 use crate::diag::{Problems, Stop};
-use crate::fs;
+use crate::fs::Dir;
 use crate::network::Network;
 use crate::store::Store;
 use fabric_client::proto::msp::SerializedIdentity;
@@ -90,8 +90,10 @@ impl Wallet {
 impl Credentials {
     /// An identity with the `tls.crt` and `tls.key` in a folder, where a pod mounts its Secret.
     pub fn mounted(identity: &SigningIdentity, tls: &Path) -> Result<Self, Stop> {
-        let certificate = Certificate::parse(&fs::read(&tls.join("tls.crt"))?).ok();
-        let key = fs::read_secret_if_there(&tls.join("tls.key"))?;
+        let tls = Dir::named(tls)?;
+        let certificate = tls.read(Path::new("tls.crt"))?.unwrap_or_default();
+        let certificate = Certificate::parse(&certificate).ok();
+        let key = tls.read_secret(Path::new("tls.key"))?;
         let key = key.and_then(|it| PrivateKey::parse(it.expose()));
         Ok(Self {
             certificate: identity.certificate().clone(),

@@ -1,11 +1,14 @@
 //! Problems in a user's files: what is wrong, where, and what to do. They are collected and reported together.
 //! `cli` prints them and chooses the exit code.
 
+mod alike;
 mod codes;
 mod near;
 mod numbers;
 mod place;
+mod refusal;
 
+pub use alike::alike_msp_ids;
 pub use codes::Code;
 pub use near::{distance, near};
 pub use numbers::{count, first, more, names_or};
@@ -204,6 +207,15 @@ impl Problems {
         self.count(Severity::Error) > 0
     }
 
+    /// Adds the problem that a stage has stopped with, if it has not reported it.
+    pub fn absorb<T>(&mut self, result: Result<T, Stop>) -> Result<T, Stop> {
+        let Err(Stop::Refused(problem)) = result else {
+            return result;
+        };
+        self.push(*problem);
+        Err(Stop::Reported)
+    }
+
     /// Ends a stage: fails if there are errors.
     pub fn stop_on_errors(&self) -> Result<(), Stop> {
         if self.has_errors() {
@@ -228,7 +240,10 @@ pub enum Stop {
     Reported,
     /// Something outside the input failed: a disk, a permission.
     #[error(transparent)]
-    Failed(#[from] crate::fs::Error),
+    Failed(crate::fs::Error),
+    /// A problem that was found where no [`Problems`] are at hand. See [`Problems::absorb`].
+    #[error("{0}")]
+    Refused(Box<Problem>),
     /// A fault in fabkube itself or in a user's template, with all details.
     #[error("{0}")]
     Internal(String),

@@ -1,6 +1,7 @@
 //! Locks folders, so that only one process at a time changes a project.
 
-use super::{Result, is_dir, make_dir, remove_empty_dir};
+use super::Dir;
+use super::error::Result;
 use std::fs;
 #[cfg(unix)]
 use std::io;
@@ -19,33 +20,38 @@ pub struct Claim {
 impl Drop for Claim {
     fn drop(&mut self) {
         if self.is_new {
-            remove_empty_dir(&self.dir);
+            let _ = fs::remove_dir(&self.dir);
         }
     }
 }
 
-/// Claims a folder, and creates it if necessary. Returns `None` if another process has claimed it. The claim needs no lock file, so
-/// it always ends with the process.
-pub fn claim(dir: &Path) -> Result<Option<Claim>> {
-    loop {
-        let is_new = !is_dir(dir)?;
-        make_dir(dir)?;
-        let claimed = |lock| {
-            Ok(Some(Claim {
-                dir: dir.to_path_buf(),
-                is_new,
-                _lock: lock,
-            }))
-        };
-        let Ok(lock) = fs::File::open(dir) else {
-            return claimed(None);
-        };
-        match lock.try_lock() {
-            Ok(()) if is_same(&lock, dir) => return claimed(Some(lock)),
-            // The previous owner of the claim has removed the folder.
-            Ok(()) => {}
-            Err(fs::TryLockError::WouldBlock) => return Ok(None),
-            Err(fs::TryLockError::Error(_)) => return claimed(None),
+impl Dir {
+    /// Claims it, and creates it if necessary. Returns `None` if another process has claimed it.
+    /// The claim needs no lock file, so it always ends with the process.
+    pub fn claim(&self) -> Result<Option<Claim>> {
+        let dir = self.real();
+        loop {
+            let is_new = !self.is_dir(Path::new(""))?;
+            if is_new {
+                self.create()?;
+            }
+            let claimed = |lock| {
+                Ok(Some(Claim {
+                    dir: dir.to_path_buf(),
+                    is_new,
+                    _lock: lock,
+                }))
+            };
+            let Ok(lock) = fs::File::open(dir) else {
+                return claimed(None);
+            };
+            match lock.try_lock() {
+                Ok(()) if is_same(&lock, dir) => return claimed(Some(lock)),
+                // The previous owner of the claim has removed the folder.
+                Ok(()) => {}
+                Err(fs::TryLockError::WouldBlock) => return Ok(None),
+                Err(fs::TryLockError::Error(_)) => return claimed(None),
+            }
         }
     }
 }

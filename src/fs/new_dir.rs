@@ -1,7 +1,8 @@
 //! Creates folders atomically with all their files.
 
-use super::{Mode, Result, failed, make_dir, parent};
-use std::fmt;
+use super::error::{Result, failed};
+use super::write::{make_dir, scratch};
+use super::{Dir, NewFile, parent};
 use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
@@ -10,47 +11,32 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 #[cfg(target_os = "linux")]
 use rustix::fs::{CWD, RenameFlags};
 
-/// A file in a new folder.
-#[derive(Clone, Copy)]
-pub struct NewFile<'a> {
-    /// Relative to the folder.
-    pub path: &'a Path,
-    pub bytes: &'a [u8],
-    pub mode: Mode,
-}
-
-impl fmt::Debug for NewFile<'_> {
-    /// Omits the bytes, which may be a private key.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "NewFile({}, {} bytes, {:?})",
-            self.path.display(),
-            self.bytes.len(),
-            self.mode
-        )
+impl Dir {
+    /// Writes a new folder with all its files, atomically. Returns false, and writes nothing, if
+    /// the folder already exists or is on another disk.
+    pub fn write_new_dir(&self, below: &Path, files: &[NewFile<'_>]) -> Result<bool> {
+        for file in files {
+            file.mode
+                .check(&self.writable(&below.join(file.path))?, file.bytes)?;
+        }
+        let (dir, scratch) = (&self.writable(below)?, &self.writable(&scratch())?);
+        let new = scratch.join(format!(
+            "{}-{}",
+            std::process::id(),
+            NEXT.fetch_add(1, Ordering::Relaxed)
+        ));
+        // `scratch` is usually missing only for the first folder, so it is not checked each time.
+        if fs::create_dir(&new).is_err() {
+            make_dir(scratch)?;
+            fs::create_dir(&new).map_err(failed("create the folder", &new))?;
+        }
+        let written = fill(&new, files).and_then(|()| move_new_dir(&new, dir));
+        if !matches!(written, Ok(true)) {
+            // The caller reports the error, and the next run removes what is left here.
+            let _ = fs::remove_dir_all(&new);
+        }
+        written
     }
-}
-
-/// Writes a new folder with all its files, atomically, through the folder `scratch`. Returns false, and writes nothing, if the
-/// folder already exists or the two are on different disks.
-pub fn write_new_dir(scratch: &Path, dir: &Path, files: &[NewFile<'_>]) -> Result<bool> {
-    let new = scratch.join(format!(
-        "{}-{}",
-        std::process::id(),
-        NEXT.fetch_add(1, Ordering::Relaxed)
-    ));
-    // `scratch` is usually missing only for the first folder, so it is not checked each time.
-    if fs::create_dir(&new).is_err() {
-        make_dir(scratch)?;
-        fs::create_dir(&new).map_err(failed("create the folder", &new))?;
-    }
-    let written = fill(&new, files).and_then(|()| move_new_dir(&new, dir));
-    if !matches!(written, Ok(true)) {
-        // The caller reports the error, and the next run removes what is left here.
-        let _ = fs::remove_dir_all(&new);
-    }
-    written
 }
 
 /// Numbers the folders that this process creates.

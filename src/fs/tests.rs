@@ -1,93 +1,158 @@
+use super::testing::{make_dir, write};
 use super::*;
+use std::os::unix::fs::symlink;
+use tempfile::TempDir;
 
-/// The errors of all functions that read a path, as text.
-fn looks(path: &Path) -> Vec<String> {
-    let text = |error: Error| format!("{error}: {}", error.source);
-    [
-        read_if_there(path).map(drop).map_err(text),
-        read_secret_if_there(path).map(drop).map_err(text),
-        exists(path).map(drop).map_err(text),
-        is_dir(path).map(drop).map_err(text),
-        list(path).map(drop).map_err(text),
-    ]
-    .map(|looked| looked.err().unwrap_or_default())
-    .to_vec()
+/// A folder with these files; `name -> target` is a link.
+fn tree(files: &[&str]) -> TempDir {
+    let root = tempfile::tempdir().unwrap();
+    for file in files {
+        let (name, target) = file.split_once(" -> ").unwrap_or((file, ""));
+        let path = root.path().join(name);
+        make_dir(parent(&path)).unwrap();
+        match target {
+            "" => write(&path, name.as_bytes()).unwrap(),
+            _ => symlink(target.replace('$', root.path().to_str().unwrap()), path).unwrap(),
+        }
+    }
+    root
+}
+
+/// `ok`, the name of the broken rule, or the failure.
+fn outcome<T>(result: Result<T, Error>) -> String {
+    match result {
+        Ok(_) => "ok".to_owned(),
+        Err(Error::Failed { source, .. }) => source.to_string(),
+        Err(Error::Refused(refusal)) => {
+            let reason = format!("{:?}", refusal.reason);
+            reason.split('(').next().unwrap().to_owned()
+        }
+    }
+}
+
+/// The outcomes of all ways to read a path, if they are equal.
+fn look(dir: &Dir, path: &str) -> String {
+    let path = Path::new(path);
+    let mut all = vec![
+        outcome(dir.read(path)),
+        outcome(dir.read_secret(path)),
+        outcome(dir.exists(path)),
+        outcome(dir.is_dir(path)),
+        outcome(dir.list(path)),
+    ];
+    all.dedup();
+    all.join(", ")
 }
 
 #[test]
 fn missing_path_is_not_an_error() {
-    let dir = tempfile::tempdir().unwrap();
-    fs::write(dir.path().join("file"), b"").unwrap();
+    let root = tree(&["file"]);
+    let dir = Dir::named(root.path()).unwrap();
     for path in ["a", "a/b", "file/c"] {
-        let path = dir.path().join(path);
-        assert_eq!(looks(&path), [""; 5]);
-        assert!(
-            !exists(&path).unwrap()
-                && !is_dir(&path).unwrap()
-                && read_if_there(&path).unwrap().is_none()
-        );
+        assert_eq!(look(&dir, path), "ok");
+        assert!(!dir.exists(path.as_ref()).unwrap() && dir.read(path.as_ref()).unwrap().is_none());
     }
 }
 
-#[test]
-fn a_secret_is_read_into_one_buffer() {
-    let dir = tempfile::tempdir().unwrap();
-    for length in [0, 1, 31, 32, 33, 241, 5000] {
-        let (path, bytes) = (dir.path().join("key"), vec![7; length]);
-        fs::write(&path, &bytes).unwrap();
-        let read = read_secret_if_there(&path).unwrap().unwrap();
-        assert_eq!(read.expose(), bytes);
-    }
-}
-
-#[cfg(unix)]
 #[test]
 fn a_broken_link_is_an_error() {
-    let dir = tempfile::tempdir().unwrap();
-    let link = dir.path().join("link");
-    std::os::unix::fs::symlink("/gone/keys", &link).unwrap();
-    for path in [link.clone(), link.join("a"), link.join("a/b")] {
-        let expected = format!(
-            "could not follow the link `{}`: it points to `/gone/keys`, which does not exist",
-            link.display()
-        );
-        assert_eq!(looks(&path), vec![expected; 5]);
-        assert!(
-            make_dir(&path)
-                .unwrap_err()
-                .to_string()
-                .contains("follow the link")
-        );
-        assert!(claim(&path).is_err());
+    let root = tree(&["link -> /gone/keys", "loop -> loop"]);
+    let dir = Dir::named(root.path()).unwrap();
+    for path in ["link", "link/a", "link/a/b"] {
+        let expected = "it points to `/gone/keys`, which does not exist";
+        assert_eq!(look(&dir, path), expected);
+        assert_eq!(outcome(Dir::named(&root.path().join(path))), expected);
     }
-    assert!(link.symlink_metadata().unwrap().is_symlink());
+    assert!(!look(&dir, "loop").contains("ok"));
 }
 
-#[cfg(unix)]
 #[test]
-fn an_inaccessible_path_is_an_error() {
-    use std::os::unix::fs::PermissionsExt;
-    let dir = tempfile::tempdir().unwrap();
-    // A link to itself cannot be followed.
-    let link = dir.path().join("link");
-    std::os::unix::fs::symlink(&link, &link).unwrap();
-    let mut paths = vec![link];
-    // root can access everything else.
-    let closed = dir.path().join("closed");
-    fs::create_dir(&closed).unwrap();
-    fs::set_permissions(&closed, fs::Permissions::from_mode(0o600)).unwrap();
-    if fs::metadata(closed.join(".")).is_err() {
-        paths.push(closed.join("a"));
-        paths.push(closed.join("a/b"));
+fn a_folder_cannot_be_left() {
+    let root = tree(&[
+        "secret",
+        "msp/.git/config",
+        "msp/file -> ../secret",
+        "msp/absolute -> $/secret",
+        "msp/folder -> ..",
+        "msp/token -> .git/config",
+    ]);
+    let dir = Dir::named(&root.path().join("msp")).unwrap();
+    let absolute = root.path().join("secret").display().to_string();
+    for path in ["../secret", &absolute, "file", "absolute", "folder/secret"] {
+        assert_eq!(look(&dir, path), "Leaves", "{path}");
+        assert_ne!(outcome(dir.write(path.as_ref(), b"", Mode::Public)), "ok");
     }
-    for path in paths {
-        let errors = looks(&path);
-        assert!(
-            errors
-                .iter()
-                .all(|error| error.contains(&format!("`{}`: ", path.display()))),
-            "{errors:?}"
-        );
-        assert!(try_writing(&path).is_err());
+    assert_eq!(outcome(dir.read("token".as_ref())), "Hidden");
+}
+
+#[test]
+fn links_within_a_folder_are_read_but_not_written() {
+    let root = tree(&[
+        "..2026/ca/key",
+        "..data -> ..2026",
+        "ca -> ..data/ca",
+        "absolute -> $/ca/key",
+    ]);
+    let dir = Dir::named(root.path()).unwrap();
+    for path in ["ca/key", "absolute"].map(Path::new) {
+        assert_eq!(dir.read(path).unwrap().unwrap(), b"..2026/ca/key");
+        assert_eq!(outcome(dir.write(path, b"", Mode::Public)), "Link");
+        assert_eq!(outcome(dir.remove(path)), "Link");
     }
+}
+
+#[test]
+fn links_in_a_repository_stay_inside_it_and_keep_their_type() {
+    let root = tree(&[
+        "other.yaml",
+        "own.yaml -> other.yaml",
+        "repo/.git/token.yaml",
+        "repo/key.pem",
+        "repo/common.yml",
+        "repo/net/shared.yaml -> ../common.yml",
+        "repo/net/out.yaml -> ../../other.yaml",
+        "repo/net/git.yaml -> ../.git/token.yaml",
+        "repo/net/key.yaml -> ../key.pem",
+    ]);
+    for (path, read, written) in [
+        ("own.yaml", "ok", "ok"),
+        ("repo/net/shared.yaml", "ok", "Link"),
+        ("repo/net/out.yaml", "Leaves", "Leaves"),
+        ("repo/net/git.yaml", "Hidden", "Hidden"),
+        ("repo/net/key.yaml", "OtherType", "OtherType"),
+    ] {
+        let path = &root.path().join(path);
+        assert_eq!(outcome(named::read(path)), read, "{path:?}");
+        assert_eq!(outcome(named::write(path, b"", Mode::Public)), written);
+    }
+}
+
+#[test]
+fn nearby_folders_are_in_the_work_tree_or_beside_the_project() {
+    let root = tree(&[
+        "repo/.git/config",
+        "repo/a/net/network.yaml",
+        "a/net/network.yaml",
+    ]);
+    for (project, path, expected) in [
+        ("repo/a/net", "../../chaincode", "ok"),
+        ("repo/a/net", "../../.git", "Hidden"),
+        ("repo/a/net", "../../../chaincode", "Leaves"),
+        ("a/net", "../chaincode", "ok"),
+        ("a/net", "../../chaincode", "Leaves"),
+    ] {
+        let project = Dir::named(&root.path().join(project)).unwrap();
+        assert_eq!(outcome(project.nearby(path.as_ref())), expected, "{path}");
+    }
+}
+
+#[test]
+fn a_pipe_in_a_project_is_not_opened() {
+    let root = tree(&["network.yaml"]);
+    let path = root.path().join("values.yaml");
+    let made = std::process::Command::new("mkfifo").arg(&path).status();
+    assert!(made.unwrap().success());
+    assert_eq!(outcome(named::read(&path)), "Special");
+    let dir = Dir::named(root.path()).unwrap();
+    assert_eq!(outcome(dir.read("values.yaml".as_ref())), "Special");
 }

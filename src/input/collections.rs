@@ -2,7 +2,9 @@
 //! problems show the lines of that file. `network` interprets the collections.
 
 use super::load;
-use crate::diag::{Code, Problem, Problems, Stop};
+use super::sources::misplaced;
+use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::fs::Dir;
 use crate::yaml::{Content, Dialect, Node};
 use std::path::Path;
 
@@ -19,29 +21,47 @@ pub fn bring_in(tree: &mut Node, dir: &Path, problems: &mut Problems) -> Result<
         .iter_mut()
         .filter_map(|chaincode| chaincode.get_mut("collections"))
     {
-        let Some(path) = collections
-            .text()
-            .filter(|_| !collections.is_null())
-            .map(|path| dir.join(path))
-        else {
-            continue;
-        };
-        match load::load_tree(&path, problems)? {
-            Some(Some(found)) => *collections = found.merged(Dialect::V2, problems),
-            // The reason is already in `problems`.
-            Some(None) => collections.content = Content::Sequence(Vec::new()),
-            None => {
-                let problem =
-                    Problem::new(Code::FK0102, format!("`{}` was not found", path.display()))
-                        .at(&collections.place);
-                problems.push(
-                    problem.help(
-                        "write a path relative to the folder of network.yaml, or write the collections here as a list",
-                    ),
-                );
-                collections.content = Content::Sequence(Vec::new());
+        if let Some(path) = collections.text().filter(|_| !collections.is_null()) {
+            let list = read(
+                &Dir::named(dir)?,
+                Path::new(path),
+                &collections.place,
+                problems,
+            )?;
+            match list {
+                Some(list) => *collections = list,
+                None => collections.content = Content::Sequence(Vec::new()),
             }
         }
     }
     Ok(())
+}
+
+/// The list in a file; `None` if a problem was reported.
+fn read(
+    project: &Dir,
+    file: &Path,
+    place: &Place,
+    problems: &mut Problems,
+) -> Result<Option<Node>, Stop> {
+    let dir = project.nearby(file.parent().unwrap_or(file));
+    let dir = dir.map_err(|error| misplaced(error, place))?;
+    let name = Path::new(file.file_name().unwrap_or_default());
+    let path = project.path(file);
+    let (code, what) = match dir
+        .read(name)?
+        .map(|bytes| load::parse(&path, bytes, problems))
+    {
+        Some(None) => return Ok(None),
+        Some(Some(tree)) if tree.is_null() || matches!(tree.content, Content::Sequence(_)) => {
+            return Ok(Some(tree.merged(Dialect::V2, problems)));
+        }
+        // It can be any file of the repository, so the message does not quote it.
+        Some(Some(_)) => (Code::FK0103, "is not a list of collections"),
+        None => (Code::FK0102, "was not found"),
+    };
+    let help = "write a path relative to the folder of network.yaml, or write the collections here as a list";
+    let problem = Problem::new(code, format!("`{}` {what}", path.display()));
+    problems.push(problem.at(place).help(help));
+    Ok(None)
 }

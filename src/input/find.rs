@@ -1,7 +1,7 @@
 //! Finds Fabric's files in subfolders of the project, as in Fabric's test-network.
 
-use crate::diag::{Code, Problem, Problems, Stop};
-use crate::fs;
+use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::fs::{self, Dir};
 use crate::project::Project;
 use std::path::{Component, Path, PathBuf};
 
@@ -51,6 +51,34 @@ fn configtx_files(project: &Project) -> Vec<PathBuf> {
 /// The folder with keys if the project folder has no `crypto-config`: the one in an `MSPDir` of configtx.yaml, such as `organizations` in
 /// Fabric's test-network. It must have keys, or contain the crypto-config files, as it does there before the first run.
 pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
+    named_crypto_dir(project).filter(|tree| is_below(project, tree))
+}
+
+/// Reports such a folder outside of the project: only the command line can choose that one.
+pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
+    if let Some(tree) = named_crypto_dir(project).filter(|tree| !is_below(project, tree)) {
+        let message = format!(
+            "`MSPDir` in configtx.yaml names keys in `{}`, outside of the project",
+            tree.display()
+        );
+        let help = format!(
+            "to use them, add `--crypto-dir {}`; to generate new keys, create the folder `{}`",
+            tree.display(),
+            project.crypto_store().display()
+        );
+        let problem = Problem::new(Code::FK0118, message).at(&Place::file(&tree));
+        problems.push(problem.help(help));
+    }
+}
+
+fn is_below(project: &Project, tree: &Path) -> bool {
+    let absolute =
+        |path: &Path| plain(&std::path::absolute(Path::new(".").join(path)).unwrap_or_default());
+    let (tree, dir) = (absolute(tree), absolute(&project.dir));
+    tree.starts_with(dir)
+}
+
+fn named_crypto_dir(project: &Project) -> Option<PathBuf> {
     if project.crypto_dir.is_some() || project.crypto_store().exists() {
         return None;
     }
@@ -72,12 +100,8 @@ pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
         let tree = plain(&configtx.parent()?.join(tree));
         // Skip the folders of external orgs.
         let is_own = own.iter().any(|known| known == domain);
-        let below = tree
-            .strip_prefix(plain(&project.dir))
-            .ok()
-            .and_then(|it| it.components().next());
-        let is_below = matches!(below, Some(Component::Normal(_)));
-        let awaits_keys = is_below
+        let awaits_keys = is_below(project, &tree)
+            && tree != plain(&project.dir)
             && own_files(project)
                 .iter()
                 .all(|it| plain(it).starts_with(&tree));
@@ -114,7 +138,7 @@ fn crypto_config_files(project: &Project) -> Vec<PathBuf> {
 
 /// All values of a key, at any level of the file. Problems with the file are reported when it is loaded.
 fn values(file: &Path, key: &str) -> Vec<String> {
-    let bytes = fs::read_if_there(file).ok().flatten().unwrap_or_default();
+    let bytes = fs::named::read(file).ok().flatten().unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
     let value = |line: &str| {
         let (before, value) = line.split_once(&format!("{key}:"))?;
@@ -200,14 +224,12 @@ fn nearest(project: &Project, is_it: &dyn Fn(&str) -> bool) -> Vec<PathBuf> {
     for _ in 0..=MOST_LEVELS {
         let (mut found, mut below) = (Vec::new(), Vec::new());
         for folder in &folders {
-            let here = if folder.as_os_str().is_empty() {
-                Path::new(".")
-            } else {
-                folder
+            let Ok(dir) = Dir::named(folder) else {
+                continue;
             };
-            for name in fs::list(here).unwrap_or_default() {
-                let (path, name) = (folder.join(&name), name.to_string_lossy().into_owned());
-                if path.is_dir() {
+            for name in dir.list(Path::new("")).unwrap_or_default() {
+                let path = folder.join(&name);
+                if dir.is_dir(name.as_ref()).unwrap_or_default() {
                     if !name.starts_with('.') && !NOT_WRITTEN.contains(&name.as_str()) {
                         below.push(path);
                     }

@@ -38,6 +38,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         configtx_tree.as_ref().map(|configtx| &configtx.tree),
     );
 
+    find::check_crypto_dir(project, problems);
     let crypto_config_files = find::crypto_config(project, problems)?;
     let crypto_config_place = Place::file(
         crypto_config_files
@@ -195,7 +196,7 @@ fn load_network(
         .as_ref()
         .and_then(|choice| Some((choice, choice.profile.as_ref()?)))
     else {
-        return Ok(exists.then(|| NetworkInput::new(content, dir)));
+        return Ok(exists.then(|| NetworkInput::new(content, dir, project)));
     };
     // `--channel` and `--profile` replace the channels of the file.
     let option = |text: &str, value: &str| Spanned {
@@ -214,7 +215,7 @@ fn load_network(
         value: entry,
         place,
     }];
-    Ok(Some(NetworkInput::new(content, dir)))
+    Ok(Some(NetworkInput::new(content, dir, project)))
 }
 
 fn has_value(tree: &Node) -> bool {
@@ -282,7 +283,7 @@ fn assigned(
     if *kind == SetKind::File {
         for yaml::Assignment { value, .. } in &mut assignments {
             let file = PathBuf::from(value.text().unwrap_or_default());
-            match fs::read_if_there(&file)? {
+            match fs::named::read(&file)? {
                 Some(bytes) => {
                     *value = Node::string(String::from_utf8_lossy(&bytes), value.place.clone())
                 }
@@ -294,22 +295,22 @@ fn assigned(
 }
 
 /// The tree of a file: `None` if the file does not exist, `Some(None)` if it is invalid (which is reported).
-pub(super) fn load_tree(
-    file: &Path,
-    problems: &mut Problems,
-) -> Result<Option<Option<Node>>, Stop> {
-    let Some(bytes) = fs::read_if_there(file)? else {
-        return Ok(None);
-    };
+fn load_tree(file: &Path, problems: &mut Problems) -> Result<Option<Option<Node>>, Stop> {
+    let bytes = fs::named::read(file)?;
+    Ok(bytes.map(|bytes| parse(file, bytes, problems)))
+}
+
+/// The tree of a file's bytes; `None` if they are invalid, which is reported.
+pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Option<Node> {
     let Ok(text) = String::from_utf8(bytes) else {
         problems.push(
             Problem::new(Code::FK0101, "the file is not UTF-8 text")
                 .at(&Place::file(file))
                 .help("save it as UTF-8, without a BOM"),
         );
-        return Ok(Some(None));
+        return None;
     };
-    Ok(Some(yaml::parse(file, &text, problems)))
+    yaml::parse(file, &text, problems)
 }
 
 /// Reports that a file does not exist, if the user named it. The default files are optional.

@@ -17,13 +17,14 @@ pub mod watch;
 pub use load::{load, values as load_values};
 
 use crate::diag::Place;
+use crate::project::Project;
 use crate::yaml::{Rules, Spanned, Unknown};
 use configtx::ConfigTx;
 use crypto_config::CryptoConfig;
-use network_file::NetworkFile;
-use sources::Sources;
+use network_file::{ChaincodeEntry, NetworkFile};
+use sources::{Folder, Sources};
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use values::Values;
 
@@ -56,23 +57,49 @@ pub struct NetworkInput {
     pub content: NetworkFile,
     /// The folder that its paths are relative to.
     pub dir: PathBuf,
+    /// The `crypto-config` folder.
+    keys: PathBuf,
     /// The folders of chaincodes that have no `image`, by their `path`.
     pub sources: BTreeMap<String, Result<Arc<Sources>, sources::Error>>,
 }
 
 impl NetworkInput {
     /// Also reads the folders of its chaincodes.
-    pub fn new(content: NetworkFile, dir: PathBuf) -> Self {
-        let chaincodes = content.network.chaincodes.iter();
-        let paths = chaincodes
-            .filter(|it| given_text(&it.image).is_none())
-            .filter_map(|it| Some(&given_text(&it.path)?.value));
-        let read = |path: &String| Sources::read(&dir.join(path), &dir).map(Arc::new);
-        Self {
-            sources: paths.map(|it| (it.clone(), read(it))).collect(),
+    pub fn new(content: NetworkFile, dir: PathBuf, project: &Project) -> Self {
+        let mut input = Self {
             content,
             dir,
+            keys: project.crypto_store(),
+            sources: BTreeMap::new(),
+        };
+        let read = |(path, folder)| (path, Sources::read(folder).map(Arc::new));
+        input.sources = input.built_folders().map(read).collect();
+        input
+    }
+
+    /// The folder of a chaincode, at a path relative to network.yaml.
+    pub fn folder(&self, entry: &ChaincodeEntry, path: &Path) -> Folder {
+        let place = given_text(&entry.path).unwrap_or(&entry.name).place.clone();
+        Folder {
+            base: self.dir.clone(),
+            path: path.to_owned(),
+            place,
+            test_keys: entry
+                .test_keys
+                .iter()
+                .map(|line| line.value.clone())
+                .collect(),
+            keys: self.keys.clone(),
         }
+    }
+
+    /// The folders of chaincodes that have no `image`, with their `path`.
+    fn built_folders(&self) -> impl Iterator<Item = (String, Folder)> {
+        let chaincodes = self.content.network.chaincodes.iter();
+        chaincodes.filter_map(|entry| {
+            let path = given_text(&entry.path).filter(|_| given_text(&entry.image).is_none())?;
+            Some((path.value.clone(), self.folder(entry, path.value.as_ref())))
+        })
     }
 }
 

@@ -55,6 +55,8 @@ pub struct ChaincodeEntry {
     pub runtime: Spanned<Choice<RuntimeKind>>,
     /// The folder with its source code, which fabkube or the peers build. A chaincode with an image needs only `META-INF`.
     pub path: Option<Spanned<String>>,
+    /// The files and folders in `path` that may contain private keys, but never those of the network.
+    pub test_keys: Vec<Spanned<String>>,
     /// If this is a path, the content of that file replaces it before this struct is read.
     pub collections: Vec<Spanned<CollectionEntry>>,
     pub endorsement_plugin: Option<Spanned<String>>,

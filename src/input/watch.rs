@@ -1,6 +1,6 @@
 //! Notices changes to a project's files, for `apply --watch`.
 
-use super::sources::Context;
+use super::sources::{Context, Folder};
 use super::{find, load};
 use crate::diag::Problems;
 use crate::project::Project;
@@ -15,9 +15,7 @@ type Stamp = Option<(SystemTime, u64)>;
 #[derive(Default)]
 pub struct Watch {
     files: BTreeSet<PathBuf>,
-    folders: Vec<PathBuf>,
-    /// That of network.yaml.
-    dir: PathBuf,
+    folders: Vec<Folder>,
     stamps: BTreeMap<PathBuf, Stamp>,
 }
 
@@ -36,12 +34,7 @@ impl Watch {
             let collections = network.content.network.chaincodes.iter();
             let collections = collections.flat_map(|it| &it.collections);
             files.extend(collections.map(|it| PathBuf::from(it.place.name())));
-            self.folders = network
-                .sources
-                .keys()
-                .map(|it| network.dir.join(it))
-                .collect();
-            self.dir = network.dir;
+            self.folders = network.built_folders().map(|(_, folder)| folder).collect();
         }
         self.stamps = self.stamps();
     }
@@ -57,9 +50,9 @@ impl Watch {
 
     fn stamps(&self) -> BTreeMap<PathBuf, Stamp> {
         let contexts = self.folders.iter();
-        let contexts = contexts.filter_map(|it| Context::list(it, &self.dir).ok());
+        let contexts = contexts.filter_map(|it| Context::list(it).ok());
         let sources = contexts.flat_map(|Context { dir, files, .. }| {
-            files.into_iter().map(move |file| dir.join(file))
+            files.into_iter().map(move |file| dir.path(&file))
         });
         let stamp = |file: PathBuf| {
             let metadata = file.metadata().ok();

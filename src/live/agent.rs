@@ -7,6 +7,7 @@ use super::{Consent, Deployment, Ending, Event, Live, Route, Run};
 use crate::cluster::{self, Cluster, EventKind, Manifests};
 use crate::crypto::{Credentials, SigningIdentity, Wallet};
 use crate::diag::{Problems, first};
+use crate::fs::Dir;
 use crate::network::agent::KEYS;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::desired::{Key, Scope, digest};
@@ -82,8 +83,8 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
                     org.admin
                 )
             };
-            let identities =
-                SigningIdentity::read(&dir.join("msp"), &org.msp_id, &mut Problems::new());
+            let msp = Dir::named(&dir.join("msp")).map_err(|_| wrong())?;
+            let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new());
             let identities = identities.map_err(|_| wrong())?;
             let newest = identities
                 .last()
@@ -111,6 +112,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
             manifests: Manifests::default(),
             payload,
             administrators,
+            authorities: BTreeSet::new(),
         },
     })
 }

@@ -1,11 +1,9 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use super::observe::inventory::namespaces;
 use crate::cluster::{Error, concurrently};
 use crate::diag::Problem;
-use crate::network::Namespace;
-use crate::reconcile::desired::ObjectKey;
+use crate::reconcile::desired::{Key, ObjectKey};
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -22,50 +20,52 @@ pub struct Teardown {
     pub objects: Vec<ObjectKey>,
     /// The claims of its present and former nodes.
     pub claims: Vec<ObjectKey>,
+    /// Claims that only a record assigns to it. They stay, because others may be able to edit records.
+    pub unproven_claims: Vec<Key>,
+    /// The same for namespaces.
+    pub former_namespaces: Vec<String>,
     namespaces: BTreeSet<String>,
     /// The channels that have a record.
     records: Vec<String>,
 }
 
 impl Live {
-    /// Finds the objects of a network, or why the cluster has another one. `rendered` also has the
-    /// namespaces without workloads.
-    pub async fn teardown(
-        &self,
-        rendered: &[Namespace],
-    ) -> Result<Result<Teardown, Problem>, Error> {
+    /// Finds the objects of a network, or why the cluster has another one.
+    pub async fn teardown(&self) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
         let observed = match self.own_objects().await? {
             Ok(observed) => observed,
             Err(refusal) => return Ok(Err(refusal)),
         };
 
-        let mut all = namespaces(desired, &observed.inventory);
-        all.extend(rendered.iter().map(|it| &*it.name));
+        let all = desired.named_namespaces();
         let objects = self.cluster.all_objects(&desired.name, &all).await?;
         let workloads = objects
             .iter()
             .filter(|it| it.is_workload())
             .map(|it| &it.key);
-        let mut apps = BTreeSet::from_iter(
-            workloads
-                .chain(desired.workloads.iter().map(|it| &it.key))
-                .map(|it| &it.name),
-        );
-        apps.extend(observed.inventory.records.values().flat_map(|it| &it.nodes));
+        let workloads: Vec<&Key> = workloads
+            .chain(desired.workloads.iter().map(|it| &it.key))
+            .collect();
+        let records = observed.inventory.records.values();
+        let recorded: BTreeSet<_> = records.flat_map(|record| &record.nodes).collect();
 
-        let mut claims = Vec::new();
+        let (mut claims, mut unproven_claims) = (Vec::new(), Vec::new());
         for namespace in &all {
-            let found = self.cluster.claims(namespace, &[]).await?.into_iter();
-            claims.extend(
-                found
-                    .filter(|it| apps.contains(&it.1.app))
-                    .map(|(key, _)| ObjectKey {
-                        kind: "PersistentVolumeClaim".to_owned(),
-                        key,
-                    }),
-            );
+            for (key, claim) in self.cluster.claims(namespace, &[]).await? {
+                let workload = Key::new(namespace, &claim.app);
+                let is_named_after_it = workload.is_owner_of(&key.name);
+                if claim.network == desired.name
+                    || is_named_after_it && workloads.contains(&&workload)
+                {
+                    let kind = "PersistentVolumeClaim".to_owned();
+                    claims.push(ObjectKey { kind, key });
+                } else if is_named_after_it && recorded.contains(&claim.app) {
+                    unproven_claims.push(key);
+                }
+            }
         }
+        let former = observed.inventory.former_namespaces(desired);
         let used = objects
             .iter()
             .chain(&claims)
@@ -73,8 +73,10 @@ impl Live {
         Ok(Ok(Teardown {
             namespaces: used.collect(),
             records: observed.inventory.records.keys().cloned().collect(),
+            former_namespaces: former.into_iter().map(str::to_owned).collect(),
             objects,
             claims,
+            unproven_claims,
         }))
     }
 

@@ -27,7 +27,7 @@ use crate::reconcile::record::Record;
 use crate::reconcile::{Desired, Payload};
 use fabric_client::{Endpoint, Error, Orderer, Peer, Result, Tls};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, btree_map};
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
 use time::OffsetDateTime;
 
@@ -69,6 +69,8 @@ pub struct Deployment {
     pub payload: Payload,
     /// Those who sign updates of channels, with each certificate by which a channel may know them.
     pub administrators: Vec<SigningIdentity>,
+    /// Fingerprints of the keys of all CAs that the project has had, also those of removed orgs.
+    pub authorities: BTreeSet<String>,
 }
 
 impl Live {

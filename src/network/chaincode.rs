@@ -3,11 +3,10 @@
 use super::{Channel, EnvVar, OrgId, Policy, Workload, workload::embeds};
 use crate::diag::Place;
 use crate::input::choices::Language;
-use crate::input::sources::Sources;
+use crate::input::sources::{Folder, Sources};
 use crate::yaml::{Spanned, Value};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// A chaincode in one version.
@@ -138,14 +137,14 @@ pub enum Content {
         indexes: Indexes,
     },
     /// Peers build it with Docker.
-    Source { language: Language, path: PathBuf },
+    Source { language: Language, path: Folder },
 }
 
 impl Content {
     /// The folder with its CouchDB indexes, if it runs from an image.
-    pub fn indexes(&self) -> Option<&Path> {
+    pub fn indexes(&self) -> Option<&Folder> {
         match self {
-            Self::Service { indexes, .. } | Self::Job { indexes, .. } => indexes.as_deref(),
+            Self::Service { indexes, .. } | Self::Job { indexes, .. } => indexes.as_ref(),
             Self::Source { .. } => None,
         }
     }
@@ -160,7 +159,7 @@ pub enum ServerTls {
 }
 
 /// The folder whose `META-INF` has the indexes for CouchDB, if there is one.
-pub type Indexes = Option<PathBuf>;
+pub type Indexes = Option<Folder>;
 
 /// The server of a chaincode that an org runs for its peers.
 #[derive(Clone, Debug, Serialize)]

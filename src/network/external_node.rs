@@ -66,7 +66,8 @@ impl ExternalNode {
                 address.port, at.port
             )
         };
-        if let Some((name, namespace)) = service_of(&address.host, cluster_domain) {
+        let host = addresses::plain(&address.host);
+        if let Some((name, namespace)) = service_of(&host, cluster_domain) {
             if namespace.starts_with("kube-") || (namespace, name) == ("default", "kubernetes") {
                 return Err("its host is a Service of Kubernetes itself".to_owned());
             }
@@ -81,7 +82,7 @@ impl ExternalNode {
                 },
                 None => return Err(ports_differ()),
             };
-            let labels = names::labels(network, "fabric-external-node", "external-node", None);
+            let labels = names::labels(network, "fabric-external-node", names::EXTERNAL_NODE, None);
             let service = ExternalService {
                 name: name.to_owned(),
                 port: address.port,
@@ -97,12 +98,13 @@ impl ExternalNode {
             _ if address.host.parse::<IpAddr>().is_ok() => {
                 Err("channels contain its IP address, which cannot be redirected".to_owned())
             }
+            // A line in the hosts file would redirect a Service without `namespaces.partners`.
+            _ if host.ends_with(".svc") || host.ends_with(&format!(".{cluster_domain}")) => {
+                Err("its host is a name in this cluster, but not that of a Service".to_owned())
+            }
             Some(_) if at.port != address.port => Err(ports_differ()),
             // Kubernetes only accepts lower-case hosts there.
-            Some(ip) => Ok(Way::HostsFile {
-                ip,
-                host: addresses::plain(&address.host),
-            }),
+            Some(ip) => Ok(Way::HostsFile { ip, host }),
             None => Err(format!(
                 "its host is not a Service in `{cluster_domain}`, so only DNS can redirect it"
             )),

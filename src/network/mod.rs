@@ -130,6 +130,9 @@ pub struct Network {
     /// External nodes that no DNS resolves.
     #[serde(skip)]
     pub external_nodes: Vec<ExternalNode>,
+    /// The namespaces in which Services may redirect to them.
+    #[serde(skip)]
+    pub partner_namespaces: Vec<String>,
 }
 
 impl Network {
@@ -158,6 +161,16 @@ impl Network {
         self.chaincodes
             .iter()
             .filter(|it| it.is_installed(&self.channels))
+    }
+
+    /// The MSP IDs of its orgs and of all members of its channels, with repetitions.
+    pub fn msp_ids(&self) -> impl Iterator<Item = &str> {
+        let members = self
+            .channels
+            .iter()
+            .flat_map(|channel| channel.config.orgs());
+        let own = self.orgs.iter().map(|org| org.msp_id.as_str());
+        own.chain(members.map(|(_, member)| member.msp_id.as_str()))
     }
 
     /// The channel with a name.

@@ -76,12 +76,7 @@ pub(crate) fn inputs(values: &str) -> Inputs {
     for file in ["crypto-config.yaml", "configtx.yaml"] {
         std::fs::copy(samples.join(file), dir.path().join(file)).unwrap();
     }
-    crate::fs::write(
-        &dir.path().join("values.yaml"),
-        values.as_bytes(),
-        crate::fs::Mode::Public,
-    )
-    .unwrap();
+    crate::fs::testing::write(&dir.path().join("values.yaml"), values.as_bytes()).unwrap();
     input::load(&Project::in_dir(dir.path()), &mut Problems::new()).unwrap()
 }
 

@@ -2,8 +2,9 @@
 
 use super::directory::{files, stale};
 use super::stream::document;
-use crate::fs;
-use crate::render::{Object, Secrets};
+use crate::fs::{self, Dir};
+use crate::guard;
+use crate::render::{Object, REDACTED, Secrets};
 use similar::TextDiff;
 use std::path::Path;
 
@@ -19,26 +20,28 @@ pub struct Differences {
 }
 
 /// Compares a folder with what would be rendered.
-pub fn compare(objects: &[Object], dir: &Path, secrets: Secrets) -> Result<Differences, fs::Error> {
+pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
     let mut differences = Differences::default();
     for (path, object) in &wanted {
         let new = document(object);
-        let old = fs::read_if_there(&dir.join(path))?
+        let old = dir
+            .read(path)?
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         if old.as_deref() != Some(&new) {
-            let content = Content::of(object.is_secret(), secrets);
-            differences.add(
-                &dir.join(path),
-                old.as_deref().unwrap_or_default(),
-                &new,
-                content,
-            );
+            let old = old.unwrap_or_default();
+            let content = Content::of(object.is_secret(), secrets, &old, &new);
+            differences.add(&dir.path(path), &old, &new, content);
         }
     }
     for (path, old) in stale(dir, &wanted)? {
         let is_secret = old.lines().any(|line| line == "kind: Secret");
-        differences.add(&dir.join(path), &old, "", Content::of(is_secret, secrets));
+        differences.add(
+            &dir.path(&path),
+            &old,
+            "",
+            Content::of(is_secret, secrets, &old, ""),
+        );
         differences.stale += 1;
     }
     Ok(differences)
@@ -52,9 +55,13 @@ enum Content {
 }
 
 impl Content {
-    /// Secrets are hidden, unless they are redacted.
-    fn of(is_secret: bool, secrets: Secrets) -> Self {
-        if is_secret && secrets != Secrets::Redact {
+    /// Secrets are hidden, unless both texts are redacted. The folder may have been rendered with
+    /// other options.
+    fn of(is_secret: bool, secrets: Secrets, old: &str, new: &str) -> Self {
+        let may_have_secrets = new.is_empty() || new.contains(REDACTED);
+        let was_redacted = old.is_empty() || old.contains(REDACTED) || !may_have_secrets;
+        let is_redacted = secrets == Secrets::Redact && was_redacted;
+        if is_secret && !is_redacted || guard::holds_key(old.as_bytes()) {
             Content::Hidden
         } else {
             Content::Shown

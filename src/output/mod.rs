@@ -7,6 +7,6 @@ mod order;
 mod stream;
 
 pub use check::{Differences, compare};
-pub use directory::{Written, files, write};
+pub use directory::{Written, files, open, write};
 pub use images::images;
 pub use stream::stream;

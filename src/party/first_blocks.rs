@@ -7,6 +7,7 @@ use crate::channel::{self, FirstBlock};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::lock;
 use crate::yaml::Spanned;
+use std::collections::BTreeSet;
 
 /// Reads a genesis block, and checks that it belongs to the named channel.
 pub(super) fn check(
@@ -78,4 +79,31 @@ pub(super) fn check_roots(
         }
     }
     Ok(found)
+}
+
+/// Warns of a new block that lacks organizations of this party: those that its files have in the
+/// channel, or else all of them.
+pub(super) fn check_members(first: &FirstBlock, local: LocalState<'_>) -> Option<Problem> {
+    let is_in_block = |id: &&str| first.orgs.iter().any(|org| org.msp_id == *id);
+    let channel = local.network.channel(&first.channel);
+    let members = channel.iter().flat_map(|channel| channel.config.orgs());
+    let own = members.filter(|(_, member)| member.org().is_some());
+    let mut expected: BTreeSet<&str> = own.map(|(_, member)| member.msp_id.as_str()).collect();
+    let all = local.network.orgs.iter().map(|org| org.msp_id.as_str());
+    if expected.is_empty() && !all.clone().any(|id| is_in_block(&id)) {
+        expected.extend(all);
+    }
+    expected.retain(|id| !is_in_block(id));
+    if expected.is_empty() || local.lock.channels.contains_key(&first.channel) {
+        return None;
+    }
+
+    let missing: Vec<&str> = expected.into_iter().collect();
+    let message = format!(
+        "the genesis block of `{}` does not contain your `{}`",
+        first.channel,
+        missing.join("`, `")
+    );
+    let help = "if you join a running channel, send your export to a member, who adds you; if you should be a founder, ask for a new block before you apply";
+    Some(Problem::new(Code::FK0932, message).help(help))
 }

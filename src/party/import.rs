@@ -1,13 +1,14 @@
 //! Saves the certificates and genesis blocks from the files of other parties. Existing files are never overwritten; conflicts are errors.
 
-use super::organization::{self, Organization, PartyNode};
+use super::organization::{self, Organization};
 use super::{
     ImportedFile, KIND, PartyChannel, VERSION, configtx, first_blocks, other_nodes, trust,
 };
 use crate::channel::{self, FirstBlock};
 use crate::crypto;
-use crate::diag::{Code, Place, Problem, Problems, Stop, count};
+use crate::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids, count};
 use crate::fs::{Mode, NewFile};
+use crate::guard;
 use crate::input::{STRICT, given};
 use crate::lock::{self, ChannelLock, Lock, ToldNode};
 use crate::network::Network;
@@ -47,13 +48,10 @@ impl Import {
             .collect()
     }
 
-    /// The addresses of their nodes that need a redirection, each with its target.
-    pub fn external_addresses(&self) -> impl Iterator<Item = (String, &str)> {
-        let nodes = self
-            .organizations
-            .iter()
-            .flat_map(|organization| &organization.nodes);
-        nodes.filter_map(|node| Some((node.address().to_string(), node.at.as_deref()?)))
+    /// Whether one of their nodes needs a redirection.
+    pub fn has_redirections(&self) -> bool {
+        let mut nodes = self.organizations.iter().flat_map(|org| &org.nodes);
+        nodes.any(|node| node.at.is_some())
     }
 
     /// Records genesis blocks and node addresses in the lock file. The addresses replace the old ones of the same organization, unless
@@ -74,15 +72,7 @@ impl Import {
                 }
                 continue;
             }
-            let locked = |node: &PartyNode| ToldNode {
-                address: node.address().to_string(),
-                at: node.at.clone(),
-            };
-            let nodes: BTreeMap<_, _> = organization
-                .nodes
-                .iter()
-                .map(|node| (node.name.clone(), locked(node)))
-                .collect();
+            let nodes = organization.addresses();
             let before = lock
                 .external_nodes
                 .insert(lock::key(&organization.dir()), nodes.clone());
@@ -201,7 +191,19 @@ pub fn read(
     }
     let organizations = &import.organizations;
     other_nodes::check(organizations, local.network, local.lock, problems);
+    let known_ids = || local.network.msp_ids();
+    let imported_ids = || organizations.iter().map(|org| org.msp_id.as_str());
+    for (index, organization) in organizations.iter().enumerate() {
+        let known = known_ids().chain(imported_ids().take(index));
+        let alike = alike_msp_ids([organization.msp_id.as_str()], known);
+        problems.extend(alike.into_iter().map(|found| found.at(&organization.place)));
+    }
     for (first, place) in &begun {
+        let ids = first.orgs.iter().map(|org| org.msp_id.as_str());
+        let mut warnings = alike_msp_ids(ids, known_ids().chain(imported_ids()));
+        warnings.extend(first_blocks::check_members(first, local));
+        problems.extend(warnings.into_iter().map(|found| found.at(place)));
+
         let mut found = first_blocks::check_roots(first, local, organizations)?;
         if let Some(new) = import.begun.get(&first.channel).filter(|it| {
             it.unchecked
@@ -331,7 +333,7 @@ fn read_file(
     problems: &mut Problems,
 ) -> Option<ImportedFile> {
     let text = String::from_utf8_lossy(bytes);
-    if text.contains("PRIVATE KEY") {
+    if text.contains("PRIVATE KEY") || guard::holds_key(bytes) {
         let problem = Problem::new(
             Code::FK0913,
             "this file contains a private key, which must never be sent to others",

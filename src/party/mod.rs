@@ -15,6 +15,7 @@ pub use import::{Import, LocalState, PartyFile, read};
 use crate::channel::{self, ChannelBlock};
 use crate::crypto::{MspFolder, PublicMaterial};
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use crate::guard;
 use crate::network::{ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_inner};
 use crate::yaml::{self, Spanned};
 use base64::Engine as _;
@@ -142,6 +143,14 @@ pub fn export(
         channels,
     };
     let yaml = yaml::to_text(&yaml::value_of(&written).map_err(Stop::Internal)?);
+    if guard::holds_key(yaml.as_bytes()) {
+        let mut blocks = blocks.iter().filter(is_asked);
+        let block = blocks.find(|block| guard::holds_key(&block.bytes));
+        let source = block.map_or("crypto-config", |block| &block.file);
+        return Err(Problem::private_key("the export")
+            .at(&Place::option(source))
+            .into());
+    }
     Ok(Export { yaml, fingerprints })
 }
 

@@ -2,6 +2,7 @@
 
 use crate::crypto::{self, MspFolder};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::lock::ToldNode;
 use crate::network::{HostPort, Network, OrgKind, Role};
 use crate::store::Store;
 use crate::yaml::Spanned;
@@ -28,6 +29,16 @@ impl Organization {
     pub fn msp(&self) -> MspFolder {
         let files = self.files.iter();
         MspFolder::among(files.map(|(path, text)| (Path::new(path), text.as_bytes())))
+    }
+
+    /// Its nodes by name, as the lock file has them.
+    pub fn addresses(&self) -> BTreeMap<String, ToldNode> {
+        let told = |node: &PartyNode| ToldNode {
+            address: node.address().to_string(),
+            at: node.at.clone(),
+        };
+        let nodes = self.nodes.iter();
+        nodes.map(|node| (node.name.clone(), told(node))).collect()
     }
 
     pub fn kind(&self) -> Option<OrgKind> {

@@ -5,11 +5,10 @@ use super::organization::Organization;
 use crate::channel::FirstBlock;
 use crate::crypto::{MspFolder, Trusted};
 use crate::diag::{Code, Problem, Problems, Stop};
+use crate::lock::{self, ToldNode};
 use crate::network::OrgKind;
 use crate::network::populate::elsewhere;
-use crate::store::{Generate, Store};
 use crate::yaml::Spanned;
-use std::path::Path;
 
 /// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml, and of `imported` ones.
 pub(super) fn known(
@@ -33,16 +32,13 @@ pub(super) fn known(
         .into_iter()
         .flat_map(|it| elsewhere::orgs(local.network, it));
     for (_, dir) in members.filter(|it| it.0.msp_id == msp_id) {
-        all.push(MspFolder::read_unchecked(
-            &Store::open(dir, Generate::Never),
-            Path::new(""),
-        )?);
+        all.push(MspFolder::elsewhere(dir, &mut Problems::new())?);
     }
     all.retain(|it| !it.cacerts.is_empty());
     Ok(all)
 }
 
-/// Reports new CAs and administrators of an organization that this party knows, or that an `earlier` file describes.
+/// Reports new CAs, administrators and addresses of an organization that this party knows, or that an `earlier` file describes.
 pub(super) fn check_organization(
     organization: &Spanned<Organization>,
     local: LocalState<'_>,
@@ -58,11 +54,15 @@ pub(super) fn check_organization(
             .filter(|it| it.dir() == dir)
             .map(|it| it.msp()),
     );
+    let locked = local.lock.external_nodes.get(&lock::key(&dir));
+    let new_addresses =
+        addresses(organization).filter(|_| locked != Some(&organization.addresses()));
     for known in folders.iter().filter(|it| !it.cacerts.is_empty()) {
         // It decides who is an administrator.
         let roles = new.config.as_ref().filter(|_| known.config.is_none());
         let roles = roles.map(|it| Trusted::file("NodeOUs in", "msp/config.yaml", it));
-        for added in new.trusted_beyond(known).into_iter().chain(roles) {
+        let others = roles.into_iter().chain(new_addresses.clone());
+        for added in new.trusted_beyond(known).into_iter().chain(others) {
             if !local.trusted.contains(&added.fingerprint) {
                 let name = &organization.msp_id;
                 let message =
@@ -131,11 +131,28 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
         .trusted()
         .into_iter()
         .chain(roles)
+        .chain(addresses(organization))
         .map(|it| format!("  {it}"));
     [format!("{}:", organization.msp_id)]
         .into_iter()
         .chain(lines)
+        .chain(address_lines(organization))
         .collect()
+}
+
+/// One fingerprint for all addresses of an organization, if it has any.
+fn addresses(organization: &Organization) -> Option<Trusted> {
+    let text = address_lines(organization).join("\n");
+    let trusted = Trusted::file("node addresses of", &organization.domain, text.as_bytes());
+    (!text.is_empty()).then_some(trusted)
+}
+
+fn address_lines(organization: &Organization) -> Vec<String> {
+    let line = |(name, node): (String, ToldNode)| match node.at {
+        Some(at) => format!("    {name}: {}, which will resolve to {at}", node.address),
+        None => format!("    {name}: {}", node.address),
+    };
+    organization.addresses().into_iter().map(line).collect()
 }
 
 /// The same for a block.

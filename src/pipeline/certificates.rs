@@ -4,6 +4,7 @@ use super::network;
 use crate::channel;
 use crate::crypto;
 use crate::diag::{Problems, Progress, Stop};
+use crate::fs::{self, Dir};
 use crate::lock::{Lock, LockPolicy};
 use crate::network::{Network, Purpose};
 use crate::project::Project;
@@ -15,7 +16,9 @@ pub fn administrators(
     problems: &mut Problems,
 ) -> Result<Vec<crypto::SigningIdentity>, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
-    crypto::administrators(&network, &project.crypto_store(), problems)
+    let keys = Dir::named(&project.crypto_store())?;
+    crypto::warn_of_unignored(&keys, problems);
+    crypto::administrators(&network, &keys, problems)
 }
 
 /// Reports keys and certificates that no file names.
@@ -26,7 +29,7 @@ pub fn note_unnamed(
 ) -> Result<(), Stop> {
     crypto::note_unnamed(
         network,
-        &Store::open(&project.crypto_store(), Generate::Never),
+        &Store::open(&project.crypto_store(), Generate::Never)?,
         problems,
     )
 }
@@ -37,7 +40,7 @@ pub fn certificates(
     problems: &mut Problems,
 ) -> Result<Vec<crypto::Entry>, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
-    let store = Store::open(&project.crypto_store(), Generate::Never);
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
     crypto::list(&network, &store, problems)
 }
 
@@ -50,7 +53,7 @@ pub fn verify(
 ) -> Result<crypto::Verified, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
-    let blocks = Store::open(&project.artifacts_store(), Generate::InMemory);
+    let blocks = Store::open(&project.artifacts_store(), Generate::InMemory)?;
     let history = match channel::history(&network, &blocks, &lock, problems) {
         Ok(history) => Some(history),
         Err(Stop::Reported) => None,
@@ -63,13 +66,14 @@ pub fn verify(
         generate: Generate::InMemory,
         keys,
     };
-    let store = Store::open(&project.crypto_store(), policy.generate);
+    let store = Store::open(&project.crypto_store(), policy.generate)?;
     let request = crypto::Request {
         pinned,
         rooted,
         policy,
         ..crypto::Request::new(&network, &store, &lock)
     };
+    crypto::warn_of_unignored(store.dir(), problems);
     crypto::verify(&request, problems)
 }
 
@@ -118,9 +122,11 @@ fn changing<T>(
     change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
-    let store = Store::open(&project.crypto_store(), Generate::Missing);
+    let store = Store::open(&project.crypto_store(), Generate::Missing)?;
     let _claim = store.claim(problems, progress)?;
     store.clean()?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
+    fs::named::check_writable(&project.lock_file())?;
+    crypto::warn_of_unignored(store.dir(), problems);
     change(&crypto::Request::new(&network, &store, &lock), problems)
 }

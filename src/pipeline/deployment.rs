@@ -88,7 +88,7 @@ fn prepare(
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
     let network = &generated.network;
-    let store = Store::open(&options.project.crypto_store(), Generate::Never);
+    let store = Store::open(&options.project.crypto_store(), Generate::Never)?;
     let wallets = crypto::wallets(network, &store, problems)?;
     let only = options
         .org
@@ -139,10 +139,13 @@ fn prepare(
         remember_revisions(options.project, &generated, revisions(&generated, &all))?;
     }
 
-    let keys = options.project.crypto_store();
-    let mut administrators = crypto::administrators(network, &keys, problems)?;
-    administrators.extend(crypto::former_administrators(network, &keys)?);
+    let mut administrators = crypto::administrators(network, store.dir(), problems)?;
+    administrators.extend(crypto::former_administrators(network, store.dir())?);
+    let locked = generated.previous.orgs.values();
+    let locked = locked.flat_map(|org| [&org.ca, &org.tlsca]);
+    let current = wallets.iter().flat_map(|wallet| &wallet.authorities);
     let deployment = Deployment {
+        authorities: locked.chain(current).cloned().collect(),
         administrators,
         manifests,
         payload,
@@ -158,7 +161,7 @@ fn prepare(
 /// The channels that orderers have created through the system channel, and whose genesis block the
 /// project lacks. It needs these blocks when the system channel is removed.
 pub fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String>, Stop> {
-    let store = Store::open(&project.artifacts_store(), Generate::Never);
+    let store = Store::open(&project.artifacts_store(), Generate::Never)?;
     let mut names = Vec::new();
     for channel in network
         .channels
@@ -174,7 +177,7 @@ pub fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String
 
 /// Saves one of these blocks.
 pub fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
-    let store = Store::open(&project.artifacts_store(), Generate::Missing);
+    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
     store.add(Path::new(&format!("{channel}.block")), block, Mode::Public)?;
     Ok(store.keep()?)
 }

@@ -26,7 +26,7 @@ pub fn channel_keys(
     one_channel_with_block(&network, problems)?;
     // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise, generates the keys of peers and
     // users too.
-    let store = Store::open(&options.project.crypto_store(), Generate::Never);
+    let store = Store::open(&options.project.crypto_store(), Generate::Never)?;
     let exist: Vec<bool> = network
         .orgs
         .iter()
@@ -142,9 +142,9 @@ pub fn replace_block(options: RunOptions<'_>, problems: &mut Problems) -> Result
         problems.stop_on_errors()?;
     }
     let block = fresh_block(&keys, Hosts::Deployed, problems)?;
-    let _claim = Store::open(&options.project.crypto_store(), Generate::Missing)
+    let _claim = Store::open(&options.project.crypto_store(), Generate::Missing)?
         .claim(problems, options.progress)?;
-    let store = Store::open(&options.project.artifacts_store(), Generate::Missing);
+    let store = Store::open(&options.project.artifacts_store(), Generate::Missing)?;
     let file = PathBuf::from(channel.file());
     if let Some(old) = store.read(&file)? {
         let kept = free_folder(&store)?.join(&file);

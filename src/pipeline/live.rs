@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// The network of a project, and the wallets of its orgs.
 pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
     let network = network(project, Purpose::Deployment, problems)?;
-    let store = Store::open(&project.crypto_store(), Generate::Never);
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
     let wallets = crypto::wallets(&network, &store, problems)?;
     Ok((network, wallets))
 }

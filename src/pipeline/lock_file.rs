@@ -34,11 +34,11 @@ pub(super) fn resolve(
     if !lock.orgs.is_empty() {
         return network::resolve(inputs, lock, purpose, problems);
     }
-    let blocks = Store::open(&project.artifacts_store(), Generate::Never);
+    let blocks = Store::open(&project.artifacts_store(), Generate::Never)?;
     lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
     let mut found = Problems::new();
     let network = network::resolve(inputs, lock, purpose, &mut found);
-    let keys = Store::open(&project.crypto_store(), Generate::Never);
+    let keys = Store::open(&project.crypto_store(), Generate::Never)?;
     if let Ok(network) = &network
         && network.addressing == Addressing::Service
         && crypto::names_hosts_alone(network, &keys)?

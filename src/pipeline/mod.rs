@@ -45,7 +45,7 @@ use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, Artifacts, History, Hosts};
 use crate::crypto::{self, Material, Names};
 use crate::diag::{Code, Place, Problem, Problems, Progress, Silent, Stop};
-use crate::fs::Claim;
+use crate::fs::{self, Claim};
 use crate::input;
 use crate::lock::{Lock, LockFile, LockPolicy};
 use crate::network::{self, Network, NodeChanges, Purpose};
@@ -211,7 +211,7 @@ pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Gene
         problems,
     )?;
     check_begins_with_block(&network, options.project, problems)?;
-    let store = Store::open(&options.project.artifacts_store(), options.policy.generate);
+    let store = Store::open(&options.project.artifacts_store(), options.policy.generate)?;
     let Provisioned {
         material,
         history,
@@ -270,7 +270,7 @@ fn keys_of(
     problems: &mut Problems,
 ) -> Result<KeyedNetwork, Stop> {
     // In memory, because generating keys does not need the blocks on disk.
-    let store = Store::open(&options.project.artifacts_store(), Generate::InMemory);
+    let store = Store::open(&options.project.artifacts_store(), Generate::InMemory)?;
     let Provisioned {
         material,
         history,
@@ -312,7 +312,7 @@ fn provision<'a>(
         founding,
         progress,
     } = options;
-    let store = Store::open(&project.crypto_store(), policy.generate);
+    let store = Store::open(&project.crypto_store(), policy.generate)?;
     // Keys can be generated before the other members of a channel have sent their certificates.
     if purpose != Purpose::Keys {
         channel::preflight(network, &store, options.hosts(), problems)?;
@@ -345,11 +345,15 @@ fn provision<'a>(
     };
     let checked = crypto::check(&request, problems)
         .inspect_err(|_| network.explain_names(&lock, problems))?;
+    if policy.generate.writes() && (checked.lacks_keys() || history.lacks_blocks()) {
+        fs::named::check_writable(&project.lock_file())?;
+    }
     if purpose.needs_ports() && (checked.lacks_keys() || history.lacks_blocks()) {
         // Before any key exists. So if keys exist without a lock file, the lock file was lost.
         remember_ports(options, network, &lock)?;
     }
     let material = checked.generate(progress)?;
+    crypto::warn_of_unignored(store.dir(), problems);
     Ok(Provisioned {
         material,
         history,

@@ -4,7 +4,8 @@ use super::lock_file::{check_ports, lock, remember_ports};
 use super::{KeyedNetwork, RunOptions, keys};
 use crate::channel;
 use crate::crypto::Names;
-use crate::diag::{Problems, Progress, Stop};
+use crate::diag::{Place, Problems, Progress, Stop};
+use crate::fs;
 use crate::input;
 use crate::lock::{Lock, LockPolicy};
 use crate::network::{self, Network, Purpose};
@@ -29,7 +30,7 @@ pub fn export(
         let keyed = keys(options, problems)?;
         let blocks = channel::blocks(
             &keyed.network,
-            &Store::open(&project.artifacts_store(), Generate::Never),
+            &Store::open(&project.artifacts_store(), Generate::Never)?,
         )?;
         let export = party::export(
             &keyed.network,
@@ -55,7 +56,7 @@ pub fn export(
 /// Allots permanent node ports before the deployment, because the exported file contains them.
 fn allot_ports(project: &Project, network: &Network, problems: &mut Problems) -> Result<(), Stop> {
     let options = RunOptions::new(project, Generate::Missing);
-    let keys = Store::open(&project.crypto_store(), options.policy.generate);
+    let keys = Store::open(&project.crypto_store(), options.policy.generate)?;
     let _claim = keys.claim(problems, options.progress)?;
     let lock = lock(project, options.lock_policy, problems)?;
     check_ports(options, network, &keys, &lock, problems)?;
@@ -78,8 +79,8 @@ pub fn import(
     progress: &dyn Progress,
 ) -> Result<Imported, Stop> {
     let inputs = input::load(project, problems)?;
-    let keys = Store::open(&project.crypto_store(), Generate::Missing);
-    let blocks = Store::open(&project.artifacts_store(), Generate::Missing);
+    let keys = Store::open(&project.crypto_store(), Generate::Missing)?;
+    let blocks = Store::open(&project.artifacts_store(), Generate::Missing)?;
     // Before reading the lock file, because another run may be writing it.
     let _claim = keys.claim(problems, progress)?;
     let mut known = lock(project, LockPolicy::Use, problems)?;
@@ -108,7 +109,17 @@ pub fn import(
     let former = known.clone();
     import.remember(&mut known);
     // Checks that the external nodes can be reached, before anything is written.
-    network(&known, problems)?;
+    let mut found = Problems::new();
+    let resolved = network(&known, &mut found);
+    problems.extend(found.iter().cloned().map(|mut problem| {
+        if problem.places == [crate::lock::place()] {
+            problem.places = files.iter().map(|given| Place::file(&given.file)).collect();
+        }
+        problem
+    }));
+    resolved?;
+    problems.stop_on_errors()?;
+    fs::named::check_writable(&project.lock_file())?;
     let generated = import.store(&keys, &blocks)?;
     if known != former {
         known.save(&project.lock_file())?;

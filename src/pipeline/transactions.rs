@@ -52,22 +52,26 @@ pub fn store_channel_transactions(
     if channels.is_empty() {
         return one_created(&network, project, problems).map(|_| Vec::new());
     }
-    let store = Store::open(&project.artifacts_store(), Generate::Missing);
+    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
     let mut missing = Vec::new();
     for channel in channels {
         if !store.has(Path::new(&channel.transaction_file()))? {
             missing.push(creation(channel)?);
         }
     }
-    store_artifacts(project, &missing)
+    store_artifacts(project, &missing, Mode::Public)
 }
 
 /// Adds files to the folder of artifacts. Fails if one exists.
-pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<String>, Stop> {
-    let store = Store::open(&project.artifacts_store(), Generate::Missing);
+pub fn store_artifacts(
+    project: &Project,
+    files: &[ArtifactFile],
+    mode: Mode,
+) -> Result<Vec<String>, Stop> {
+    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
     let mut generated = Vec::new();
     for ArtifactFile { file, bytes } in files {
-        store.add(Path::new(file), bytes, Mode::Public)?;
+        store.add(Path::new(file), bytes, mode)?;
         generated.push(store.path(Path::new(file)).display().to_string());
     }
     if !generated.is_empty() {
@@ -85,7 +89,7 @@ pub fn anchors_transaction(
 ) -> Result<ArtifactFile, Stop> {
     let network = network(project, channel_purpose(hosts), problems)?;
     needs_ports(project, &network, hosts, problems)?;
-    let store = Store::open(&project.artifacts_store(), Generate::Never);
+    let store = Store::open(&project.artifacts_store(), Generate::Never)?;
     let with_application = network
         .channels
         .iter()

@@ -2,8 +2,9 @@
 
 use super::desired::{self, Key, ObjectKey};
 use super::record::{Record, Signature};
-use crate::channel::Comparison;
+use crate::channel::{Comparison, Current};
 use crate::diag::Problem;
+use crate::network::names;
 use fabric_client::Approvals;
 use fabric_client::proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,13 +42,28 @@ pub struct Inventory {
     pub records: BTreeMap<String, Record>,
     /// Those of networks with other names in the same namespaces.
     pub other_records: Vec<Record>,
-    /// What agents have signed.
+    /// What agents have signed. See [`Signature::is_genuine`].
     pub signatures: Vec<Signature>,
     /// If others apply the manifests: the checksums of the operators' bundles, and of this run's.
     pub bundles: BTreeMap<Key, String>,
 }
 
 impl Inventory {
+    /// The namespaces that records name, but the files do not, such as those of removed orgs.
+    pub fn former_namespaces(&self, desired: &desired::Desired) -> BTreeSet<&str> {
+        let records = self
+            .records
+            .values()
+            .filter(|_| desired.scope.orgs.is_none());
+        let named = desired.named_namespaces();
+        let recorded = records
+            .flat_map(|record| &record.namespaces)
+            .map(String::as_str);
+        recorded
+            .filter(|name| names::check_namespace(name).is_ok() && !named.contains(name))
+            .collect()
+    }
+
     /// The signatures for one version of a channel's configuration, and for the files with this checksum.
     pub fn signatures_for(
         &self,
@@ -73,6 +89,8 @@ pub enum Object {
     Rejected(String),
     /// It belongs to the network with this name.
     Foreign(String),
+    /// Its manifest redirects to another company's node, but it serves another purpose.
+    Occupied,
     /// Kubernetes is deleting it.
     Deleting,
     /// It has the network's labels, but no manifest.
@@ -87,6 +105,8 @@ pub enum Object {
 pub struct Changed {
     /// A line for each field, which begins with its path. Values of Secrets are left out.
     pub fields: Vec<String>,
+    /// Whether nothing shows that fabkube has created it for this network.
+    pub is_unowned: bool,
     /// The names of a StatefulSet's claim templates, if these templates differ. They are immutable.
     pub claims: Option<Vec<String>>,
 }
@@ -99,6 +119,8 @@ pub struct Claim {
     pub class: Option<String>,
     /// The label `app`: the name of its workload.
     pub app: String,
+    /// The name of its network, if fabkube has deleted its workload.
+    pub network: String,
     /// Why a dry run could not enlarge it to the desired size.
     pub refusal: Option<String>,
 }
@@ -277,6 +299,7 @@ pub struct Channel {
 pub struct Compared {
     /// It grows with each update.
     pub sequence: u64,
+    pub current: Current,
     pub comparison: Comparison,
 }
 

@@ -1,7 +1,8 @@
 //! What was last applied to a channel. With it, a plan tells changes of the files from changes that
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
-use crate::channel::Edit;
+use crate::channel::{Current, Edit, Wanted};
+use fabric_client::proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,6 +75,22 @@ pub struct Signature {
     /// The fields of a `ConfigSignature`, in hex.
     pub header: String,
     pub signature: String,
+}
+
+impl Signature {
+    /// As orderers take it. Fields that are not hex are empty, which makes it invalid.
+    pub fn decoded(&self) -> ConfigSignature {
+        ConfigSignature {
+            signature_header: hex::decode(&self.header).unwrap_or_default(),
+            signature: hex::decode(&self.signature).unwrap_or_default(),
+        }
+    }
+
+    /// Whether an administrator of its org has signed its edit of this configuration. Anyone who
+    /// can edit ConfigMaps can publish a signature, and so ask other agents to sign.
+    pub fn is_genuine(&self, current: &Current, wanted: &Wanted) -> bool {
+        current.signer(wanted, &self.edit, &self.decoded()).as_ref() == Some(&self.msp_id)
+    }
 }
 
 /// Why a value in a channel differs from the files.

@@ -20,10 +20,14 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::Material;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::guard;
 use crate::network::Network;
 use crate::store::Keys;
 use engine::Engine;
 use std::collections::BTreeMap;
+
+/// Begins the digest that replaces a secret value.
+pub const REDACTED: &str = "redacted:";
 
 /// How to output Secrets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,18 +72,59 @@ const LARGEST_SIZE: usize = 1024 * 1024;
 /// All objects of the network, scope by scope in the order of the model.
 pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Object>, Stop> {
     let Request {
-        network,
-        material,
-        artifacts,
-        package_ids,
-        templates,
-        secrets,
+        network, secrets, ..
     } = *request;
-    let engine = Engine::new(templates)?;
-    let view = View::new(network, material, secrets.into());
-    let rendered = view.map_scopes(artifacts, package_ids, |scope| {
+    let shown = Shown::from(secrets);
+    let mut objects = match (shown, request.templates.users().next()) {
+        (Shown::Values, Some(template)) => render_twice(request, template, problems)?,
+        _ => render_showing(request, shown, problems)?,
+    };
+    objects.retain(|object| match secrets {
+        Secrets::Include | Secrets::Redact | Secrets::External => true,
+        Secrets::Omit => !object.is_secret(),
+        Secrets::Only => object.is_secret(),
+    });
+    if secrets == Secrets::External {
+        external_secrets::replace(&mut objects, &network.external_secrets, problems)?;
+    }
+    Ok(objects)
+}
+
+/// A user's template can scramble a key so that `guard` misses it. So secret values must change
+/// nothing but the data of Secrets, and no message may depend on them.
+fn render_twice(
+    request: &Request<'_>,
+    template: &Template,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
+    let public = render_showing(request, Shown::Digests, problems)?;
+    let objects = render_showing(request, Shown::Values, &mut Problems::new()).unwrap_or_default();
+    let differs = |(index, object): &(usize, &Object)| {
+        objects.get(*index).map(Object::public_text) != Some(object.public_text())
+    };
+    let place = match public.iter().enumerate().find(differs) {
+        None if objects.len() == public.len() => return Ok(objects),
+        Some((_, object)) if !objects.is_empty() => object.place.clone(),
+        _ => place(template, 0),
+    };
+    let message = "your templates use a private key or a password outside of the data of a Secret";
+    let help = "put the value into `data` of a Secret, and mount that; for a checksum, use `identity.checksum`";
+    problems.push(Problem::new(Code::FK0606, message).at(&place).help(help));
+    Err(Stop::Reported)
+}
+
+fn render_showing(
+    request: &Request<'_>,
+    shown: Shown,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
+    let engine = Engine::new(request.templates)?;
+    let view = View::new(request.network, request.material, shown);
+    let rendered = view.map_scopes(request.artifacts, request.package_ids, |scope| {
         let mut found = Problems::new();
-        (engine.render(&scope, &mut found), found)
+        let objects = engine.render(&scope, &mut found);
+        check_no_keys(&objects, shown, &mut found);
+        (objects, found)
     });
     let mut objects = Vec::new();
     for (some, found) in rendered {
@@ -95,15 +140,18 @@ pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Obje
         objects.extend(some);
     }
     check(&objects, problems)?;
-    objects.retain(|object| match secrets {
-        Secrets::Include | Secrets::Redact | Secrets::External => true,
-        Secrets::Omit => !object.is_secret(),
-        Secrets::Only => object.is_secret(),
-    });
-    if secrets == Secrets::External {
-        external_secrets::replace(&mut objects, &network.external_secrets, problems)?;
-    }
     Ok(objects)
+}
+
+/// Only Secrets contain private keys, and only if their values are shown.
+fn check_no_keys(objects: &[Object], shown: Shown, problems: &mut Problems) {
+    for object in objects {
+        let may_have_keys = object.is_secret() && shown == Shown::Values;
+        if !may_have_keys && guard::holds_key(object.text().as_bytes()) {
+            let what = format!("the {} `{}`", object.kind, object.name);
+            problems.push(Problem::private_key(&what).at(&object.place));
+        }
+    }
 }
 
 /// Checks the objects, unless a template failed.
@@ -191,6 +239,7 @@ pub fn scopes(
             .into_iter()
             .flat_map(|it| engine.render(&it, problems)),
     );
+    check_no_keys(&objects, Shown::Digests, problems);
     check(&objects, problems)?;
     Ok(objects)
 }

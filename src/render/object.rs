@@ -28,6 +28,9 @@ impl Object {
         let kind = field(value, "kind").ok_or("it has no `kind`")?;
         let name = field(metadata, "name").ok_or("it has no `metadata.name`")?;
         let namespace = field(metadata, "namespace");
+        if !kind.chars().all(|c| c.is_ascii_alphanumeric()) {
+            return Err(format!("`{kind}` is not a valid kind in Kubernetes"));
+        }
         for name in namespace.iter().chain([&name]) {
             check_name(name)?;
         }
@@ -94,6 +97,21 @@ impl Object {
     /// Canonical YAML, ending with a newline.
     pub fn text(&self) -> &str {
         &self.text
+    }
+
+    /// Its text; for a Secret, without the values of its data.
+    pub(super) fn public_text(&self) -> String {
+        if !self.is_secret() {
+            return self.text.clone();
+        }
+        let mut value = self.value();
+        for key in ["data", "stringData"] {
+            let data = value.get_mut(key).and_then(Value::as_mapping_mut);
+            for secret in data.into_iter().flat_map(|data| data.values_mut()) {
+                *secret = Value::Null;
+            }
+        }
+        yaml::to_text(&value)
     }
 
     /// The object as data, read from its text: as data, all objects of a large network take ten times the memory.

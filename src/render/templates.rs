@@ -85,20 +85,21 @@ impl Templates {
     pub fn load(dir: Option<&Path>, problems: &mut Problems) -> Result<Self, Stop> {
         let mut templates = Self::built_in();
         let Some(dir) = dir else { return Ok(templates) };
-        if !fs::is_dir(dir)? {
+        let opened = fs::Dir::named(dir)?;
+        if !opened.is_dir(Path::new(""))? {
             let dir = dir.display();
             let message = format!("the template folder `{dir}` was not found");
             let help = format!("create it with `fabkube templates eject --output-dir {dir}`");
             problems.push(Problem::new(Code::FK0504, message).help(help));
             return Ok(templates);
         }
-        for below in fs::walk(dir)? {
+        for below in opened.walk(Path::new(""))? {
             let name = below.to_string_lossy().replace('\\', "/");
             if !name.ends_with(ENDING) {
                 continue;
             }
             let path = dir.join(&below);
-            let Ok(text) = String::from_utf8(fs::read(&path)?) else {
+            let Ok(text) = String::from_utf8(opened.read(&below)?.unwrap_or_default()) else {
                 problems.push(
                     Problem::new(Code::FK0501, "the template is not UTF-8 text")
                         .at(&Place::file(&path)),
@@ -181,7 +182,7 @@ mod tests {
             ("peer/own.yaml.j2", "two"),
             ("README.md", "three"),
         ] {
-            fs::write(&dir.path().join(name), text.as_bytes(), fs::Mode::Public).unwrap();
+            fs::named::write(&dir.path().join(name), text.as_bytes(), fs::Mode::Public).unwrap();
         }
         let mut problems = Problems::new();
         let templates = Templates::load(Some(dir.path()), &mut problems).unwrap();

@@ -8,7 +8,7 @@ mod tests;
 pub use policy::{Generate, HasKeys, Keys, Policy};
 
 use crate::diag::{Code, Problem, Problems, Progress, Stop};
-use crate::fs::{self, Claim, Mode, NewFile, SecretBytes};
+use crate::fs::{self, Claim, Dir, Existing, Mode, NewFile, SecretBytes, Staging};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -28,7 +28,7 @@ pub enum Added {
 /// A folder where files are only added. All paths are relative to it.
 #[derive(Debug)]
 pub struct Store {
-    dir: PathBuf,
+    dir: Dir,
     generate: Generate,
     /// New files, if they are not written to disk. Reads check here first.
     memory: Option<Mutex<BTreeMap<PathBuf, SecretBytes>>>,
@@ -43,20 +43,30 @@ const KEEP: Duration = Duration::from_millis(100);
 impl Drop for Store {
     fn drop(&mut self) {
         if self.generate.writes() {
-            fs::remove_empty_dir(&self.scratch());
+            self.dir.close_scratch();
         }
     }
 }
 
 impl Store {
-    /// The store in `dir`, which may not exist yet. With [`Generate::InMemory`], nothing is ever written.
-    pub fn open(dir: &Path, generate: Generate) -> Self {
+    /// The store in a folder that the user has named, which may not exist yet.
+    pub fn open(dir: &Path, generate: Generate) -> Result<Self, fs::Error> {
+        Ok(Self::new(Dir::named(dir)?, generate))
+    }
+
+    /// With [`Generate::InMemory`], nothing is ever written.
+    pub fn new(dir: Dir, generate: Generate) -> Self {
         let memory = (generate == Generate::InMemory).then(Mutex::default);
         Self {
-            dir: dir.to_path_buf(),
+            dir,
             generate,
             memory,
         }
+    }
+
+    /// Its folder on disk, without the files that are only in memory.
+    pub fn dir(&self) -> &Dir {
+        &self.dir
     }
 
     /// What may be added to it.
@@ -66,14 +76,10 @@ impl Store {
 
     /// The full path of a file in the store, for messages.
     pub fn path(&self, below: &Path) -> PathBuf {
-        if below.as_os_str().is_empty() {
-            self.dir.clone()
-        } else {
-            self.dir.join(below)
-        }
+        self.dir.path(below)
     }
 
-    /// Whether a file or folder exists. Fails like [`fs::exists`].
+    /// Whether a file or folder exists. Fails like [`Dir::exists`].
     pub fn has(&self, below: &Path) -> Result<bool, fs::Error> {
         let remembered = |files: &mut BTreeMap<PathBuf, _>| {
             files
@@ -81,7 +87,7 @@ impl Store {
                 .next()
                 .is_some_and(|(path, _)| path.starts_with(below))
         };
-        Ok(self.remembered(remembered).unwrap_or_default() || fs::exists(&self.dir.join(below))?)
+        Ok(self.remembered(remembered).unwrap_or_default() || self.dir.exists(below)?)
     }
 
     /// The bytes of a file, or `None` if it does not exist.
@@ -91,7 +97,7 @@ impl Store {
             .flatten()
         {
             Some(bytes) => Ok(Some(bytes)),
-            None => fs::read_if_there(&self.dir.join(below)),
+            None => self.dir.read(below),
         }
     }
 
@@ -106,13 +112,13 @@ impl Store {
             .flatten()
         {
             Some(bytes) => Ok(Some(bytes)),
-            None => fs::read_secret_if_there(&self.dir.join(below)),
+            None => self.dir.read_secret(below),
         }
     }
 
-    /// The names in a folder, sorted; empty if it does not exist. Fails like [`fs::list_text`].
+    /// The names in a folder, sorted; empty if it does not exist. Fails like [`Dir::list`].
     pub fn list(&self, below: &Path) -> Result<Vec<String>, fs::Error> {
-        let mut names = fs::list_text(&self.dir.join(below))?;
+        let mut names = self.dir.list(below)?;
         let remembered = self.remembered(|files| {
             // Paths are sorted by component, so the content of a folder is one range.
             let from = files
@@ -132,38 +138,36 @@ impl Store {
     }
 
     /// Adds a new file, atomically. Fails if it exists.
-    pub fn add(&self, below: &Path, bytes: &[u8], mode: Mode) -> Result<(), fs::Error> {
-        match self
-            .remembered(|files| files.insert(below.to_path_buf(), SecretBytes::copy_of(bytes)))
-        {
-            Some(_) => Ok(()),
-            None => fs::write_new_by(&self.scratch(), &self.dir.join(below), bytes, mode),
-        }
+    pub fn add(&self, path: &Path, bytes: &[u8], mode: Mode) -> Result<(), fs::Error> {
+        self.write(NewFile { path, bytes, mode }, Existing::Fail)
     }
 
     /// Replaces a public file, atomically. The caller must keep a copy of the old one first.
-    pub fn replace(&self, below: &Path, bytes: &[u8]) -> Result<(), fs::Error> {
-        match self
-            .remembered(|files| files.insert(below.to_path_buf(), SecretBytes::copy_of(bytes)))
-        {
-            Some(_) => Ok(()),
-            None => fs::write_by(&self.scratch(), &self.dir.join(below), bytes, Mode::Public),
+    pub fn replace(&self, path: &Path, bytes: &[u8]) -> Result<(), fs::Error> {
+        let mode = Mode::Public;
+        self.write(NewFile { path, bytes, mode }, Existing::Replace)
+    }
+
+    fn write(&self, file: NewFile<'_>, existing: Existing) -> Result<(), fs::Error> {
+        if self.memory.is_none() {
+            return self.dir.write_file(file, existing, Staging::Scratch);
         }
+        file.mode.check(&self.path(file.path), file.bytes)?;
+        self.remembered(|files| {
+            files.insert(file.path.to_owned(), SecretBytes::copy_of(file.bytes))
+        });
+        Ok(())
     }
 
     /// Removes a file or a folder from the disk, if it exists. The caller must keep a copy first.
     pub fn remove(&self, below: &Path) -> Result<(), fs::Error> {
-        let path = self.dir.join(below);
-        match fs::is_dir(&path)? {
-            true => fs::remove_dir(&path),
-            false => fs::remove_file(&path),
-        }
+        self.dir.remove(below)
     }
 
     /// Fails if the store is not writable. Call it before generating anything that depends on the store.
     pub fn try_adding(&self) -> Result<(), fs::Error> {
         if self.generate.writes() {
-            fs::try_writing(&self.dir)
+            self.dir.try_writing()
         } else {
             Ok(())
         }
@@ -171,10 +175,9 @@ impl Store {
 
     /// Adds files to a folder, in this order, or atomically if the folder is new. The paths of the files are relative to it.
     pub fn add_all(&self, below: &Path, files: &[NewFile<'_>]) -> Result<Added, fs::Error> {
-        let dir = self.dir.join(below);
         if self.memory.is_none()
-            && !fs::exists(&dir)?
-            && fs::write_new_dir(&self.scratch(), &dir, files)?
+            && !self.dir.exists(below)?
+            && self.dir.write_new_dir(below, files)?
         {
             return Ok(Added::Folder);
         }
@@ -194,13 +197,16 @@ impl Store {
         let begun = Instant::now();
         let mut said = false;
         while self.generate.writes() {
-            if let Some(claim) = fs::claim(&self.dir)? {
+            if let Some(claim) = self.dir.claim()? {
                 return Ok(Some(claim));
             }
             if begun.elapsed() > PATIENCE {
                 let problem = Problem::new(
                     Code::FK0603,
-                    format!("another fabkube is using `{}`", self.dir.display()),
+                    format!(
+                        "another fabkube is using `{}`",
+                        self.path(Path::new("")).display()
+                    ),
                 );
                 problems.push(
                     problem.help("wait until it has ended, or stop it, and run this command again"),
@@ -210,7 +216,7 @@ impl Store {
             if !said && begun.elapsed() > Duration::from_secs(1) {
                 progress.note(&format!(
                     "waiting for another fabkube that is using `{}`",
-                    self.dir.display()
+                    self.path(Path::new("")).display()
                 ));
                 said = true;
             }
@@ -222,14 +228,10 @@ impl Store {
     /// Removes incomplete files of a killed run. The caller must have the claim.
     pub fn clean(&self) -> Result<(), fs::Error> {
         if self.generate.writes() {
-            fs::remove_dir(&self.scratch())
+            self.dir.clear_scratch()
         } else {
             Ok(())
         }
-    }
-
-    fn scratch(&self) -> PathBuf {
-        fs::scratch(&self.dir)
     }
 
     /// Flushes the added files to disk.
@@ -237,7 +239,7 @@ impl Store {
         if self.memory.is_some() {
             Ok(())
         } else {
-            fs::keep(&self.dir)
+            self.dir.keep()
         }
     }
 
@@ -256,9 +258,9 @@ impl Store {
             let keeper = scope.spawn(move || {
                 // The system reports each failure only once, so none can be ignored.
                 while worked.recv_timeout(KEEP) == Err(RecvTimeoutError::Timeout) {
-                    fs::keep(&self.dir)?;
+                    self.dir.keep()?;
                 }
-                fs::keep(&self.dir)
+                self.dir.keep()
             });
             let done = work();
             drop(working);

@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn an_existing_file_is_never_overwritten() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing);
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
@@ -22,12 +22,13 @@ fn an_existing_file_is_never_overwritten() {
 fn claim_is_exclusive_and_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
     let folder = dir.path().join("store");
-    let first = fs::claim(&folder).unwrap();
-    assert!(first.is_some() && fs::claim(&folder).unwrap().is_none());
+    let first = Dir::named(&folder).unwrap().claim().unwrap();
+    assert!(first.is_some() && Dir::named(&folder).unwrap().claim().unwrap().is_none());
     drop(first);
     assert!(!folder.exists());
     let mut problems = Problems::new();
     let claim = Store::open(&folder, Generate::Never)
+        .unwrap()
         .claim(&mut problems, &crate::diag::Silent)
         .unwrap();
     assert!(claim.is_none() && problems.is_empty() && !folder.exists());
@@ -36,19 +37,19 @@ fn claim_is_exclusive_and_leaves_no_files() {
 #[test]
 fn in_memory_files_are_readable_and_not_written_to_disk() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::InMemory);
+    let store = Store::open(dir.path(), Generate::InMemory).unwrap();
     store
         .add(Path::new("ca/key"), b"one", Mode::Secret)
         .unwrap();
     assert_eq!(store.read(Path::new("ca/key")).unwrap().unwrap(), b"one");
     assert_eq!(store.list(Path::new("ca")).unwrap(), ["key"]);
-    assert!(fs::list(dir.path()).unwrap().is_empty());
+    assert!(fs::testing::walk(dir.path()).unwrap().is_empty());
 }
 
 #[test]
 fn add_all_creates_or_extends_a_folder() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing);
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
     let file = |path: &'static str, bytes| NewFile {
         path: Path::new(path),
         bytes,
@@ -66,26 +67,26 @@ fn add_all_creates_or_extends_a_folder() {
             .is_err()
     );
     drop(store);
-    let paths = fs::walk(dir.path()).unwrap();
+    let paths = fs::testing::walk(dir.path()).unwrap();
     assert_eq!(
         paths,
         ["a/b/c/d", "a/b/c/f", "a/b/c/g", "a/b/e"].map(PathBuf::from)
     );
-    assert_eq!(fs::read(&dir.path().join("a/b/e")).unwrap(), b"2");
-    assert!(!fs::scratch(dir.path()).exists());
+    assert_eq!(fs::testing::read(&dir.path().join("a/b/e")).unwrap(), b"2");
+    assert!(!dir.path().join(".fabkube-new").exists());
 }
 
 #[test]
 fn replacement_is_staged_in_the_scratch_folder() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing);
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
     let path = Path::new("signcerts/cert.pem");
     store.add(path, b"old", Mode::Public).unwrap();
     store.replace(path, b"new").unwrap();
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
     // Without the scratch folder, nothing is written beside the file instead.
     store.clean().unwrap();
-    fs::write_new(&fs::scratch(dir.path()), b"", Mode::Public).unwrap();
+    fs::testing::write(&dir.path().join(".fabkube-new"), b"").unwrap();
     assert!(store.replace(path, b"newer").is_err());
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
 }
@@ -95,7 +96,7 @@ fn replacement_is_staged_in_the_scratch_folder() {
 fn non_utf8_file_name_is_not_skipped() {
     use std::os::unix::ffi::OsStrExt;
     let dir = tempfile::tempdir().unwrap();
-    let store = Store::open(dir.path(), Generate::Missing);
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
     store
         .add(
             Path::new(std::ffi::OsStr::from_bytes(b"Schl\xfcssel.pem")),
@@ -112,6 +113,7 @@ fn secret_is_readable_only_by_its_owner() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
     Store::open(dir.path(), Generate::Missing)
+        .unwrap()
         .add(Path::new("key"), b"k", Mode::Secret)
         .unwrap();
     assert_eq!(

@@ -42,6 +42,8 @@ impl Context {
     pub fn wrong(&self, node: &Node, path: Path<'_>, expected: &str) {
         let found = match &node.content {
             Content::Scalar(_) if node.is_null() => "empty".to_string(),
+            // A file that is not YAML at all can be a key or a password.
+            Content::Scalar(_) if matches!(path, Path::Root) => "plain text".to_string(),
             Content::Scalar(scalar) if scalar.style == Style::Quoted => {
                 format!("the string `{}`", shortened(&scalar.text))
             }

@@ -132,6 +132,7 @@ fn failed_build_shows_its_output_and_delivers_nothing() {
 fn init_writes_the_path_relative_to_the_project() {
     let folder = Project::copy_of(&root().join("samples/app"));
     let args = "init net/dev --chaincode assets=chaincode -n shop --registry example.com/a";
+    folder.write(".git/HEAD", "");
     folder.run(&Vec::from_iter(args.split(' '))).ok();
     let manifests = folder.run(&["render", "-C", "net/dev"]).ok().stdout;
     assert!(manifests.contains("example.com/a/assets:") && manifests.contains("namespace: shop"));

@@ -5,8 +5,6 @@
 use crate::support::{Project, blessing, files, read, root};
 use fabkube::diag::Code;
 use rayon::prelude::*;
-use std::collections::BTreeMap;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// Codes that no case file can trigger, with the reason.
@@ -40,6 +38,10 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0927, "needs a running network"),
     (Code::FK0928, "needs a cluster"),
     (Code::FK0929, "needs a cluster"),
+    (Code::FK0606, "needs a private key"),
+    (Code::FK0930, "needs two projects"),
+    (Code::FK0931, "needs two projects"),
+    (Code::FK0932, "needs two projects"),
 ];
 
 #[test]
@@ -248,7 +250,7 @@ fn cut(project: &Project, file: &str, length: usize) {
 fn run(path: &Path, text: &str) -> Result<(), String> {
     let case = Case::parse(text);
     let project = case.project();
-    let before = state(&project);
+    let before = project.state();
     let ran = project.run(&case.args);
     let name = path.file_name().unwrap().to_string_lossy();
     if ran.code != 0 && !ran.stdout.is_empty() {
@@ -257,7 +259,7 @@ fn run(path: &Path, text: &str) -> Result<(), String> {
             ran.code, ran.stdout
         ));
     }
-    let after = state(&project);
+    let after = project.state();
     if before != after {
         let changed: Vec<&PathBuf> = after
             .keys()
@@ -279,20 +281,4 @@ fn run(path: &Path, text: &str) -> Result<(), String> {
         return Err(diff.unified_diff().header(&name, "actual").to_string());
     }
     Ok(())
-}
-
-/// Every file with its ctime, which programs cannot reset.
-fn state(project: &Project) -> BTreeMap<PathBuf, (i64, i64)> {
-    let mut found = BTreeMap::new();
-    let mut pending = vec![project.path().to_path_buf()];
-    while let Some(path) = pending.pop() {
-        let metadata = path.symlink_metadata().unwrap();
-        if metadata.is_dir() {
-            let entries = std::fs::read_dir(&path).unwrap();
-            pending.extend(entries.map(|entry| entry.unwrap().path()));
-        } else {
-            found.insert(path, (metadata.ctime(), metadata.ctime_nsec()));
-        }
-    }
-    found
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 /// The modules in dependency order, excluding `main.rs` and `lib.rs`.
 const LAYERS: &[&str] = &[
     "memo",
+    "guard",
     "fs",
     "diag",
     "yaml",
@@ -34,6 +35,7 @@ const LAYERS: &[&str] = &[
 
 /// Crate names and the modules that may use them.
 const ALLOWED_MODULES: &[(&str, &[&str])] = &[
+    ("cap_std", &["fs"]),
     ("serde_yaml", &["yaml"]),
     ("saphyr_parser", &["yaml"]),
     ("rcgen", &["crypto"]),
@@ -361,9 +363,9 @@ const CHANNEL: &[&str] = &[
     "update::wanted",
     "update::compute",
     "update::settings",
-    "update::edit",
     "update::signing",
     "update::proposal",
+    "update::edit",
     "stored::genesis",
     "stored::brokers",
     "stored::history",

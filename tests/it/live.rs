@@ -1,28 +1,39 @@
 //! Commands for a running network when the cluster is unusable.
 
 use crate::support::Project;
-use std::io::{BufRead, BufReader, Write};
+use std::fmt::Display;
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::process::Command;
 
 /// The address of an API server that gives the same answer to every request.
 fn server(status: u16, body: &'static str) -> String {
+    routed_server(move |request| {
+        // No restore is in progress.
+        match status == 200 && request.contains("/configmaps/sample-restore") {
+            true => (
+                404,
+                r#"{"kind": "Status", "reason": "NotFound", "code": 404}"#,
+            ),
+            false => (status, body),
+        }
+    })
+}
+
+/// The address of an API server. `answer` gets the first line of each request.
+pub fn routed_server<B: Display>(answer: impl Fn(&str) -> (u16, B) + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
-            let mut lines = BufReader::new(&stream).lines().map_while(Result::ok);
-            let request = lines.next().unwrap_or_default();
-            lines.find(String::is_empty);
-            // No restore is in progress.
-            let is_marker = status == 200 && request.contains("/configmaps/sample-restore");
-            let (status, body) = match is_marker {
-                true => (
-                    404,
-                    r#"{"kind": "Status", "reason": "NotFound", "code": 404}"#,
-                ),
-                false => (status, body),
-            };
+            let mut reader = BufReader::new(&stream);
+            let lines = reader.by_ref().lines().map_while(Result::ok);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            let length = head
+                .iter()
+                .find_map(|line| line.strip_prefix("content-length: "));
+            let _ = reader.read_exact(&mut vec![0; length.map_or(0, |text| text.parse().unwrap())]);
+            let (status, body) = answer(head.first().map_or("", String::as_str));
             let _ = write!(stream, "HTTP/1.0 {status} X\r\n\r\n{body}");
         }
     });
@@ -34,7 +45,7 @@ fn run(server: &str, user: &str, arguments: &str) -> String {
     run_in(&Project::sample_with_stores(), server, user, arguments)
 }
 
-fn run_in(project: &Project, server: &str, user: &str, arguments: &str) -> String {
+pub fn run_in(project: &Project, server: &str, user: &str, arguments: &str) -> String {
     let config = format!(
         "current-context: c
 contexts: [{{name: c, context: {{cluster: c, user: u}}}}]

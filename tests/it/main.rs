@@ -40,6 +40,7 @@ mod external_secrets;
 mod generated;
 mod graph;
 mod growth;
+mod hostile;
 mod hosts_file;
 mod images;
 mod init;

@@ -233,7 +233,7 @@ fn genesis_warns_about_unreachable_nodes() {
     for (values, is_silent) in [("network: {name: mill}", true), (&exposed, false)] {
         mill.write("values.yaml", values);
         harbor.write("mill.yaml", &mill.run(&["export"]).ok().stdout);
-        harbor.run(&["import", "mill.yaml"]).ok();
+        harbor.import_trusting("mill.yaml").ok();
         let said = harbor
             .run(&[
                 "channel",
@@ -445,14 +445,14 @@ fn service_names_route_to_the_remote_cluster() {
             .stderr
             .contains("two files contain different addresses")
     );
-    let said = mill.run(&["import", "moved.yaml"]).ok().stderr;
+    let said = mill.import_trusting("moved.yaml").ok().stderr;
     assert!(
         said.contains(
             "`peer0.harbor.example.com` has a new address; the old one was 203.0.113.7:30003"
         ),
         "{said}"
     );
-    mill.run(&["import", "harbor.yaml"]).ok();
+    mill.import_trusting("harbor.yaml").ok();
     let mut silent: serde_yaml::Value = serde_yaml::from_str(&told).unwrap();
     for organization in silent["organizations"].as_sequence_mut().unwrap() {
         organization["nodes"] = serde_yaml::Value::Sequence(Vec::new());
@@ -466,7 +466,7 @@ fn service_names_route_to_the_remote_cluster() {
         &told.replace("harbor-peer1.fabric.svc", "kube-dns.kube-system.svc"),
     );
     assert!(
-        mill.run(&["import", "changed.yaml"])
+        mill.import_trusting("changed.yaml")
             .wrong()
             .stderr
             .contains("a Service of Kubernetes itself")
@@ -479,7 +479,7 @@ fn service_names_route_to_the_remote_cluster() {
         ),
     );
     assert!(
-        mill.run(&["import", "changed.yaml"])
+        mill.import_trusting("changed.yaml")
             .wrong()
             .stderr
             .contains("FK0916")

@@ -1,7 +1,7 @@
 //! Helpers to create temporary projects and run fabkube on them.
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
@@ -110,12 +110,46 @@ impl Project {
 
     /// Runs fabkube in the folder.
     pub fn run(&self, args: &[&str]) -> Ran {
+        self.run_in("", args)
+    }
+
+    /// Imports a file, and trusts all fingerprints that a first attempt names.
+    pub fn import_trusting(&self, file: &str) -> Ran {
+        let refusal = self.run(&["import", file]).stderr;
+        let fingerprints = refusal.split("--trust ").skip(1);
+        let options = fingerprints.flat_map(|rest| ["--trust", &rest[..71]]);
+        self.run(
+            &["import", file]
+                .into_iter()
+                .chain(options)
+                .collect::<Vec<_>>(),
+        )
+    }
+
+    /// Runs fabkube in a subfolder.
+    pub fn run_in(&self, dir: &str, args: &[&str]) -> Ran {
         let output = Command::new(program())
             .args(args)
-            .current_dir(self.path())
+            .current_dir(self.path().join(dir))
             .output()
             .unwrap();
         Ran::new(output)
+    }
+
+    /// Every file and link with its ctime, which programs cannot reset.
+    pub fn state(&self) -> BTreeMap<PathBuf, (i64, i64)> {
+        let mut found = BTreeMap::new();
+        let mut pending = vec![self.path().to_path_buf()];
+        while let Some(path) = pending.pop() {
+            let metadata = path.symlink_metadata().unwrap();
+            if metadata.is_dir() {
+                let entries = std::fs::read_dir(&path).unwrap();
+                pending.extend(entries.map(|entry| entry.unwrap().path()));
+            } else {
+                found.insert(path, (metadata.ctime(), metadata.ctime_nsec()));
+            }
+        }
+        found
     }
 
     /// The contents of every file under a project folder.

@@ -312,7 +312,8 @@ fn only_a_newer_key_of_a_partners_consenter_matches_the_files() {
         |block, update| consenter_deviates(&harbor, &bytes(&mill, block), &bytes(&mill, update));
 
     assert!(deviates("new.block", "undo.pb") && deviates(BLOCK, "new.pb"));
-    send(&mill, &harbor, &[]).ok();
+    harbor.write("export.yaml", &mill.run(&["export"]).ok().stdout);
+    harbor.import_trusting("export.yaml").ok();
     assert!(!deviates(BLOCK, "new.pb"));
 }
 
@@ -423,7 +424,7 @@ fn a_partner_cannot_claim_a_consenter_to_keep_its_old_key() {
 }
 
 /// Harbor creates the channel without the orgs and the consenter of a company, and Mill imports it.
-fn found_without(company: &str) -> Project {
+fn found_without(company: &str) -> (Project, Ran) {
     let founders = Founders::new();
     let files = founders.harbor.read("configtx.yaml");
     let host = format!("- Host: {}orderer-", company.to_lowercase());
@@ -437,13 +438,13 @@ fn found_without(company: &str) -> Project {
         "configtx.yaml",
         &files.replace(&format!(", *{company}"), ""),
     );
-    founders.found().ok();
-    founders.mill
+    let import = founders.found().ok();
+    (founders.mill, import)
 }
 
 #[test]
 fn a_block_cannot_leave_out_another_founder() {
-    let refusal = found_without("Quay").run(&["render"]);
+    let refusal = found_without("Quay").0.run(&["render"]);
     trust(&refusal);
     for line in [
         "- /Channel/Application/QuayMSP",
@@ -454,6 +455,8 @@ fn a_block_cannot_leave_out_another_founder() {
 }
 
 #[test]
-fn a_later_member_accepts_a_block_without_itself() {
-    found_without("Mill").run(&["render"]).ok();
+fn a_block_without_us_is_accepted_with_a_warning() {
+    let (mill, import) = found_without("Mill");
+    assert!(import.stderr.contains("warning[FK0932]"), "{import:?}");
+    mill.run(&["render"]).ok();
 }

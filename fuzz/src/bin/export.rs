@@ -14,8 +14,8 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         let local = LocalState {
             network: &sample.generated.network,
             lock: &Lock::default(),
-            keys: &Store::open(&project().crypto_store(), Generate::Never),
-            blocks: &Store::open(&project().artifacts_store(), Generate::Never),
+            keys: &Store::open(&project().crypto_store(), Generate::Never).expect("a folder without links"),
+            blocks: &Store::open(&project().artifacts_store(), Generate::Never).expect("a folder without links"),
             trusted: &[],
         };
         if let Ok(mut import) = party::read(&[file], local, &mut Problems::new()) {

@@ -1,20 +1,22 @@
 //! Finds the Go module of a chaincode.
 
 use crate::diag::Stop;
-use crate::fs::{self, slashed};
-use std::path::{Path, PathBuf};
+use crate::fs::{Dir, slashed};
+use crate::input::sources::Folder;
+use std::path::Path;
 
 /// A Go module, or a folder that counts as one.
 pub struct Module {
-    pub root: PathBuf,
+    pub root: Dir,
     pub name: String,
 }
 
 impl Module {
     /// The import path of a folder in it.
-    pub fn import_path(&self, dir: &Path) -> String {
+    pub fn import_path(&self, dir: &Dir) -> String {
         match dir
-            .strip_prefix(&self.root)
+            .real()
+            .strip_prefix(self.root.real())
             .map(slashed)
             .unwrap_or_default()
             .as_str()
@@ -26,26 +28,27 @@ impl Module {
 }
 
 /// Treats a folder without a module as a module with the folder's name.
-pub fn unnamed(dir: &Path) -> Option<Module> {
+pub fn unnamed(dir: &Dir) -> Option<Module> {
     Some(Module {
-        root: dir.to_path_buf(),
-        name: dir.file_name()?.to_string_lossy().into_owned(),
+        root: dir.clone(),
+        name: dir.real().file_name()?.to_string_lossy().into_owned(),
     })
 }
 
-/// The Go module that contains a folder, which is given by its absolute path.
-pub fn module(dir: &Path) -> Result<Option<Module>, Stop> {
-    for root in dir.ancestors() {
-        let Some(bytes) = fs::read_if_there(&root.join("go.mod"))? else {
+/// The Go module that contains `dir`, which is the opened `folder`. Like `go`, it looks above the
+/// real folder, but only where a chaincode can be.
+pub fn module(dir: &Dir, folder: &Folder) -> Result<Option<Module>, Stop> {
+    let project = folder.project()?;
+    let above = dir.real().ancestors().skip(1);
+    let above = above.map_while(|path| project.nearby(path).ok());
+    for root in [dir.clone()].into_iter().chain(above) {
+        let Some(bytes) = root.read(Path::new("go.mod"))? else {
             continue;
         };
         let name = String::from_utf8_lossy(&bytes)
             .lines()
             .find_map(module_name);
-        return Ok(name.map(|name| Module {
-            root: root.to_path_buf(),
-            name,
-        }));
+        return Ok(name.map(|name| Module { root, name }));
     }
     Ok(None)
 }

@@ -4,7 +4,8 @@ mod go_module;
 mod index;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, slashed};
+use crate::fs::{Dir, slashed};
+use crate::input::sources::Folder;
 use crate::network::{Language, Lifecycle};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};
@@ -24,15 +25,19 @@ pub struct Source {
 }
 
 /// Whether a folder contains `META-INF`.
-pub fn has_indexes(dir: &Path) -> Result<bool, Stop> {
-    Ok(fs::is_dir(&dir.join(METADATA))?)
+pub fn has_indexes(folder: &Folder) -> Result<bool, Stop> {
+    Ok(folder.open()?.is_dir(Path::new(METADATA))?)
 }
 
 /// The CouchDB indexes in a folder; none if it has no `META-INF`.
-pub fn indexes(dir: &Path, problems: &mut Problems) -> Result<Vec<File>, Stop> {
-    let root = dir.join(METADATA);
+pub fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
+    let (dir, root) = (&folder.open()?, Path::new(METADATA));
+    if contains_project(dir, folder)? {
+        // Links within this folder would reach all files of the project.
+        dir.sub(root)?.check_no_links()?;
+    }
     let mut files = Vec::new();
-    for path in walk(&root, |_| false, problems)? {
+    for path in walk(dir, root, |_| false, problems)? {
         // Fabric's packager skips hidden files.
         if path
             .file_name()
@@ -40,40 +45,47 @@ pub fn indexes(dir: &Path, problems: &mut Problems) -> Result<Vec<File>, Stop> {
         {
             continue;
         }
-        let file = root.join(&path);
-        let content = fs::read(&file)?;
-        if path.starts_with("statedb/couchdb") && path.extension().is_some_and(|end| end == "json")
+        let content = folder.read(dir, &path)?;
+        if path.starts_with(root.join("statedb/couchdb"))
+            && path.extension().is_some_and(|end| end == "json")
         {
-            index::check(&file, &content, problems);
+            index::check(&dir.path(&path), &content, problems);
         }
-        files.push((format!("{METADATA}/{}", slashed(&path)), content));
+        files.push((slashed(&path), content));
     }
     Ok(files)
+}
+
+fn contains_project(dir: &Dir, folder: &Folder) -> Result<bool, Stop> {
+    Ok(folder.project()?.real().starts_with(dir.real()))
 }
 
 /// Reads the files to pack; `None` if the chaincode cannot be packed, which is reported.
 pub fn read(
     language: Language,
     lifecycle: Lifecycle,
-    dir: &Path,
+    folder: &Folder,
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Option<Source>, Stop> {
-    if !fs::is_dir(dir)? {
-        let message = format!("the chaincode's folder `{}` does not exist", dir.display());
+    let (dir, named) = (&folder.open()?, folder.shown());
+    if !dir.is_dir(Path::new(""))? {
+        let message = format!(
+            "the chaincode's folder `{}` does not exist",
+            named.display()
+        );
         let problem = Problem::new(Code::FK0806, message).at(place);
         problems.push(
             problem.help("set `path` to the folder with the sources, relative to network.yaml"),
         );
         return Ok(None);
     }
-    // Resolve links, because paths are compared below, and `go` looks for a module above the real folder.
-    let named = dir;
-    let dir = &fs::real(dir)?;
     let module = match (language, lifecycle) {
-        (Language::Golang, Lifecycle::Definition) => module(dir)?,
+        (Language::Golang, Lifecycle::Definition) => module(dir, folder)?,
         // Fabric 1.4 builds Go chaincodes in folders below `src`, with or without a module.
-        (Language::Golang, Lifecycle::Instantiation) => module(dir)?.or_else(|| unnamed(dir)),
+        (Language::Golang, Lifecycle::Instantiation) => {
+            module(dir, folder)?.or_else(|| unnamed(dir))
+        }
         (Language::Node | Language::Java, _) => None,
     };
     let (is_buildable, build_file, why) = match language {
@@ -83,7 +95,7 @@ pub fn read(
             "create it with `go mod init NAME`, then run `go mod tidy`",
         ),
         Language::Node => (
-            fs::exists(&dir.join("package.json"))?,
+            has_any(dir, &["package.json"])?,
             "package.json",
             "peers build the chaincode with npm, which needs this file",
         ),
@@ -113,9 +125,9 @@ pub fn read(
             let path = module.import_path(dir);
             (module.root, path)
         }
-        None => (dir.to_path_buf(), String::new()),
+        None => (dir.clone(), String::new()),
     };
-    let metadata = dir.join(METADATA);
+    let metadata = dir.real().join(METADATA);
     let is_left_out = |path: &Path| {
         let name = path
             .file_name()
@@ -126,15 +138,19 @@ pub fn read(
             Language::Node => name == "node_modules" || name == ".git",
             Language::Java => ["target", "build", "out", ".git"].contains(&name.as_str()),
         };
-        by_language || root.join(path) == metadata
+        by_language || root.real().join(path) == metadata
     };
-    let mut files = indexes(dir, problems)?;
-    let packed = walk(&root, is_left_out, problems)?;
-    if let Some(key) = packed.iter().find(|path| is_of_keys(path)) {
-        let message = format!(
-            "the chaincode's package would contain keys or certificates of a network: `{}`",
+    let mut files = indexes(folder, problems)?;
+    let packed = walk(&root, Path::new(""), is_left_out, problems)?;
+    let excess = match packed.iter().find(|path| is_of_keys(path)) {
+        Some(key) => Some(format!(
+            "keys or certificates of a network: `{}`",
             key.display()
-        );
+        )),
+        None => contains_project(&root, folder)?.then(|| "the whole project".to_owned()),
+    };
+    if let Some(excess) = excess {
+        let message = format!("the chaincode's package would contain {excess}");
         problems.push(Problem::new(Code::FK0822, message).at(place).help(match language {
             Language::Golang => {
                 "run `go mod init NAME` and `go mod tidy` in the chaincode's own folder: without a `go.mod` there, fabkube packs the parent folder that has one"
@@ -144,9 +160,9 @@ pub fn read(
         return Ok(None);
     }
     for path in packed {
-        let (name, path) = (slashed(&path), root.join(&path));
+        let name = slashed(&path);
         if is_source(&name, language, lifecycle) {
-            files.push((format!("{below}/{name}"), fs::read(&path)?));
+            files.push((format!("{below}/{name}"), folder.read(&root, &path)?));
         }
     }
     files.sort();
@@ -189,9 +205,9 @@ fn is_of_keys(path: &Path) -> bool {
         .any(|part| part == "peerOrganizations" || part == "ordererOrganizations")
 }
 
-fn has_any(dir: &Path, names: &[&str]) -> Result<bool, Stop> {
+fn has_any(dir: &Dir, names: &[&str]) -> Result<bool, Stop> {
     for name in names {
-        if fs::exists(&dir.join(name))? {
+        if dir.exists(Path::new(name))? {
             return Ok(true);
         }
     }
@@ -200,22 +216,23 @@ fn has_any(dir: &Path, names: &[&str]) -> Result<bool, Stop> {
 
 /// The files below a folder, sorted, without excluded folders. Links to folders are not followed, because they could form a loop.
 fn walk(
-    root: &Path,
+    root: &Dir,
+    start: &Path,
     is_left_out: impl Fn(&Path) -> bool,
     problems: &mut Problems,
 ) -> Result<Vec<PathBuf>, Stop> {
     let mut found = Vec::new();
-    let mut pending = vec![PathBuf::new()];
+    let mut pending = vec![start.to_owned()];
     while let Some(below) = pending.pop() {
-        for name in fs::list_text(&root.join(&below))? {
+        for name in root.list(&below)? {
             let path = below.join(name);
-            match (
-                fs::is_dir(&root.join(&path))?,
-                fs::is_link(&root.join(&path)),
-            ) {
-                (true, _) if is_left_out(&path) => {}
+            // `node_modules` is often a link to a folder elsewhere.
+            if is_left_out(&path) && root.real().join(&path).is_dir() {
+                continue;
+            }
+            match (root.is_dir(&path)?, root.link_text(&path).is_some()) {
                 (true, true) => {
-                    let place = Place::file(&root.join(&path));
+                    let place = Place::file(&root.path(&path));
                     let problem = Problem::new(
                         Code::FK0808,
                         format!("`{}` is a link to a folder", path.display()),

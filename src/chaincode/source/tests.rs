@@ -1,11 +1,12 @@
 use super::*;
+use crate::fs;
 use crate::yaml::Variants;
 
 fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
-    let dir = tempfile::tempdir().unwrap();
+    let dir = tempfile::TempDir::with_prefix("chaincode").unwrap();
     for (path, text) in files {
         let path = dir.path().join(path);
-        fs::write(&path, text.as_bytes(), fs::Mode::Public).unwrap();
+        fs::testing::write(&path, text.as_bytes()).unwrap();
     }
     dir
 }
@@ -18,13 +19,29 @@ struct Packed {
     codes: Vec<Code>,
 }
 
+/// The folder of a project that is beside it.
+fn named(dir: &Path) -> Folder {
+    Folder {
+        base: std::env::temp_dir().join("project"),
+        path: dir.to_owned(),
+        ..Folder::default()
+    }
+}
+
 fn packed(language: Language, dir: &Path) -> Packed {
     packed_for(language, Lifecycle::Definition, dir)
 }
 
 fn packed_for(language: Language, lifecycle: Lifecycle, dir: &Path) -> Packed {
     let mut problems = Problems::new();
-    let source = read(language, lifecycle, dir, &Place::file(dir), &mut problems).unwrap();
+    let source = read(
+        language,
+        lifecycle,
+        &named(dir),
+        &Place::file(dir),
+        &mut problems,
+    )
+    .unwrap();
     let codes = problems.iter().map(|problem| problem.code).collect();
     match source {
         Some(Source { path, files }) => Packed {
@@ -179,9 +196,14 @@ fn unbuildable_folder_is_reported() {
         packed(Language::Node, &dir.path().join("none")).codes,
         [Code::FK0806]
     );
-    assert_eq!(indexes(dir.path(), &mut Problems::new()).unwrap().len(), 1);
+    assert_eq!(
+        indexes(&named(dir.path()), &mut Problems::new())
+            .unwrap()
+            .len(),
+        1
+    );
     assert!(
-        indexes(&dir.path().join("none"), &mut Problems::new())
+        indexes(&named(&dir.path().join("none")), &mut Problems::new())
             .unwrap()
             .is_empty()
     );
@@ -220,6 +242,6 @@ fn source_path_can_be_relative() {
 #[test]
 fn a_link_to_a_folder_is_not_followed() {
     let dir = folder(&[("package.json", "{}")]);
-    std::os::unix::fs::symlink("..", dir.path().join("up")).unwrap();
+    std::os::unix::fs::symlink(".", dir.path().join("up")).unwrap();
     assert_eq!(packed(Language::Node, dir.path()).codes, [Code::FK0808]);
 }

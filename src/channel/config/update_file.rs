@@ -3,6 +3,7 @@
 use fabric_client::proto::common::{ChannelHeader, Envelope, HEADER_TYPE_CONFIG_UPDATE, Payload};
 use fabric_client::proto::configtx::{ConfigUpdate, ConfigUpdateEnvelope};
 use prost::Message;
+use sha2::{Digest, Sha256};
 
 /// The format of a signed update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +31,14 @@ pub fn read(bytes: &[u8]) -> Option<FoundUpdate> {
                 signatures: Vec::new(),
             })
         })
+}
+
+/// `sha256:` and the SHA-256 of the bytes that signatures cover.
+pub fn fingerprint(update: &ConfigUpdateEnvelope) -> String {
+    format!(
+        "sha256:{}",
+        hex::encode(Sha256::digest(&update.config_update))
+    )
 }
 
 fn in_envelope(bytes: &[u8]) -> Option<FoundUpdate> {

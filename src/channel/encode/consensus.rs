@@ -3,9 +3,10 @@
 
 use super::input::Encoding;
 use crate::channel::config::consensus::{BFT, ETCDRAFT, KAFKA, as_in_bft};
-use crate::channel::file::read_if_exists;
-use crate::crypto::key_fingerprint;
+use crate::channel::file::if_file;
+use crate::crypto::{key_fingerprint, only_certificates};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::fs::{self, Dir};
 use crate::network::{self, BftConsenter, BftOptions, CertificateSource, Consensus, Consenter};
 use fabric_client::proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
 use fabric_client::proto::smartbft::{self, Orderers};
@@ -130,13 +131,15 @@ fn bft_options(options: &BftOptions) -> smartbft::Options {
     }
 }
 
-/// A consenter's certificate: the whole file.
+/// A consenter's certificate, from a file that can be anywhere. See [`only_certificates`].
 pub(super) fn certificate_file(
     path: &Path,
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Option<Vec<u8>>, Stop> {
-    let bytes = read_if_exists(path)?;
+    let real = Dir::anywhere(path)?.real().to_owned();
+    let name = Path::new(real.file_name().unwrap_or_default());
+    let bytes = if_file(Dir::anywhere(fs::parent(&real))?.read(name))?;
     let message = match &bytes {
         None => format!(
             "the consenter certificate `{}` was not found",
@@ -145,7 +148,7 @@ pub(super) fn certificate_file(
         Some(bytes) if key_fingerprint(bytes).is_none() => {
             format!("`{}` is not a PEM certificate", path.display())
         }
-        Some(_) => return Ok(bytes),
+        Some(_) => return Ok(bytes.and_then(only_certificates)),
     };
     problems.push(Problem::new(Code::FK0409, message).at(place).help(
         "the path is relative to the folder of configtx.yaml. If your network runs the consenter, add it to crypto-config.yaml, and end the path with `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. If another company runs it, import the file that it exported: `fabkube import FILE`",

@@ -5,7 +5,8 @@ use super::input::{Encoding, Hosts};
 use super::{consensus, msp};
 use crate::channel::config::consensus::validate_by_consenters;
 use crate::channel::config::policy;
-use crate::diag::{Problems, Stop};
+use crate::diag::{Problem, Problems, Stop};
+use crate::guard;
 use crate::network::{
     self, Address, AnchorPeer, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule,
     MemberOrg, OrdererConfig, Policy,
@@ -18,6 +19,7 @@ use fabric_client::proto::configuration::{
 use fabric_client::proto::msp::MspConfig;
 use fabric_client::proto::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, KafkaBrokers};
 use fabric_client::proto::peer::{self, Acls, AnchorPeers, ApiResource};
+use prost::Message;
 
 /// The policy that controls nearly all changes.
 pub(super) const ADMINS: &str = "Admins";
@@ -69,6 +71,13 @@ pub fn new_channel_group(
     if let Some(consortiums) = consortiums {
         let consortiums = new_consortiums_group(consortiums, encoding, problems)?;
         group.groups.insert("Consortiums".to_owned(), consortiums);
+    }
+
+    // Blocks, updates and bundles are all made from this.
+    if guard::holds_key(&group.encode_to_vec()) {
+        let what = format!("the configuration of `{}`", channel.name);
+        problems.push(Problem::private_key(&what).at(&channel.place));
+        return Err(Stop::Reported);
     }
     Ok(group)
 }

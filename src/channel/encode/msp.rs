@@ -2,11 +2,11 @@
 //! `msp/configbuilder.go`).
 
 use super::input::Encoding;
-use crate::channel::file::read_if_exists;
-use crate::crypto::{MspFolder, NodeOus, OuConfig, OuIdentifier, PemFile};
+use crate::channel::file::if_file;
+use crate::crypto::{self, MspFolder, NodeOus, OuConfig, OuIdentifier, PemFile};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::fs::Dir;
 use crate::network::{MemberOrg, MspSource};
-use crate::store::{Generate, Store};
 use fabric_client::proto::msp::{
     FabricCryptoConfig, FabricMspConfig, FabricNodeOus, FabricOuIdentifier, IdemixMspConfig,
     MSP_FABRIC, MSP_IDEMIX, MspConfig,
@@ -44,9 +44,10 @@ pub(super) fn idemix_msp_config(
     dir: &Path,
     problems: &mut Problems,
 ) -> Result<MspConfig, Stop> {
+    let dir = Dir::anywhere(&dir.join("msp"))?;
     let mut read = |name: &str| -> Result<Vec<u8>, Stop> {
-        let path = dir.join("msp").join(name);
-        let bytes = read_if_exists(&path)?;
+        let path = dir.path(name.as_ref());
+        let bytes = if_file(dir.read(name.as_ref()))?;
         if bytes.is_none() {
             let message = format!(
                 "the Idemix key `{}` of `{}` was not found",
@@ -89,18 +90,19 @@ pub(super) fn msp_config(
     dir: &Path,
     problems: &mut Problems,
 ) -> Result<MspConfig, Stop> {
-    if !crate::fs::is_dir(dir)? {
+    let opened = Dir::anywhere(dir)?;
+    if !opened.is_dir(Path::new(""))? {
         problems.push(no_msp_folder(org, dir).help(
             "`MSPDir` is relative to the folder of configtx.yaml. If another company runs the org, import the file that it exported: `fabkube import FILE`. If the org is in crypto-config.yaml, end the path with `peerOrganizations/<Domain>/msp` or `ordererOrganizations/<Domain>/msp`, and fabkube generates the folder",
         ));
         return Ok(MspConfig::default());
     }
-    let folder = MspFolder::read(&Store::open(dir, Generate::Never), Path::new(""), problems)?;
+    let folder = MspFolder::elsewhere(dir, problems)?;
     Verifying {
         org,
         dir: dir.to_path_buf(),
         folder: &folder,
-        elsewhere: Some(dir),
+        elsewhere: Some(&opened),
     }
     .config(problems)
 }
@@ -111,8 +113,8 @@ struct Verifying<'a> {
     /// Its path, for messages.
     pub dir: PathBuf,
     pub folder: &'a MspFolder,
-    /// Its path on disk, if it is not in the store. `config.yaml` can name files there in any folder.
-    pub elsewhere: Option<&'a Path>,
+    /// Its folder, if it is not in the store. `config.yaml` can name certificates anywhere in it.
+    pub elsewhere: Option<&'a Dir>,
 }
 
 impl Verifying<'_> {
@@ -150,7 +152,7 @@ impl Verifying<'_> {
             organizational_unit_identifiers,
             node_ous,
         } = match self.elsewhere {
-            Some(dir) => OuConfig::read(&dir.join("config.yaml"), config, problems),
+            Some(dir) => OuConfig::read(&dir.path("config.yaml".as_ref()), config, problems),
             None => OuConfig::read_unchecked(config),
         };
         let config = FabricMspConfig {
@@ -252,16 +254,17 @@ impl Verifying<'_> {
         self.report(problem, problems);
     }
 
-    /// Reads a file that `config.yaml` names by its path within the MSP folder.
+    /// Reads a certificate that `config.yaml` names by its path within the MSP folder.
     fn certificate_at(&self, path: &str) -> Result<Option<Vec<u8>>, Stop> {
         if let Some((files, name)) = self.folder.at(path) {
             let file = files.iter().find(|file| name == file.name.as_str());
             return Ok(file.map(|file| file.bytes.clone()));
         }
-        match self.elsewhere {
-            Some(dir) => read_if_exists(&dir.join(path.trim_start_matches('/'))),
-            None => Ok(None),
-        }
+        let Some(dir) = self.elsewhere else {
+            return Ok(None);
+        };
+        let bytes = if_file(dir.read(path.trim_start_matches('/').as_ref()))?;
+        Ok(bytes.and_then(crypto::only_certificates))
     }
 }
 

@@ -6,6 +6,7 @@ use super::msp::no_msp_folder;
 use crate::channel::inspect::json;
 use crate::crypto::PublicMaterial;
 use crate::diag::{Problems, Stop};
+use crate::fs::Dir;
 use crate::network::{LoneOrg, MemberOrg, MspSource, Network};
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::schema::Major;
@@ -70,7 +71,7 @@ fn in_folder(
 ) -> Result<MemberOrg, Stop> {
     if let MspSource::Org(id) = org.msp {
         let dir = keys.join(network.org(id).dir()).join("msp");
-        if !crate::fs::is_dir(&dir)? {
+        if !Dir::named(&dir)?.is_dir(Path::new(""))? {
             let problem = no_msp_folder(&org, &dir);
             problems.push(problem.help("run `fabkube crypto generate` to generate it"));
             return Err(Stop::Reported);

@@ -7,10 +7,10 @@ use super::input::Hosts;
 use super::msp::{idemix_msp_config, msp_config};
 use crate::crypto::MspFolder;
 use crate::diag::{Code, Problem, Problems, Stop};
+use crate::fs::Dir;
 use crate::network::{CertificateSource, Channel, Consensus, MemberOrg, MspSource, Network, Org};
-use crate::store::{Generate, Store};
+use crate::store::Store;
 use rayon::prelude::*;
-use std::path::Path;
 
 /// Checks the MSPs and certificates of channels before anything is generated, so that encoding does not fail later. `keys` is the
 /// store of keys: existing keys are checked, missing ones will be generated as the files say.
@@ -94,12 +94,12 @@ fn warn_of_another_folder(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let dir = &member.msp_dir;
-    if crate::fs::is_one_place(dir, &keys.path(&org.dir().join("msp"))) {
+    // An unreadable folder is ignored.
+    let own = keys.dir().real().join(org.dir()).join("msp");
+    if !Dir::anywhere(dir).is_ok_and(|named| named.real() != own) {
         return Ok(());
     }
-    // An unreadable folder is ignored.
-    let elsewhere = Store::open(dir, Generate::Never);
-    let Ok(named) = MspFolder::read_unchecked(&elsewhere, Path::new("")) else {
+    let Ok(named) = MspFolder::elsewhere(dir, &mut Problems::new()) else {
         return Ok(());
     };
     let kept = MspFolder::read_unchecked(keys, &org.dir().join("msp"))?;

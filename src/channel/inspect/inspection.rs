@@ -2,6 +2,7 @@
 
 use super::json::{self, Decoded, Remark, RemarkKind};
 use super::summary;
+use crate::channel::config::update_file;
 use crate::channel::file::file_bytes;
 use crate::diag::{Code, Place, Problem, Problems, Stop, near};
 use crate::network::FabricVersion;
@@ -16,6 +17,8 @@ const NAMED: usize = 20;
 pub struct Inspection {
     message: &'static Schema,
     decoded: Decoded,
+    /// If it is a config update.
+    fingerprint: Option<String>,
 }
 
 impl Inspection {
@@ -47,7 +50,12 @@ impl Inspection {
         };
         let read = read.and_then(|message| {
             match json::decode_as_needed(bytes, message, version.map(|it| Major::of(it.major))) {
-                Ok(decoded) => Ok(Self { message, decoded }),
+                Ok(decoded) => Ok(Self {
+                    message,
+                    decoded,
+                    fingerprint: update_file::read(bytes)
+                        .map(|found| update_file::fingerprint(&found.update)),
+                }),
                 Err(reason) => Err(unreadable(message, &reason)),
             }
         });
@@ -70,7 +78,11 @@ impl Inspection {
 
     /// The content as a page for people.
     pub fn summary(&self) -> String {
-        summary::page(self.message.name, &self.decoded.value)
+        let page = summary::page(self.message.name, &self.decoded.value);
+        match &self.fingerprint {
+            Some(fingerprint) => format!("{page}\nfingerprint {fingerprint}\n"),
+            None => page,
+        }
     }
 }
 

@@ -3,7 +3,6 @@
 use crate::channel::testing::{block_of, codes, group, public, raft_consenters, reference_block};
 use crate::channel::*;
 use crate::diag::{Code, Problems};
-use crate::fs::Mode;
 use crate::lock::Lock;
 use crate::network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
 use crate::network::{CertificateSource, Network};
@@ -12,9 +11,9 @@ use crate::store::{Generate, Store};
 /// The problems reported for a stored file.
 fn judged(network: &Network, block: &[u8]) -> Problems {
     let dir = tempfile::tempdir().unwrap();
-    crate::fs::write(&dir.path().join("mychannel.block"), block, Mode::Public).unwrap();
+    crate::fs::testing::write(&dir.path().join("mychannel.block"), block).unwrap();
     let mut problems = Problems::new();
-    let store = Store::open(dir.path(), Generate::Missing);
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
     let _ = history(network, &store, &Lock::default(), &mut problems)
         .and_then(|history| encode(network, &public(network), history, &mut problems));
     problems
@@ -45,13 +44,8 @@ fn configtxgen_block_works_if_its_hosts_resolve() {
 #[test]
 fn the_keys_of_our_consenters_are_pinned() {
     let (dir, mut network) = (tempfile::tempdir().unwrap(), raft_two_orgs());
-    crate::fs::write(
-        &dir.path().join("mychannel.block"),
-        &reference_block(),
-        Mode::Public,
-    )
-    .unwrap();
-    let store = Store::open(dir.path(), Generate::Missing);
+    crate::fs::testing::write(&dir.path().join("mychannel.block"), &reference_block()).unwrap();
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
     let pinned = |network: &Network| {
         history(network, &store, &Lock::default(), &mut Problems::new())
             .unwrap()

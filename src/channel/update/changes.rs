@@ -3,7 +3,7 @@
 
 use super::normalize::is_same_policy;
 use crate::channel::inspect::json;
-use crate::channel::inspect::summary::{self, Facts, digest};
+use crate::channel::inspect::summary::{self, ADMINS, Facts, digest};
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::policies::Policy;
 use fabric_client::proto::schema::{Declared, Major};
@@ -45,7 +45,7 @@ pub enum ChangeKind {
     Reencoded,
     /// The content differs, but its summary does not.
     Unlisted,
-    /// Another policy controls changes of the element.
+    /// Another policy controls changes of the element. If it is new, `old` is the usual one.
     ModPolicy {
         old: String,
         new: String,
@@ -82,7 +82,10 @@ impl fmt::Display for Change {
             ChangeKind::Unlisted => {
                 write!(f, " differs in order, or in details that are not shown")
             }
-            ChangeKind::ModPolicy { old, new } => write!(f, " mod_policy {old} → {new}"),
+            ChangeKind::ModPolicy { old, new } => {
+                let [old, new] = [old, new].map(|name| if name.is_empty() { "none" } else { name });
+                write!(f, " mod_policy {old} → {new}")
+            }
         }
     }
 }
@@ -113,14 +116,10 @@ fn of_group(
     if original.is_none() {
         add(Element::Group, Some(ChangeKind::Added(String::new())));
     }
+    let old = original.map(|group| &group.mod_policy);
+    add(Element::Group, mod_policy(old, &updated.mod_policy));
     let empty = ConfigGroup::default();
     let original = original.unwrap_or(&empty);
-    if !original.mod_policy.is_empty() {
-        add(
-            Element::Group,
-            mod_policy(&original.mod_policy, &updated.mod_policy),
-        );
-    }
 
     for key in both(original.values.keys(), updated.values.keys()) {
         let element = |part| Element::Value {
@@ -128,38 +127,52 @@ fn of_group(
             part,
         };
         let (old, new) = (original.values.get(key), updated.values.get(key));
+        if old == new {
+            continue;
+        }
         let [before, after] = [old, new]
-            .map(|value| value.map_or_else(Facts::new, |value| facts(path, key, &value.value)));
+            .map(|value| value.map_or_else(Facts::new, |value| all_facts(path, key, &value.value)));
+        if old.is_some() != new.is_some() && before == after {
+            let [old, new] = [old, new].map(|value| value.map(|_| "empty".to_owned()));
+            add(element(None), content(old.as_ref(), new.as_ref()));
+        }
         for name in both(before.keys(), after.keys()) {
             let part = (!name.is_empty()).then(|| name.clone());
             add(element(part), content(before.get(name), after.get(name)));
         }
-        if let (Some(old), Some(new)) = (old, new) {
-            if before == after && old.value != new.value {
+        if let Some(new) = new {
+            if let Some(old) = old.filter(|old| before == after && old.value != new.value) {
                 let kind = match json::is_same_value(&old.value, &new.value, path, key) {
                     true => ChangeKind::Reencoded,
                     false => ChangeKind::Unlisted,
                 };
                 add(element(None), Some(kind));
             }
-            add(element(None), mod_policy(&old.mod_policy, &new.mod_policy));
+            let old = old.map(|value| &value.mod_policy);
+            add(element(None), mod_policy(old, &new.mod_policy));
         }
     }
 
     for key in both(original.policies.keys(), updated.policies.keys()) {
         let element = || Element::Policy(key.clone());
         let (old, new) = (original.policies.get(key), updated.policies.get(key));
-        let [before, after] = [old, new].map(|it| it.map(|it| policy(it.policy.as_ref())));
+        if old == new {
+            continue;
+        }
+        let [before, after] = [old, new].map(|known| {
+            known.map(|known| described(known.policy.as_ref(), summary::whole_policy))
+        });
         add(element(), content(before.as_ref(), after.as_ref()));
-        if let (Some(old), Some(new)) = (old, new) {
-            if before == after && old.policy != new.policy {
+        if let Some(new) = new {
+            if let Some(old) = old.filter(|old| before == after && old.policy != new.policy) {
                 let kind = match is_same_policy(old, new) {
                     true => ChangeKind::Reencoded,
                     false => ChangeKind::Unlisted,
                 };
                 add(element(), Some(kind));
             }
-            add(element(), mod_policy(&old.mod_policy, &new.mod_policy));
+            let old = old.map(|policy| &policy.mod_policy);
+            add(element(), mod_policy(old, &new.mod_policy));
         }
     }
 
@@ -178,16 +191,32 @@ pub(super) fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     )
 }
 
+/// The same, with everything that these facts omit.
+fn all_facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
+    let mut all = facts(group, key, value);
+    if let Some(decoded) = json::decode_value(value, group, key) {
+        all.extend(summary::omitted(&decoded.value, |value| {
+            summary::facts(key, value)
+        }));
+        if !decoded.remarks.is_empty() {
+            all.insert("unreadable parts".to_owned(), digest(value));
+        }
+    }
+    all
+}
+
 /// A policy as configtx.yaml has it, or its digest.
 pub(super) fn policy(policy: Option<&Policy>) -> String {
+    described(policy, summary::policy)
+}
+
+fn described(policy: Option<&Policy>, describe: fn(&serde_json::Value) -> String) -> String {
     let Some(policy) = policy else {
         return "nothing".to_owned();
     };
     let bytes = policy.encode_to_vec();
-    json::decode(&bytes, Policy::schema(), Major::V3).map_or_else(
-        |_| digest(&bytes),
-        |decoded| summary::policy(&decoded.value),
-    )
+    json::decode(&bytes, Policy::schema(), Major::V3)
+        .map_or_else(|_| digest(&bytes), |decoded| describe(&decoded.value))
 }
 
 /// The keys that one of two maps has.
@@ -198,7 +227,8 @@ pub fn both<'a>(
     one.chain(other).collect()
 }
 
-fn mod_policy(old: &str, new: &str) -> Option<ChangeKind> {
+fn mod_policy(old: Option<&String>, new: &str) -> Option<ChangeKind> {
+    let old = old.map_or(ADMINS, String::as_str);
     (old != new).then(|| ChangeKind::ModPolicy {
         old: old.to_owned(),
         new: new.to_owned(),

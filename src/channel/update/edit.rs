@@ -2,11 +2,12 @@
 
 use super::current::{ConsensusState, Current};
 use super::settings::{Part, SettingKey, replaced_keys, tls_key};
+use super::signing::valid_signer;
 use super::wanted::Wanted;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
 use crate::diag::{Problems, Stop};
-use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::configtx::{ConfigGroup, ConfigSignature};
 use fabric_client::proto::smartbft::Consenter;
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -48,6 +49,19 @@ impl Current {
         };
         let update = delta::config_update(&self.channel, &self.group, &group);
         Ok(update.map(|it| it.encode_to_vec()))
+    }
+
+    /// The MSP ID of the member whose administrator has signed the update of an edit, if one has.
+    pub fn signer(
+        &self,
+        wanted: &Wanted,
+        edit: &Edit,
+        signature: &ConfigSignature,
+    ) -> Option<String> {
+        let update = self.update(wanted, edit, &mut Problems::new()).ok()??;
+        valid_signer(&update, signature, |id, certificate| {
+            self.accepts(id, certificate)
+        })
     }
 }
 

@@ -5,7 +5,7 @@ use super::current::Current;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::msp_id_of;
 use crate::diag::{Code, Problem, Problems, Stop};
-use crate::fs;
+use crate::fs::Dir;
 use crate::network::{
     BftConsenter, CertificateSource, Channel, Consensus, Consenter, MemberOrg, MspSource,
 };
@@ -205,7 +205,9 @@ fn why_missing(org: &MemberOrg) -> Result<Option<(String, &'static str)>, Stop> 
     let marked = "it is marked `SkipAsForeign`";
     Ok(match &org.msp {
         _ if org.foreign.is_some() => Some((marked.to_owned(), "remove `SkipAsForeign`")),
-        MspSource::Folder(dir) | MspSource::Idemix(dir) if !fs::is_dir(dir)? => {
+        MspSource::Folder(dir) | MspSource::Idemix(dir)
+            if !Dir::anywhere(dir)?.is_dir(Path::new(""))? =>
+        {
             let why = format!("its `MSPDir` `{}` was not found", dir.display());
             Some((why, "correct `MSPDir`"))
         }
@@ -219,7 +221,7 @@ fn missing_certificate<'a>(
 ) -> Result<Option<&'a Path>, Stop> {
     for source in certificates {
         if let CertificateSource::File(path) = source
-            && !fs::exists(path)?
+            && !Dir::anywhere(path)?.real().exists()
         {
             return Ok(Some(path));
         }

@@ -5,10 +5,10 @@ use super::current::Current;
 use super::settings::{Setting, settings};
 use super::signing::Signable;
 use super::wanted::Wanted;
-use crate::channel::config::orgs::{msp_of, sections};
+use crate::channel::config::orgs::{msp_ids, msp_of, sections};
 use crate::channel::config::policy::required;
 use crate::crypto::{Certificate, is_administrator};
-use crate::diag::Problems;
+use crate::diag::{Problems, alike_msp_ids};
 use crate::network::Rule;
 use fabric_client::proto::configtx::ConfigGroup;
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,6 +89,13 @@ impl Current {
             .filter(|it| !has_moved(it.1))
             .filter_map(|(key, it)| Setting::hazard(key, Some(it), new.get(key)));
         let mut hazards = BTreeSet::from_iter(hazards);
+
+        let (known, all) = (msp_ids(&self.group), msp_ids(&after));
+        let alike = alike_msp_ids(
+            all.iter().map(String::as_str),
+            known.iter().map(String::as_str),
+        );
+        hazards.extend(alike.into_iter().map(|problem| problem.message));
 
         let files = wanted
             .map(|it| it.clone().with_new_keys(&self.group, &after))

@@ -2,11 +2,13 @@
 //! `crypto` provides the keys.
 
 use crate::channel::config::block::{Stamp, now, payload, transaction};
-use crate::channel::config::orgs::{msp_of, sections};
+use crate::channel::config::orgs::{msp_ids, msp_of, sections};
 use crate::channel::config::update_file::{self, Wrapping};
 use crate::channel::file::file_bytes;
+use crate::channel::inspect::inspection::Inspection;
 use crate::crypto::{Certificate, SigningIdentity};
-use crate::diag::{Code, Place, Problem, Problems, Stop};
+use crate::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids};
+use crate::guard;
 use fabric_client::proto::common::{Envelope, SignatureHeader};
 use fabric_client::proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
 use fabric_client::proto::msp::SerializedIdentity;
@@ -39,6 +41,15 @@ impl Signable {
             ));
             return Err(Stop::Reported);
         };
+        if guard::holds_key(bytes) {
+            let problem = Problem::new(Code::FK0913, "this update contains a private key");
+            problems.push(
+                problem
+                    .at(&place)
+                    .help("do not pass it on, and tell the sender to replace the key"),
+            );
+            return Err(Stop::Reported);
+        }
         Ok(Self {
             channel: found.channel,
             place,
@@ -76,6 +87,23 @@ impl Signable {
         format!("{}-{}.pb", self.channel, hex::encode(&digest[..4]))
     }
 
+    /// The SHA-256 of exactly what is signed, for comparing it with other companies.
+    pub fn fingerprint(&self) -> String {
+        update_file::fingerprint(&self.update)
+    }
+
+    /// Everything that a signature covers, for people. Warns of MSP IDs in it that look like each
+    /// other, or like `known` ones.
+    pub fn summary(&self, known: &[&str], problems: &mut Problems) -> Result<String, Stop> {
+        let ids = msp_ids(&self.config_update().write_set.unwrap_or_default());
+        let alike = alike_msp_ids(ids.iter().map(String::as_str), known.iter().copied());
+        problems.extend(alike.into_iter().map(|found| found.at(&self.place)));
+
+        let (bytes, message) = (self.update.encode_to_vec(), "common.ConfigUpdateEnvelope");
+        let place = self.place.clone();
+        Ok(Inspection::from_bytes(&bytes, place, Some(message), None, problems)?.summary())
+    }
+
     /// Takes the signatures of another copy. Returns false if that is another update.
     pub fn merge(&mut self, other: &Self) -> bool {
         let is_same = self.update.config_update == other.update.config_update;
@@ -92,15 +120,10 @@ impl Signable {
         &self,
         accepts: impl Fn(&str, &Certificate) -> bool,
     ) -> BTreeSet<String> {
-        let valid = self.update.signatures.iter().filter_map(|it| {
-            let signer = creator(it)?;
-            let certificate = Certificate::parse(&signer.id_bytes).ok()?;
-            let message = [it.signature_header.as_slice(), &self.update.config_update].concat();
-            (accepts(&signer.mspid, &certificate)
-                && certificate.has_signed(&message, &it.signature))
-            .then_some(signer.mspid)
-        });
-        valid.collect()
+        let signatures = self.update.signatures.iter();
+        signatures
+            .filter_map(|signature| valid_signer(&self.update.config_update, signature, &accepts))
+            .collect()
     }
 
     /// Whether an identity has already signed.
@@ -204,6 +227,19 @@ impl Signable {
         let signature = identity.sign(&payload)?;
         Ok(Envelope { payload, signature }.encode_to_vec())
     }
+}
+
+/// The MSP ID of a signer, if the signature of the update is right and `accepts` accepts the signer.
+pub(super) fn valid_signer(
+    update: &[u8],
+    signature: &ConfigSignature,
+    accepts: impl Fn(&str, &Certificate) -> bool,
+) -> Option<String> {
+    let signer = creator(signature)?;
+    let certificate = Certificate::parse(&signer.id_bytes).ok()?;
+    let message = [signature.signature_header.as_slice(), update].concat();
+    (accepts(&signer.mspid, &certificate) && certificate.has_signed(&message, &signature.signature))
+        .then_some(signer.mspid)
 }
 
 fn signature_header(identity: &SigningIdentity) -> Result<SignatureHeader, Stop> {

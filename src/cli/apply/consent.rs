@@ -2,11 +2,11 @@
 
 use super::{Args, Target, refuse, text};
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::{print_styled, report};
+use crate::cli::terminal::{self, ask};
+use crate::cli::{print, report};
 use crate::diag::{Code, Problem, Stop, count};
 use crate::live::Consent;
 use crate::reconcile::Plan;
-use std::io::{self, IsTerminal, Write};
 
 impl Args {
     /// Shows a plan, and gets the consent for it.
@@ -17,11 +17,11 @@ impl Args {
         args: &ProjectArgs,
     ) -> anyhow::Result<Consent> {
         if !plan.refusals.is_empty() {
-            report::line(&target.heading());
+            report::line(target.heading());
             return Err(refuse(args, &plan.refusals));
         }
         // A closed pipe must not end the run with exit code 0.
-        let _ = print_styled(&text::text(plan, &target.heading()));
+        let _ = print(text::text(plan, &target.heading()));
 
         let hazards = plan.hazards();
         if hazards.is_empty() && !self.is_accepted() && plan.changes().next().is_none() {
@@ -55,7 +55,7 @@ impl Args {
                 &[Problem::new(Code::FK0928, message).help(help)],
             ))
         };
-        let is_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
+        let is_terminal = terminal::is_interactive();
         let is_accepted = if hazards > 0 && !self.allow_destructive {
             if self.is_accepted() || !is_terminal {
                 let yes = if self.is_accepted() { "" } else { " --yes" };
@@ -107,15 +107,4 @@ pub(super) enum Question {
 pub fn cancelled() -> anyhow::Error {
     report::error("cancelled");
     Stop::Reported.into()
-}
-
-/// Returns the next line of stdin, without the white space around it.
-pub fn ask(question: &str) -> io::Result<String> {
-    write!(io::stderr(), "{question}")?;
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer)?;
-    if !io::stdin().is_terminal() {
-        report::error("");
-    }
-    Ok(answer.trim().to_owned())
 }

@@ -31,13 +31,26 @@ impl Args {
         let desired = Desired::new(&network, &wallets);
         let name = &network.name;
         self.cluster.run(args, async |cluster| {
-            report::line(&text::heading(&desired, &cluster.context));
+            report::line(text::heading(&desired, &cluster.context));
             let live = Live::new(desired, wallets, cluster);
-            let teardown = live.teardown(&network.namespaces).await?.map_err(|it| refuse(args, &[it]))?;
+            let teardown = live.teardown().await?.map_err(|it| refuse(args, &[it]))?;
             let objects = count(teardown.objects.len(), "object");
             let claims = count(teardown.claims.len(), "volume");
 
             let volumes = if self.delete_volumes { Volumes::Delete } else { Volumes::Keep };
+            for namespace in &teardown.former_namespaces {
+                report::error(format!(
+                    "warning: the network may have objects in the namespace `{namespace}`, which stay because your files do not name it\n  help: list them with {}",
+                    self.cluster.commands(args).kubectl(namespace, &format!("get all,secrets,pvc -l app.kubernetes.io/instance={name}"))
+                ));
+            }
+            for claim in teardown.unproven_claims.iter().filter(|_| self.delete_volumes) {
+                report::error(format!(
+                    "warning: the volume `{}` stays, because nothing proves that it belongs to this network\n  help: if it is that of a former node, delete it with {}",
+                    claim.qualified(),
+                    self.cluster.commands(args).kubectl(&claim.namespace, &format!("delete pvc {claim}"))
+                ));
+            }
             if teardown.objects.is_empty() && (teardown.claims.is_empty() || volumes == Volumes::Keep) {
                 report::line("nothing to delete");
                 return Ok(());
@@ -54,7 +67,7 @@ impl Args {
                 return Err(cancelled());
             }
 
-            live.destroy(&teardown, volumes, self.timeout, |it| report::line(&progress::locked(it))).await?;
+            live.destroy(&teardown, volumes, self.timeout, |it| report::line(progress::locked(it))).await?;
             report::line(&match volumes {
                 Volumes::Delete => format!("deleted {objects} and {claims}; your keys stay in the project"),
                 Volumes::Keep => format!(

@@ -8,15 +8,16 @@ mod proposals;
 pub(super) mod text;
 mod watch;
 
-pub(super) use consent::{ask, cancelled};
+pub(super) use super::terminal::ask;
+pub(super) use consent::cancelled;
 
 use super::chaincode::build;
 use super::live_args::ClusterArgs;
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
-use super::table::printable;
 use super::template_args::TemplateArgs;
-use super::{Exit, duration, print_styled, report, status};
+use super::terminal::{Text, one_line};
+use super::{Exit, duration, print, report, status};
 use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
@@ -264,7 +265,7 @@ impl Args {
             .as_ref()
             .map(|it| format!("{it}'s part of "))
             .unwrap_or_default();
-        report::line(&format!(
+        report::line(format!(
             "{part}the network `{}` equals your files",
             target.network.name
         ));
@@ -283,7 +284,7 @@ impl Args {
             let observed = target.survey_own(args).await?;
             let proposals = Proposals::new(&target.live, &target.deployment, &observed);
             if let Some(review) = proposals::review(&proposals, &proposal, args).await? {
-                let _ = print_styled(&proposals::text(&proposal, &review));
+                let _ = print(proposals::text(&proposal, &review));
                 self.ask(Question::Proposal, review.hazards.len(), args)?;
                 waiting.extend(proposals::sign(&proposals, proposal, args).await?);
             }
@@ -304,7 +305,7 @@ impl Args {
         report::made(Path::new(""), generated.artifacts.made());
         if generated.lock == LockFile::Renewed && !generated.material.made().is_empty() {
             let file = project.lock_file();
-            report::line(&format!(
+            report::line(format!(
                 "note: commit `{}` to git, but never the private keys",
                 file.display()
             ));
@@ -337,8 +338,10 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
             .copied()
             .filter(|it| waiting.is_empty() || !is_update(it)),
     );
-    let (others, steps) = (printable(&first(10, others.iter())), text::steps(&shown));
-    report::error(&format!("waiting for {others}:\n{steps}  help: {help}"));
+    let (others, steps) = (one_line(&first(10, others.iter())), text::steps(&shown));
+    let mut text = Text::from(format!("waiting for {others}:\n"));
+    text.push(steps).push(format!("  help: {help}"));
+    report::error(text);
     Exit(3).into()
 }
 
@@ -355,25 +358,25 @@ pub(super) fn explain(
         Ending::Broken(findings) => {
             for finding in &findings {
                 // Otherwise, the progress has shown the details and the remedy.
-                report::error(&match report::is_quiet() {
+                report::error(match report::is_quiet() {
                     true => status::problem(finding),
-                    false => format!("error: giving up: {}", status::headline(finding)),
+                    false => format!("error: giving up: {}", status::headline(finding)).into(),
                 });
             }
             Stop::Reported.into()
         }
         Ending::Failed { step, reason } => anyhow!(
             "a step keeps failing: {step}: {}\n  help: {} shows what works; correct the cause, and apply again",
-            printable(&reason),
+            one_line(&reason),
             commands.status()
         ),
         Ending::Others(plan) => wait_for_others(&plan, &[]),
         Ending::TimedOut(plan, findings) => {
             findings
                 .iter()
-                .for_each(|it| report::error(&status::problem(it)));
+                .for_each(|it| report::error(status::problem(it)));
             let waits = BTreeSet::from_iter(plan.steps.iter().filter_map(|it| match &it.wait {
-                Some(Wait::Network(reason)) => Some(format!("\n  {}", printable(reason))),
+                Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
                 None => Some(format!("\n  {}", it.label())),
                 Some(Wait::Earlier | Wait::Others) => None,
             }));
@@ -389,7 +392,7 @@ pub(super) fn explain(
 /// Prints problems, and returns the error for exit code 1.
 pub(super) fn refuse(args: &ProjectArgs, refusals: &[Problem]) -> anyhow::Error {
     let mut problems = args.problems();
-    problems.extend(refusals.iter().map(text::sanitized));
-    report::error(report::text(&problems).trim_end());
+    problems.extend(refusals.iter().cloned());
+    report::error(report::text(&problems).trimmed());
     Stop::Reported.into()
 }

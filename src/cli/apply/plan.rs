@@ -1,7 +1,7 @@
 //! `fabkube plan`: what `apply` would change, and why.
 
 use super::{Scope, Target, proposals, refuse, text};
-use crate::cli::print_styled;
+use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use crate::diag::{Problem, Stop};
 use crate::live::Proposals;
@@ -43,14 +43,14 @@ impl Args {
                 let observed = target.survey_own(args).await?;
                 let proposals = Proposals::new(&target.live, &target.deployment, &observed);
                 if let Some(review) = proposals::review(&proposals, proposal, args).await? {
-                    print_styled(&proposals::text(proposal, &review))?;
+                    print(proposals::text(proposal, &review))?;
                 }
             }
             let plan = target.plan().await?;
-            let printed = print_styled(&match self.output {
+            let printed = print(match self.output {
                 Format::Text => text::text(&plan, &target.heading()),
-                Format::Markdown => text::markdown(&plan, &target.heading()),
-                Format::Json => format!("{:#}\n", as_json(&plan, &target)),
+                Format::Markdown => text::markdown(&plan, &target.heading()).into(),
+                Format::Json => format!("{:#}\n", as_json(&plan, &target)).into(),
             });
 
             if !plan.refusals.is_empty() || !plan.obstacles.is_empty() {

@@ -1,7 +1,7 @@
 //! The progress of `apply` on stderr: a line for each finished step, and what the run waits for.
 
 use super::text;
-use crate::cli::table::printable;
+use crate::cli::terminal::one_line;
 use crate::cli::{report, status};
 use crate::diag::{first, more};
 use crate::live::Event;
@@ -17,7 +17,7 @@ const NOTABLE: Duration = Duration::from_secs(3);
 pub fn locked(holder: &str) -> String {
     format!(
         "waiting for another run of fabkube ({}); a killed one takes 15 seconds",
-        printable(holder)
+        one_line(holder)
     )
 }
 
@@ -64,7 +64,7 @@ impl Printer {
                     } else {
                         format!(" ({reason})")
                     };
-                    self.line(&printable(&format!("done: {title}: {subjects}{reason}")));
+                    self.line(&one_line(&format!("done: {title}: {subjects}{reason}")));
                     self.spinner.set_message("");
                 }
             }
@@ -76,7 +76,7 @@ impl Printer {
             }
             Event::Fault(finding) => {
                 let text = status::problem(&finding.clone().into_warning());
-                self.spinner.suspend(|| report::line(text.trim_end()));
+                self.spinner.suspend(|| report::line(text.trimmed()));
             }
             Event::Waiting(reasons) => self.wait(&reasons),
         }
@@ -92,7 +92,7 @@ impl Printer {
             return;
         };
         let subject = subjects.first().unwrap_or(&"");
-        let line = printable(&format!(
+        let line = one_line(&format!(
             "waiting: {subject}{}: {reason}",
             more(subjects.len(), 1)
         ));
@@ -110,14 +110,14 @@ impl Printer {
 
     fn once(&self, key: String, text: &str) {
         if self.printed.borrow_mut().insert(key) {
-            self.line(&printable(text));
+            self.line(&one_line(text));
         }
     }
 
     fn line(&self, text: &str) {
         let seconds = self.begun.elapsed().as_secs();
         self.spinner
-            .suspend(|| report::line(&format!("{seconds:>3}s {text}")));
+            .suspend(|| report::line(format!("{seconds:>3}s {text}")));
     }
 }
 

@@ -5,8 +5,8 @@ use super::{Target, refuse};
 use crate::channel::{Change, Review, Signable, Standing};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::cli::table::printable;
-use crate::diag::{Code, Problem, Stop, first};
+use crate::cli::terminal::one_line;
+use crate::diag::{Code, Problem, first};
 use crate::fs::{self, Mode};
 use crate::live::Proposals;
 use crate::reconcile::Plan;
@@ -54,7 +54,7 @@ fn open(
     match standing {
         Standing::Open(review) => Ok(Some(review)),
         Standing::Done => {
-            report::line(&format!(
+            report::line(format!(
                 "`{channel}` already has the changes of `{}`",
                 proposal.place()
             ));
@@ -63,7 +63,7 @@ fn open(
         Standing::Outdated(path) => {
             let message = format!(
                 "this proposal is outdated: `{}` of `{channel}` has changed since it was written",
-                printable(&path)
+                one_line(&path)
             );
             let help = "ask the company that has sent it to run `fabkube apply` again, which writes a new one";
             Err(refuse(
@@ -98,6 +98,7 @@ pub(super) fn text(proposal: &Signable, review: &Review) -> String {
             lines.extend(all.iter().map(line));
         }
     }
+    lines.push(format!("  fingerprint {}", proposal.fingerprint()));
     lines.push(match review.signers.is_empty() {
         true => "  it has no valid signature of an administrator".to_owned(),
         false => format!("  signed by {}", first(usize::MAX, review.signers.iter())),
@@ -113,7 +114,7 @@ pub(super) fn text(proposal: &Signable, review: &Review) -> String {
             .iter()
             .map(|it| format!("  destructive: {it}")),
     );
-    String::from_iter(lines.iter().map(|it| printable(it) + "\n")) + "\n"
+    String::from_iter(lines.iter().map(|it| one_line(it) + "\n")) + "\n"
 }
 
 /// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it.
@@ -123,7 +124,7 @@ pub(super) async fn sign(
     args: &ProjectArgs,
 ) -> anyhow::Result<Option<Waiting>> {
     let file = args.project(None).proposals().join(proposal.file_name());
-    if fs::exists(&file)? {
+    if fs::named::exists(&file)? {
         let saved = args.reported(|problems| Signable::read(&file, problems))?;
         proposal.merge(&saved);
     }
@@ -131,18 +132,16 @@ pub(super) async fn sign(
         return Ok(None);
     };
     let Some(missing) = review.missing() else {
-        let on_wait = |holder: &str| report::line(&locked(holder));
+        let on_wait = |holder: &str| report::line(locked(holder));
         proposals.submit(&proposal, on_wait).await?;
-        report::line(&format!(
+        report::line(format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,
-            printable(&first(10, review.signers.iter()))
+            one_line(&first(10, review.signers.iter()))
         ));
         return Ok(None);
     };
-    fs::make_dir(fs::parent(&file))
-        .and_then(|()| fs::write(&file, &proposal.to_envelope(), Mode::Public))
-        .map_err(Stop::from)?;
+    fs::named::write(&file, &proposal.to_envelope(), Mode::Public)?;
     Ok(Some(Waiting {
         missing: missing.into_iter().map(str::to_owned).collect(),
         changes: review.changes,
@@ -178,7 +177,7 @@ pub(super) async fn write(
 pub(super) fn help(waiting: &[Waiting]) -> String {
     let line = |it: &Waiting| {
         let name = it.file.file_name().unwrap_or_default().display();
-        let others = printable(&first(10, it.missing.iter()));
+        let others = one_line(&first(10, it.missing.iter()));
         format!(
             "send `{}` to {others}, who sign it with `fabkube apply --proposal {name}`",
             it.file.display()

@@ -1,7 +1,8 @@
 //! A plan as text and as Markdown.
 
-use crate::cli::table::printable;
-use crate::diag::{Problem, count, first};
+use crate::cli::report;
+use crate::cli::terminal::{Text, one_line};
+use crate::diag::{count, first};
 use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::{Desired, Plan};
 use anstyle::AnsiColor;
@@ -26,34 +27,26 @@ pub fn visible(plan: &Plan) -> Vec<&Step> {
 }
 
 /// With colors.
-pub fn text(plan: &Plan, heading: &str) -> String {
+pub fn text(plan: &Plan, heading: &str) -> Text {
     let lines = steps(&visible(plan));
     let gap = if lines.is_empty() { "" } else { "\n" };
-    format!("{heading}\n{gap}{lines}{gap}{}\n", summary(plan))
+    let mut text = Text::from(format!("{heading}\n{gap}"));
+    text.push(lines).push(format!("{gap}{}\n", summary(plan)));
+    text
 }
 
 /// GitHub and GitLab color the lines of a `diff` block by their first character.
 pub fn markdown(plan: &Plan, heading: &str) -> String {
     let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
-    let mut lines = anstream::adapter::strip_str(&steps(&visible(plan))).to_string();
+    let mut lines = steps(&visible(plan)).to_string();
     for problem in plan.refusals.iter().chain(&plan.obstacles) {
-        let _ = writeln!(lines, "! {}", sanitized(problem));
+        let _ = writeln!(lines, "! {}", report::in_color(problem));
     }
     if !lines.is_empty() {
         // Others control some of these texts, and must not be able to end the block.
         let _ = write!(text, "\n```diff\n{}```\n", lines.replace("```", "'''"));
     }
     text
-}
-
-/// A problem without control characters, which can come from channels and from the cluster.
-pub fn sanitized(problem: &Problem) -> Problem {
-    let clean = |text: &String| Vec::from_iter(text.lines().map(printable)).join("\n");
-    Problem {
-        message: clean(&problem.message),
-        help: problem.help.as_ref().map(clean),
-        ..problem.clone()
-    }
 }
 
 /// Steps in groups, each at the place of its first step.
@@ -72,8 +65,8 @@ pub fn groups<'a>(
 }
 
 /// One line for all steps that differ only in their subject, and lines with their details.
-pub fn steps(steps: &[&Step]) -> String {
-    let mut text = String::new();
+pub fn steps(steps: &[&Step]) -> Text {
+    let mut text = Text::default();
     let is_alike =
         |one: &Step, other: &Step| one.title == other.title && notes(one) == notes(other);
     for group in groups(steps, is_alike) {
@@ -89,13 +82,10 @@ pub fn steps(steps: &[&Step]) -> String {
         } else {
             usize::MAX
         };
-        let subjects = printable(&first(most, group.iter().map(|it| &it.subject)));
-        let style = color.on_default();
-        let _ = writeln!(
-            text,
-            "{style}{sign} {}{style:#}: {subjects}",
-            printable(&step.title)
-        );
+        let subjects = one_line(&first(most, group.iter().map(|it| &it.subject)));
+        let title = format!("{sign} {}", one_line(&step.title));
+        text.paint(color.on_default(), &title)
+            .push(format!(": {subjects}\n"));
         for note in notes(step) {
             let is_hazard = note.starts_with("destructive: ");
             let style = if is_hazard {
@@ -103,7 +93,7 @@ pub fn steps(steps: &[&Step]) -> String {
             } else {
                 Default::default()
             };
-            let _ = writeln!(text, "    {style}{}{style:#}", printable(&note));
+            text.push("    ").paint(style, &one_line(&note)).push("\n");
         }
     }
     text

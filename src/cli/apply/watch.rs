@@ -40,7 +40,7 @@ pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Resul
                 biased;
                 () = interrupted() => break,
                 () = once => {}
-                file = change(&watch) => report::line(&format!("\n`{}` has changed", file.display())),
+                file = change(&watch) => report::line(format!("\n`{}` has changed", file.display())),
             }
         }
         let namespaces = namespaces.take();

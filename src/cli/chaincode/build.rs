@@ -27,9 +27,7 @@ impl Args {
             if images.is_empty() {
                 report::line("nothing to build: no chaincode has a `path` without an `image`");
             }
-            print(&String::from_iter(
-                images.iter().map(|it| format!("{it}\n")),
-            ))
+            print(String::from_iter(images.iter().map(|it| format!("{it}\n"))))
         })
     }
 }
@@ -58,14 +56,15 @@ pub fn images<'a>(
     };
     let builder = Builder::find(output).map_err(explained)?;
     for (image, (server, build)) in &builds {
-        let dir = build.sources.context.dir.display();
-        report::line(&format!("building `{dir}` as `{image}`"));
+        let dir = build.sources.context.dir.path("".as_ref());
+        let dir = dir.display();
+        report::line(format!("building `{dir}` as `{image}`"));
         builder.provide(server, build, context).map_err(explained)?;
     }
     Ok(builds.into_keys().collect())
 }
 
 fn explained(error: image::Error) -> Stop {
-    report::error(&format!("error: {error}\n  help: {}", error.help()));
+    report::error(format!("error: {error}\n  help: {}", error.help()));
     Stop::Reported
 }

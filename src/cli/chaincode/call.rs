@@ -4,13 +4,13 @@ use crate::cli::duration;
 use crate::cli::live_args::CallerArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::cli::table::printable;
+use crate::cli::terminal::{self, one_line};
 use crate::diag::{Code, Problem, Problems, Stop, names_or};
 use crate::live::{Caller, Failure, Outcome};
 use anyhow::{anyhow, bail};
 use fabric_client::{Commit, Error, Invocation, ValidationCode};
 use std::fmt;
-use std::io::{self, IsTerminal, Write};
+use std::io::{IsTerminal, Write};
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
@@ -51,7 +51,7 @@ impl fmt::Debug for Transient {
 impl Transient {
     fn read(&self) -> Result<(String, Vec<u8>), Stop> {
         let wrong = |reason: &str| {
-            report::error(&format!(
+            report::error(format!(
                 "error: invalid `--transient`: {reason}\n  help: write `KEY=VALUE` without base64, or `KEY=@FILE`"
             ));
             Stop::Reported
@@ -64,8 +64,10 @@ impl Transient {
         let (key, value) = pair.ok_or_else(|| wrong("it does not begin with a key and `=`"))?;
         let value = match value.strip_prefix('@') {
             // The error would quote the name, which may be a secret that begins with `@`.
-            Some(file) => crate::fs::read(file.as_ref())
-                .map_err(|_| wrong(&format!("cannot read the file after `{key}=@`")))?,
+            Some(file) => crate::fs::named::read(file.as_ref())
+                .ok()
+                .flatten()
+                .ok_or_else(|| wrong(&format!("cannot read the file after `{key}=@`")))?,
             None => value.into(),
         };
         Ok((key.to_owned(), value))
@@ -81,13 +83,13 @@ impl Call {
 
     pub(super) fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
-            let note = |text: &str| report::line(&printable(text));
+            let note = |text: &str| report::line(one_line(text));
             let Outcome { transaction, commit } = caller.invoke(invocation, self.timeout, note).await?;
             let id = &transaction.id;
             let Commit { block, code } = commit.map_err(|failure| {
                 anyhow!(
                     "transaction {id} was sent, but its commit was not seen: {}\n  help: it may still be committed, so look for it with `fabkube channel blocks` before you repeat the call; `fabkube status` shows the cause",
-                    printable(&failure.to_string())
+                    one_line(&failure.to_string())
                 )
             })?;
 
@@ -145,7 +147,7 @@ impl Call {
                     let commands = self.caller.cluster.commands(project);
                     bail!(
                         "{}\n  help: run {} to find the cause; if the network is healthy, run {}",
-                        printable(&failure.to_string()),
+                        one_line(&failure.to_string()),
                         commands.status(),
                         commands.logs(&self.name)
                     );
@@ -176,10 +178,10 @@ impl Call {
 
 /// Pipes and files get the exact bytes, and terminals whole lines without control characters.
 fn print_answer(answer: &[u8]) -> anyhow::Result<()> {
-    let mut out = io::stdout().lock();
+    let mut out = terminal::exact();
     if out.is_terminal() {
         for line in String::from_utf8_lossy(answer).lines() {
-            writeln!(out, "{}", printable(line))?;
+            terminal::print(format!("{line}\n"))?;
         }
     } else {
         out.write_all(answer)?;

@@ -30,14 +30,14 @@ impl Events {
                 .chaincodes()
                 .any(|it| it.name == self.name)
             {
-                report::line(&format!("note: `{}` is not in network.yaml", self.name));
+                report::line(format!("note: `{}` is not in network.yaml", self.name));
             }
-            report::line(&format!(
+            report::line(format!(
                 "waiting for events of `{}` in `{}`, from block {first}",
                 self.name, caller.channel
             ));
             caller
-                .follow(first..u64::MAX, |block| print(&self.lines(block)))
+                .follow(first..u64::MAX, |block| print(self.lines(block)))
                 .await
         })
     }

@@ -42,7 +42,7 @@ impl Package {
         };
         match packages.as_slice() {
             [first, others @ ..] if others.iter().all(|other| other.package == first.package) => {
-                fs::write_new(file, &first.package.bytes, Mode::Public)?;
+                fs::named::write_new(file, &first.package.bytes, Mode::Checked)?;
                 Ok(vec![file.display().to_string()])
             }
             several => {
@@ -67,10 +67,11 @@ fn stored(
     packages: Vec<OrgPackage>,
     problems: &mut Problems,
 ) -> Result<Vec<String>, Stop> {
+    let dir = fs::Dir::named(&project.artifacts_store())?;
     let mut missing = Vec::new();
     for one in packages {
-        let path = project.artifacts_store().join(one.file());
-        match fs::read_if_there(&path)? {
+        let path = dir.path(one.file().as_ref());
+        match dir.read(one.file().as_ref())? {
             None => missing.push(ArtifactFile {
                 file: one.file(),
                 bytes: one.package.bytes,
@@ -87,5 +88,5 @@ fn stored(
         }
     }
     problems.stop_on_errors()?;
-    pipeline::store_artifacts(project, &missing)
+    pipeline::store_artifacts(project, &missing, Mode::Checked)
 }

@@ -47,6 +47,6 @@ impl Anchors {
         }
         let file = project.artifacts_store().join(&transaction.file);
         check_output(&file, "a transaction", problems)?;
-        pipeline::store_artifacts(project, &[transaction])
+        pipeline::store_artifacts(project, &[transaction], crate::fs::Mode::Public)
     }
 }

@@ -3,7 +3,7 @@
 use crate::cli::live_args::CallerArgs;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::table::printable;
+use crate::cli::terminal::one_line;
 use crate::crypto::Certificate;
 use fabric_client::BlockTransaction;
 use fabric_client::proto::common::Block;
@@ -27,7 +27,7 @@ impl Blocks {
         self.caller.run(project, None, async |caller| {
             let height = caller.height().await?;
             let end = if self.follow { u64::MAX } else { height };
-            print(&line([
+            print(line([
                 "BLOCK",
                 "TIME",
                 "TRANSACTION",
@@ -38,7 +38,7 @@ impl Blocks {
             ]))?;
 
             let show = |block: &Block| {
-                print(&String::from_iter(
+                print(String::from_iter(
                     block.transactions().iter().map(|it| row(block, it)),
                 ))
             };
@@ -79,7 +79,7 @@ fn row(block: &Block, transaction: &BlockTransaction) -> String {
 /// Widths are fixed, because later rows are not known yet.
 fn line(cells: [&str; 7]) -> String {
     let [block, time, id, sender, validity, chaincode, function] =
-        cells.map(|cell| printable(if cell.is_empty() { "-" } else { cell }));
+        cells.map(|cell| one_line(if cell.is_empty() { "-" } else { cell }));
     format!(
         "{block:5}  {time:20}  {id:12.12}  {sender:31}  {validity:8}  {chaincode:10}  {function:.80}\n"
     )

@@ -1,12 +1,13 @@
 //! `fabkube channel fetch`: one block of a running channel.
 
-use super::written;
 use crate::channel::Inspection;
 use crate::cli::live_args::CallerArgs;
 use crate::cli::output::check_output;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use crate::diag::Place;
+use crate::fs::{self, Mode};
+use crate::guard;
 use fabric_client::Position;
 use std::path::PathBuf;
 
@@ -41,8 +42,16 @@ impl Fetch {
             let block = caller.block(self.block).await?;
             let name = format!("block {} of `{}`", block.number(), caller.channel);
             if let Some(file) = &self.output {
-                written(file, &block.to_bytes())?;
-                report::line(&format!("wrote {name} to {}", file.display()));
+                let (bytes, mut mode) = (block.to_bytes(), Mode::Public);
+                // Any member can write a key into the ledger, and must not block updates with it.
+                if guard::holds_key(&bytes) {
+                    report::error(format!(
+                        "warning: {name} contains a private key, which all members can read"
+                    ));
+                    mode = Mode::Secret;
+                }
+                fs::named::write_new(file, &bytes, mode)?;
+                report::line(format!("wrote {name} to {}", file.display()));
                 return Ok(());
             }
 
@@ -56,7 +65,7 @@ impl Fetch {
                     problems,
                 )
             })?;
-            print(&inspection.json())
+            print(inspection.json())
         })
     }
 }

@@ -102,6 +102,6 @@ fn names(hosts: Hosts) -> Names {
 
 /// Writes a new file and returns its name.
 fn written(file: &Path, bytes: &[u8]) -> Result<Vec<String>, Stop> {
-    fs::write_new(file, bytes, Mode::Public)?;
+    fs::named::write_new(file, bytes, Mode::Public)?;
     Ok(vec![file.display().to_string()])
 }

@@ -3,7 +3,7 @@
 use crate::channel::{Signable, Wrapping};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::crypto::SigningIdentity;
+use crate::crypto::{self, SigningIdentity};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Mode};
 use crate::pipeline;
@@ -34,10 +34,10 @@ impl Sign {
         Ok(())
     }
 
-    /// Returns a message with the channel and the signers.
+    /// Returns a message with what was signed, and the signers.
     fn signed(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
         if let Some(output) = &self.output
-            && (output == Path::new("-") || fs::exists(output)?)
+            && (output == Path::new("-") || fs::named::exists(output)?)
         {
             let problem = Problem::new(
                 Code::FK0602,
@@ -54,6 +54,9 @@ impl Sign {
         let update = Signable::read(&self.file, problems);
         let identities = self.identities(project, problems);
         let (mut update, mut identities) = (update?, identities?);
+        let own: Vec<&str> = identities.iter().map(SigningIdentity::msp_id).collect();
+        let summary = update.summary(&own, problems)?;
+        problems.stop_on_errors()?;
         if self.envelope {
             update.check_roles(&identities, problems)?;
         }
@@ -85,8 +88,9 @@ impl Sign {
             names.join(", "),
             update.signers().join(", "),
         );
-        let said =
-            format!("signed the update of channel `{channel}` as {names}; all signers: {signers}");
+        let said = format!(
+            "{summary}\nsigned the update of channel `{channel}` as {names}; all signers: {signers}"
+        );
         let wrapping = if self.envelope {
             Wrapping::Envelope
         } else {
@@ -94,8 +98,8 @@ impl Sign {
         };
         let bytes = update.into_bytes(wrapping, last)?;
         match &self.output {
-            Some(output) => fs::write_new(output, &bytes, Mode::Public)?,
-            None => fs::write(&self.file, &bytes, Mode::Public)?,
+            Some(output) => fs::named::write_new(output, &bytes, Mode::Public)?,
+            None => fs::named::write(&self.file, &bytes, Mode::Public)?,
         }
         Ok(said)
     }
@@ -107,7 +111,11 @@ impl Sign {
         problems: &mut Problems,
     ) -> Result<Vec<SigningIdentity>, Stop> {
         match (&self.msp_dir, &self.msp_id) {
-            (Some(dir), Some(id)) => SigningIdentity::read(dir, id, problems),
+            (Some(dir), Some(id)) => {
+                let dir = fs::Dir::named(dir)?;
+                crypto::warn_of_unignored(&dir, problems);
+                SigningIdentity::read(&dir, id, problems)
+            }
             _ => pipeline::administrators(&project.project(None), problems),
         }
     }

@@ -88,10 +88,10 @@ impl Update {
                 let lines: String = text.iter().map(|line| format!("{line}\n")).collect();
                 print(&lines)?;
             }
-            Some(_) => text.iter().for_each(|line| report::line(line)),
+            Some(_) => text.iter().for_each(report::line),
         }
         if updates.is_empty() {
-            report::line(&format!(
+            report::line(format!(
                 "no update needed: channel `{}` already matches your files (block {})",
                 current.channel, current.number
             ));
@@ -99,7 +99,7 @@ impl Update {
         if let Some(output) = &self.output {
             let files = names(output, updates.len());
             for (file, update) in files.iter().zip(&updates) {
-                fs::write_new(file, &update.bytes, Mode::Public)?;
+                fs::named::write_new(file, &update.bytes, Mode::Public)?;
             }
             report::made(
                 Path::new(""),

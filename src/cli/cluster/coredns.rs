@@ -28,7 +28,7 @@ impl Coredns {
         let hosts = Hosts::new(&network, outside);
         let lines = cluster_config::rewrites(&network, &hosts);
         if !lines.is_empty() {
-            print(&format!("{}\n", lines.join("\n")))?;
+            print(format!("{}\n", lines.join("\n")))?;
         }
         notes(&hosts);
         if !lines.is_empty() {
@@ -65,7 +65,7 @@ fn notes(
         (elsewhere, "no rules for hosts outside the cluster", ""),
     ] {
         if let Some(hosts) = listed(hosts) {
-            report::line(&format!("note: {what}: {hosts}{rest}"));
+            report::line(format!("note: {what}: {hosts}{rest}"));
         }
     }
 }

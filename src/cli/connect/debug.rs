@@ -122,7 +122,7 @@ impl<'a> Debugged<'a> {
         let org = &self.local.network.org(self.local.org).short_name;
         let report = |event| {
             match event {
-            RelayEvent::Ready => report::line(&format!(
+            RelayEvent::Ready => report::line(format!(
                 "the peers of {org} now call `{name}` at {LOCALHOST}:{port}"
             )),
             RelayEvent::Stuck(reason) => {
@@ -142,7 +142,7 @@ impl<'a> Debugged<'a> {
             }
             let relayed = async {
                 join_all(self.relays.iter().map(|it| cluster.relay(it, &report))).await;
-                report::line(&format!(
+                report::line(format!(
                     "`{name}` was deployed again, so its pod answers the calls"
                 ));
                 std::future::pending().await

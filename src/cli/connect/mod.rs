@@ -5,7 +5,7 @@ mod variables;
 
 use super::live_args::{self, ClusterArgs, interrupted};
 use super::project_args::ProjectArgs;
-use super::table::printable;
+use super::terminal::one_line;
 use super::{Exit, print, report};
 use crate::cluster::{Cluster, Tunnel};
 use crate::network::{Forward, LOCALHOST, Network};
@@ -68,7 +68,7 @@ impl Args {
             };
             if let Some(name) = missing {
                 let deploy = self.cluster.commands(args).deploy();
-                report::error(&format!(
+                report::error(format!(
                     "error: `{name}` does not run in the cluster `{}`\n  help: run {deploy}",
                     cluster.context
                 ));
@@ -105,11 +105,11 @@ impl Args {
         forwards: &[Forward],
     ) -> anyhow::Result<()> {
         let [program, arguments @ ..] = &self.command[..] else {
-            print(&variables.for_shell())?;
+            print(variables.for_shell())?;
             for Forward { name, port, .. } in forwards.iter().take(report::MOST_LINES) {
-                report::line(&format!("{LOCALHOST}:{port} → {name}"));
+                report::line(format!("{LOCALHOST}:{port} → {name}"));
             }
-            report::line(&format!(
+            report::line(format!(
                 "connected to the network `{}`; press Ctrl-C to stop",
                 network.name
             ));
@@ -155,7 +155,7 @@ async fn listen(forwards: &mut [Forward]) -> anyhow::Result<Vec<TcpListener>> {
     }
     if !taken.is_empty() {
         let taken = crate::diag::first(5, taken.iter());
-        report::line(&format!(
+        report::line(format!(
             "note: using other ports, because another program listens at {taken}"
         ));
     }
@@ -191,7 +191,7 @@ impl Messages {
         let mut said = self.0.borrow_mut();
         said.retain(|_, it| it.elapsed() < SILENCE);
         if let Entry::Vacant(new) = said.entry(text) {
-            report::error(&printable(new.key()));
+            report::error(one_line(new.key()));
             new.insert(Instant::now());
         }
     }

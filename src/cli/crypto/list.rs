@@ -39,7 +39,7 @@ impl Args {
         let mut problems = project.problems();
         let project = project.project(None);
         let result = pipeline::certificates(&project, &mut problems);
-        let entries = report::reported(&problems, result)?;
+        let entries = report::reported(&mut problems, result)?;
         let now = OffsetDateTime::now_utc();
         let present: Vec<Line<'_>> = entries
             .iter()
@@ -59,7 +59,7 @@ impl Args {
             ),
         })?;
         if absent > 0 {
-            report::line(&format!(
+            report::line(format!(
                 "{absent} of {} expected certificates are missing in `{}`",
                 entries.len(),
                 project.crypto_store().display()
@@ -67,7 +67,7 @@ impl Args {
         }
         let ending = self.expiring.is_some() && !shown.is_empty();
         if let (Some(span), true) = (self.expiring, ending) {
-            report::line(&format!("{} expire within {span}", shown.len()));
+            report::line(format!("{} expire within {span}", shown.len()));
             report::next(&[format!(
                 "renew the certificates of nodes and users, with the same keys: `fabkube crypto renew --expiring {span}{again}`"
             )]);

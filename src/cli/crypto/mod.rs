@@ -95,7 +95,7 @@ impl GenerateArgs {
             .map(|org| org.nodes.len() + org.users.len() + 2)
             .sum();
         let (made, orgs) = (material.made().len(), network.orgs.len());
-        report::line(&format!(
+        report::line(format!(
             "`{}` is complete for {}, {} nodes and users: generated {made}, kept {} (including CAs)",
             dir.display(),
             count(orgs, "org"),

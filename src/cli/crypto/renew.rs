@@ -87,16 +87,16 @@ impl Args {
             .enumerate()
             .partition(|(index, renewed)| *index < report::MOST_LINES || !renewed.lost.is_empty());
         for (_, renewed) in lines {
-            report::line(&line(renewed));
+            report::line(line(renewed));
         }
         if !others.is_empty() {
-            report::line(&format!("renewed {} more", others.len()));
+            report::line(format!("renewed {} more", others.len()));
         }
         let Some(first) = renewed.first() else {
             report::line("nothing to renew");
             return Ok(());
         };
-        report::line(&format!(
+        report::line(format!(
             "the old certificates are kept, such as {}",
             first.kept.display()
         ));
@@ -110,8 +110,8 @@ fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()
         pipeline::replace_keys(&project.project(None), choice, problems, &Bar::new())
     })?;
     for it in &all {
-        report::line(&format!("generated new keys for `{}`", it.holder));
-        revoke::line(it).iter().for_each(|it| report::line(it));
+        report::line(format!("generated new keys for `{}`", it.holder));
+        revoke::line(it).iter().for_each(report::line);
     }
     revoke::next(project);
     Ok(())

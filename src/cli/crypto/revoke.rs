@@ -2,7 +2,7 @@
 
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::table::printable;
+use crate::cli::terminal::one_line;
 use crate::cli::{deploy, report};
 use crate::crypto::Revoked;
 use crate::diag::count;
@@ -21,8 +21,8 @@ impl Args {
             pipeline::revoke(&project.project(None), &self.names, problems, &Bar::new())
         })?;
         for it in &all {
-            let known = || format!("`{}` is already revoked", printable(&it.holder));
-            report::line(&line(it).unwrap_or_else(known));
+            let known = || format!("`{}` is already revoked", one_line(&it.holder));
+            report::line(line(it).unwrap_or_else(known));
         }
         next(project);
         Ok(())
@@ -37,7 +37,7 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
     );
     Some(format!(
         "revoked {number} of `{}` in {}",
-        printable(&revoked.holder),
+        one_line(&revoked.holder),
         list.display()
     ))
 }

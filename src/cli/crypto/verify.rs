@@ -39,14 +39,14 @@ impl Args {
         let mut problems = project.problems();
         let verified = match pipeline::verify(&project.project(None), keys, &mut problems) {
             Ok(verified) => verified,
-            Err(stop) => return report::reported(&problems, Err(stop)),
+            Err(stop) => return report::reported(&mut problems, Err(stop)),
         };
         if self.output == Format::Json {
-            print(&format!("{:#}\n", json(&verified)))?;
+            print(format!("{:#}\n", json(&verified)))?;
             return Ok(problems.stop_on_errors()?);
         }
-        print(&table(&verified))?;
-        report::reported(&problems, Ok(()))?;
+        print(table(&verified))?;
+        report::reported(&mut problems, Ok(()))?;
         let here = verified.rows.iter().filter(|row| !is_missing(&row.subject));
         let right = here
             .clone()
@@ -56,7 +56,7 @@ impl Args {
             0 => String::new(),
             number => format!("; revoked: {number}"),
         };
-        report::line(&format!(
+        report::line(format!(
             "{right} of {} certificates and MSP folders are valid{revoked}",
             here.count()
         ));

@@ -6,8 +6,8 @@ pub use text::{headline, problem};
 
 use super::live_args::{self, ClusterArgs};
 use super::project_args::ProjectArgs;
-use super::table::printable;
-use super::{duration, print_styled, report};
+use super::terminal::{self, Text, one_line};
+use super::{duration, print, report};
 use crate::cluster;
 use crate::diag::Stop;
 use crate::live::{self, Live};
@@ -16,7 +16,6 @@ use crate::reconcile::status::{Cause, Commands, Health, Status};
 use anyhow::anyhow;
 use clap::ValueEnum;
 use serde::Serialize;
-use std::io::{self, IsTerminal};
 use std::time::Duration;
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -70,13 +69,13 @@ impl Args {
                 return monitor.watch(status).await;
             }
             if self.wait && timeout_at(until, monitor.wait(&mut status)).await.is_err() {
-                report::error(&format!(
+                report::error(format!(
                     "the network is not healthy after {:?}",
                     self.timeout
                 ));
             }
 
-            let printed = print_styled(&monitor.text(&status)?);
+            let printed = print(monitor.text(&status)?);
             // A closed pipe must not turn a bad result into exit code 0.
             match status.health {
                 Health::Healthy => printed,
@@ -104,7 +103,7 @@ impl Monitor {
             sleep(INTERVAL).await;
             match self.status().await {
                 Ok(status) => return status,
-                Err(error) => report::error(&format!("warning: {}", printable(&error.to_string()))),
+                Err(error) => report::error(format!("warning: {}", one_line(&error.to_string()))),
             }
         }
     }
@@ -120,29 +119,28 @@ impl Monitor {
             )
         {
             if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {
-                report::line(&format!("waiting: {}", text::headline(first)));
+                report::line(format!("waiting: {}", text::headline(first)));
             }
             *status = self.next().await;
         }
     }
 
     async fn watch(&self, mut status: Status) -> anyhow::Result<()> {
-        let mut shown = String::new();
+        let mut shown = Text::default();
         loop {
             let text = self.text(&status)?;
             if text != shown {
-                if self.format == Format::Text && io::stdout().is_terminal() {
-                    // Clears the screen.
-                    super::print("\x1b[H\x1b[2J")?;
+                if self.format == Format::Text {
+                    terminal::clear()?;
                 }
-                print_styled(&text)?;
+                print(text.clone())?;
                 shown = text;
             }
             status = self.next().await;
         }
     }
 
-    fn text(&self, status: &Status) -> serde_json::Result<String> {
+    fn text(&self, status: &Status) -> serde_json::Result<Text> {
         #[derive(Serialize)]
         struct Json<'a> {
             context: &'a str,
@@ -153,7 +151,9 @@ impl Monitor {
         let context = &self.live.cluster.context;
         Ok(match self.format {
             Format::Text => text::text(status, context),
-            Format::Json => serde_json::to_string_pretty(&Json { context, status })? + "\n",
+            Format::Json => {
+                (serde_json::to_string_pretty(&Json { context, status })? + "\n").into()
+            }
         })
     }
 }

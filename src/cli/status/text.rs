@@ -1,6 +1,7 @@
 //! The status for people: problems first, then a table each of nodes, channels and chaincodes.
 
-use crate::cli::table::{Table, printable};
+use crate::cli::table::Table;
+use crate::cli::terminal::{Text, one_line};
 use crate::diag::{count, first};
 use crate::reconcile::observed::Definition;
 use crate::reconcile::status::{
@@ -15,27 +16,30 @@ const MOST_NODES: usize = 16;
 /// With more channels, a node's row only names those in which it is behind.
 const MOST_CHANNELS: usize = 4;
 
-pub fn text(status: &Status, context: &str) -> String {
+pub fn text(status: &Status, context: &str) -> Text {
     let health = match status.health {
         Health::Healthy => paint(AnsiColor::Green, "healthy"),
         Health::Unhealthy => paint(AnsiColor::Red, "not healthy"),
         Health::Unknown => paint(AnsiColor::Yellow, "only partly visible"),
     };
     let namespaces = first(3, status.namespaces.iter());
-    let mut parts = vec![format!(
-        "network `{}` is {health} (context {context}, namespace {namespaces})\n",
-        status.network
-    )];
+    let mut text = Text::from(format!("network `{}` is ", status.network));
+    text.push(health)
+        .push(format!(" (context {context}, namespace {namespaces})\n"));
 
-    parts.extend(status.problems.iter().map(problem));
+    for finding in &status.problems {
+        text.push("\n").push(problem(finding));
+    }
     let tables = [nodes(status), channels(status), chaincodes(status)];
-    parts.extend(tables.iter().filter(|it| !it.is_empty()).map(Table::text));
-    parts.join("\n")
+    for table in tables.iter().filter(|table| !table.is_empty()) {
+        text.push("\n").push(table.text());
+    }
+    text
 }
 
 /// Who has the problem, and what it is.
 pub fn headline(finding: &Finding) -> String {
-    printable(&format!(
+    one_line(&format!(
         "{}: {}",
         first(4, finding.subjects.iter()),
         finding.message
@@ -43,8 +47,8 @@ pub fn headline(finding: &Finding) -> String {
 }
 
 /// A finding with its details and its remedy.
-pub fn problem(finding: &Finding) -> String {
-    let severity = match finding.severity {
+pub fn problem(finding: &Finding) -> Text {
+    let mut text = match finding.severity {
         Severity::Error => paint(AnsiColor::Red, "error"),
         Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),
         Severity::Warning => paint(AnsiColor::Yellow, "warning"),
@@ -53,13 +57,11 @@ pub fn problem(finding: &Finding) -> String {
         finding
             .details
             .iter()
-            .map(|it| format!("  | {:.400}\n", printable(it))),
+            .map(|it| format!("  | {:.400}\n", one_line(it))),
     );
-    format!(
-        "{severity}: {}\n{details}  help: {}\n",
-        headline(finding),
-        printable(&finding.help)
-    )
+    let (headline, help) = (headline(finding), one_line(&finding.help));
+    text.push(format!(": {headline}\n{details}  help: {help}\n"));
+    text
 }
 
 fn nodes(status: &Status) -> Table {
@@ -186,9 +188,10 @@ fn cell(value: Option<impl ToString>) -> String {
     value.map_or_else(|| "-".to_owned(), |it| it.to_string())
 }
 
-fn paint(color: AnsiColor, text: &str) -> String {
-    let style = color.on_default().bold();
-    format!("{style}{text}{style:#}")
+fn paint(color: AnsiColor, word: &str) -> Text {
+    let mut text = Text::default();
+    text.paint(color.on_default().bold(), word);
+    text
 }
 
 #[cfg(test)]

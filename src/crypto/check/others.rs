@@ -58,6 +58,21 @@ pub fn check_of_others(
             problem.message
         ));
     }
+    let units = config.organizational_unit_identifiers.iter().flatten();
+    let roles = config.roles();
+    for unit in units.chain(roles.iter().map(|(_, unit)| *unit)) {
+        let path = unit.path();
+        let named = msp.file(path).and_then(|file| file.certificate().ok());
+        let is_authority = |named: &Certificate| identity.all().any(|ca| ca.is_same_as(named));
+        // Fabric ignores a missing certificate of a node OU, and many MSPs have such a path.
+        let is_missing = named.is_none() && (path.is_empty() || msp.at(path).is_some());
+        if !is_missing && !named.is_some_and(is_authority) {
+            return Err(format!(
+                "its `msp/config.yaml` names `{path}`, which is not one of its CA certificates"
+            ));
+        }
+    }
+
     let folder = Folder {
         msp: &msp,
         config: &config,

@@ -4,7 +4,6 @@ use crate::crypto::certificate::Certificate;
 use crate::crypto::msp::MspFolder;
 use crate::crypto::revocations::Revocations;
 use crate::diag::Stop;
-use crate::fs;
 use crate::network::Org;
 use crate::store::Store;
 use std::collections::BTreeSet;
@@ -16,13 +15,15 @@ pub(in crate::crypto) struct Issued(Vec<(PathBuf, Certificate)>);
 
 impl Issued {
     pub fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
-        let (dir, mut all) = (store.path(&org.dir()), Vec::new());
-        for path in fs::walk(&dir)? {
+        let (dir, mut all) = (store.dir(), Vec::new());
+        for path in dir.walk(&org.dir())? {
             if path
                 .parent()
                 .is_some_and(|it| it.ends_with("signcerts") || it.ends_with("admincerts"))
             {
-                all.extend(Certificate::parse(&fs::read(&dir.join(&path))?).map(|it| (path, it)));
+                let certificate = Certificate::parse(&dir.read(&path)?.unwrap_or_default());
+                let path = path.strip_prefix(org.dir()).unwrap_or(&path).to_owned();
+                all.extend(certificate.map(|certificate| (path, certificate)));
             }
         }
         Ok(Self(all))

@@ -75,7 +75,7 @@ pub(super) fn generate(
 }
 
 /// The folders that get keys.
-fn made(org: &Org, missing: &Missing) -> Vec<String> {
+pub(super) fn made(org: &Org, missing: &Missing) -> Vec<String> {
     let members: Vec<Member<'_>> = Member::all(org).collect();
     let authorities = missing
         .authorities

@@ -221,7 +221,7 @@ pub fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     files.extend(config.map(|config| (PathBuf::from("msp/config.yaml"), config.as_slice())));
     let kept = keep_in(store, dir, &files, issue::now().date())?;
     store.keep()?;
-    fs::remove_dir(&store.path(&dir.join(below)))?;
+    store.remove(&dir.join(below))?;
     Ok(kept)
 }
 

@@ -165,7 +165,7 @@ pub fn revoke(
 
     let mut revocations = Vec::new();
     for name in BTreeSet::from_iter(names) {
-        let file = fs::read_if_there(Path::new(name)).ok().flatten();
+        let file = fs::named::read(Path::new(name)).ok().flatten();
         let given = file.and_then(|it| Certificate::parse(&it).ok());
         let mut is_known = false;
         for (org, found, issued) in &orgs {

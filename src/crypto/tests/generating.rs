@@ -37,13 +37,13 @@ fn a_key_without_a_certificate_gets_one() {
         ),
         ("tls/server.key", "tls/server.crt"),
     ] {
-        let key = fs::read(&case.path(&format!("{PEER}/{key}"))).unwrap();
+        let key = fs::testing::read(&case.path(&format!("{PEER}/{key}"))).unwrap();
         let certificate = format!("{PEER}/{certificate}");
-        let fingerprint = key_fingerprint(&fs::read(&case.path(&certificate)).unwrap());
+        let fingerprint = key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap());
         case.delete(&certificate);
         case.generate();
         assert_eq!(
-            key_fingerprint(&fs::read(&case.path(&certificate)).unwrap()),
+            key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap()),
             fingerprint
         );
         assert!(case.files().values().any(|(bytes, _)| bytes == &key));
@@ -121,15 +121,16 @@ fn store_from_another_tool_is_read_unchanged() {
             .as_bytes(),
     );
     for dir in [org, PEER] {
-        let config =
-            String::from_utf8(fs::read(&case.path(&format!("{dir}/msp/config.yaml"))).unwrap())
-                .unwrap();
+        let config = String::from_utf8(
+            fs::testing::read(&case.path(&format!("{dir}/msp/config.yaml"))).unwrap(),
+        )
+        .unwrap();
         let config = config.replace("ca.org1.example.com-cert.pem", "localhost-7054.pem");
         case.overwrite(&format!("{dir}/msp/config.yaml"), config.as_bytes());
     }
     // A key in openssl's format.
     let path = format!("{PEER}/tls/server.key");
-    let text = String::from_utf8(fs::read(&case.path(&path)).unwrap()).unwrap();
+    let text = String::from_utf8(fs::testing::read(&case.path(&path)).unwrap()).unwrap();
     let key = <p256::SecretKey as p256::pkcs8::DecodePrivateKey>::from_pkcs8_pem(&text).unwrap();
     let sec1 = armor::write("EC PRIVATE KEY", &key.to_sec1_der().unwrap());
     case.overwrite(&path, sec1.as_bytes());

@@ -6,7 +6,7 @@ mod renewing;
 
 use super::*;
 use crate::diag::{Code, Silent};
-use crate::fs::{self, Mode};
+use crate::fs;
 use crate::network::{NodeId, NodeOus, sample};
 use crate::store::Keys;
 use std::collections::BTreeMap;
@@ -72,7 +72,7 @@ impl Case {
     }
 
     pub fn run(&self) -> (Result<Material, Stop>, Problems) {
-        let store = Store::open(self.dir.path(), self.generate);
+        let store = Store::open(self.dir.path(), self.generate).unwrap();
         let policy = Policy {
             generate: self.generate,
             keys: self.keys,
@@ -116,12 +116,12 @@ impl Case {
             (
                 path,
                 (
-                    fs::read(&whole).unwrap(),
+                    fs::testing::read(&whole).unwrap(),
                     whole.metadata().unwrap().modified().unwrap(),
                 ),
             )
         };
-        fs::walk(self.dir.path())
+        fs::testing::walk(self.dir.path())
             .unwrap()
             .into_iter()
             .map(read)
@@ -142,7 +142,7 @@ impl Case {
     }
 
     pub fn overwrite(&self, below: &str, bytes: &[u8]) {
-        fs::write(&self.path(below), bytes, Mode::Public).unwrap();
+        fs::testing::write(&self.path(below), bytes).unwrap();
     }
 }
 

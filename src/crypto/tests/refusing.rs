@@ -16,7 +16,8 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
     case.delete(&format!("{org}/ca"));
     // This CA sorts first, but issued nothing.
     let root =
-        fs::read(&other.path(&format!("{org}/msp/cacerts/ca.org1.example.com-cert.pem"))).unwrap();
+        fs::testing::read(&other.path(&format!("{org}/msp/cacerts/ca.org1.example.com-cert.pem")))
+            .unwrap();
     case.overwrite(&format!("{org}/msp/cacerts/a.pem"), &root);
     let known = std::mem::take(&mut case.lock);
     let mut lock = Lock::default();
@@ -38,7 +39,7 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
     for file in ["ca/ca.org1.example.com-cert.pem", "ca/priv_sk"] {
         case.overwrite(
             &format!("{org}/{file}"),
-            &fs::read(&stranger.path(&format!("{org}/{file}"))).unwrap(),
+            &fs::testing::read(&stranger.path(&format!("{org}/{file}"))).unwrap(),
         );
     }
     assert_eq!(case.codes(), [Code::FK0303]);
@@ -70,7 +71,7 @@ fn private_key_in_a_certificate_file_is_never_published() {
         // Now something has to be generated.
         case.delete(&format!("{org}/users/Admin@org1.example.com"));
         let both = [&certificate, &key]
-            .map(|file| fs::read(&case.path(file)).unwrap())
+            .map(|file| fs::testing::read(&case.path(file)).unwrap())
             .concat();
         case.overwrite(&certificate, &both);
         let problems = case.refused();
@@ -84,7 +85,7 @@ fn private_key_in_a_certificate_file_is_never_published() {
 #[test]
 fn pinned_key_can_belong_to_a_removed_orderer() {
     let mut case = Case::made();
-    let pem = fs::read(&case.path(&format!("{ORDERER}/tls/server.crt"))).unwrap();
+    let pem = fs::testing::read(&case.path(&format!("{ORDERER}/tls/server.crt"))).unwrap();
     let fingerprint = key_fingerprint(&pem).unwrap();
     case.pinned = vec![Pinned {
         fingerprint,
@@ -112,7 +113,7 @@ fn damaged_files_are_reported_without_panicking() {
     ] {
         let mut case = Case::made();
         case.network.orgs.truncate(2);
-        let whole = fs::read(&case.path(&file)).unwrap();
+        let whole = fs::testing::read(&case.path(&file)).unwrap();
         for bytes in [
             b"".as_slice(),
             b"garbage",
@@ -137,7 +138,7 @@ fn invalid_signature_is_detected() {
 }
 
 fn damage_signature(case: &Case, file: &str) {
-    let certificate = Certificate::parse(&fs::read(&case.path(file)).unwrap()).unwrap();
+    let certificate = Certificate::parse(&fs::testing::read(&case.path(file)).unwrap()).unwrap();
     let mut der = certificate.der.clone();
     *der.last_mut().unwrap() ^= 1;
     case.overwrite(file, armor::write("CERTIFICATE", &der).as_bytes());

@@ -9,7 +9,7 @@ fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
         generate: Generate::Never,
         keys: case.keys,
     };
-    let store = Store::open(case.dir.path(), Generate::Missing);
+    let store = Store::open(case.dir.path(), Generate::Missing).unwrap();
     let request = Request {
         policy,
         ..Request::new(&case.network, &store, &case.lock)
@@ -143,14 +143,14 @@ fn admin_renewal_keeps_the_old_certificate_in_admincerts() {
 #[test]
 fn admin_certificate_is_found_second_in_a_file() {
     let (case, admin) = without_node_ous();
-    let user = fs::read(&case.path(&format!(
+    let user = fs::testing::read(&case.path(&format!(
         "{ORG}/users/User1@org1.example.com/msp/signcerts/User1@org1.example.com-cert.pem"
     )));
     let path = format!("{ORG}/msp/admincerts/{admin}-cert.pem");
-    let both = [user.unwrap(), fs::read(&case.path(&path)).unwrap()].concat();
+    let both = [user.unwrap(), fs::testing::read(&case.path(&path)).unwrap()].concat();
     case.overwrite(&path, &both);
     assert_eq!(renew(&case, &named(&[admin])).unwrap()[0].admincerts, 4);
-    assert_eq!(fs::read(&case.path(&path)).unwrap(), both);
+    assert_eq!(fs::testing::read(&case.path(&path)).unwrap(), both);
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
     let issued = |case: &Case| {
         issued(
             &case.network,
-            &Store::open(case.dir.path(), Generate::Never),
+            &Store::open(case.dir.path(), Generate::Never).unwrap(),
         )
         .unwrap()
     };

@@ -1,9 +1,13 @@
 //! The folder of a chaincode from which fabkube builds an image. The builder gets exactly the files
 //! that the image's tag is computed from, so the same tag always means the same sources.
 
+mod folder;
 mod ignore;
 
-use crate::fs::{self, slashed};
+pub use folder::{Folder, misplaced};
+
+use crate::diag::{Problem, Stop};
+use crate::fs::{self, Dir, slashed};
 use ignore::Ignored;
 use sha2::{Digest, Sha256};
 use std::io::{self, Write};
@@ -90,6 +94,8 @@ pub enum Error {
     Pattern(String),
     #[error("has changed meanwhile")]
     Changed,
+    #[error("cannot be used: {}", .0.message)]
+    Refused(Box<Problem>),
 }
 
 impl From<io::Error> for Error {
@@ -100,14 +106,24 @@ impl From<io::Error> for Error {
 
 impl From<fs::Error> for Error {
     fn from(error: fs::Error) -> Self {
-        Self::Unreadable(error.to_string())
+        Stop::from(error).into()
+    }
+}
+
+impl From<Stop> for Error {
+    fn from(stop: Stop) -> Self {
+        match stop {
+            Stop::Refused(problem) => Self::Refused(problem),
+            stop => Self::Unreadable(stop.to_string()),
+        }
     }
 }
 
 /// The files of a build.
 #[derive(Clone, Debug)]
 pub struct Context {
-    pub dir: PathBuf,
+    folder: Folder,
+    pub dir: Dir,
     /// Below `dir`, sorted.
     pub files: Vec<PathBuf>,
     recipe: &'static Recipe,
@@ -124,23 +140,23 @@ pub struct Sources {
 }
 
 impl Context {
-    /// Lists the files in `dir`, except ignored ones and those of networks. `project` is the folder of
-    /// network.yaml.
-    pub fn list(dir: &Path, project: &Path) -> Result<Self, Error> {
-        if !fs::is_dir(dir)? {
+    /// Lists the files in a folder, except ignored ones and those of networks.
+    pub fn list(folder: &Folder) -> Result<Self, Error> {
+        let (dir, project) = (folder.open()?, folder.project()?);
+        if !dir.is_dir(Path::new(""))? {
             return Err(Error::Missing);
         }
-        let project = fs::real(&Path::new(".").join(project))?;
-        let real = fs::real(dir)?;
-        if real == project {
+        if dir.real() == project.real() {
             return Err(Error::IsProject);
         }
-        let recipe = RECIPES.iter().find(|it| dir.join(it.marker).is_file());
+        let recipe = RECIPES
+            .iter()
+            .find(|recipe| dir.path(recipe.marker.as_ref()).is_file());
         let recipe = recipe.ok_or(Error::NoRecipe)?;
         let always = Ignored::new(&format!("{ALWAYS_IGNORED}\n{}", recipe.ignored));
         let always = always.map_err(Error::Pattern)?;
-        let text = |name| -> Result<_, Error> {
-            let bytes = fs::read_if_there(&dir.join(name))?;
+        let text = |name: &str| -> Result<_, Error> {
+            let bytes = dir.read(Path::new(name))?;
             Ok(bytes.map(|it| String::from_utf8_lossy(&it).into_owned()))
         };
         // What git ignores is often secret, and other machines lack it. A Dockerfile may need it.
@@ -152,12 +168,13 @@ impl Context {
 
         let (mut files, mut pending) = (Vec::new(), vec![PathBuf::new()]);
         while let Some(below) = pending.pop() {
-            for name in fs::list_text(&dir.join(&below))? {
+            for name in dir.list(&below)? {
                 let path = below.join(name);
-                let whole = real.join(&path);
+                let whole = dir.real().join(&path);
                 let kind = whole.symlink_metadata()?.file_type();
                 let is_project = kind.is_dir()
-                    && (whole == project || OF_PROJECTS.iter().any(|it| whole.join(it).exists()));
+                    && (whole == project.real()
+                        || OF_PROJECTS.iter().any(|it| whole.join(it).exists()));
                 if always.contains(&path) || is_project {
                     continue;
                 }
@@ -171,7 +188,8 @@ impl Context {
         }
         files.sort();
         Ok(Self {
-            dir: dir.to_owned(),
+            folder: folder.clone(),
+            dir,
             files,
             recipe,
         })
@@ -190,18 +208,22 @@ impl Context {
             archive.append_data(&mut header(0o644, text.len()), DOCKERFILE, text.as_bytes())?;
         }
         for file in &self.files {
-            let (path, name) = (self.dir.join(file), slashed(file));
-            if fs::is_link(&path) {
+            let name = slashed(file);
+            if let Some(target) = self.dir.link_text(file) {
+                // Builders follow some links. Editors leave broken ones, which do no harm.
+                if let Err(refusal @ fs::Error::Refused(_)) = self.dir.exists(file) {
+                    return Err(refusal.into());
+                }
                 let mut header = header(0o777, 0);
                 header.set_entry_type(tar::EntryType::Symlink);
-                archive.append_link(&mut header, name, path.read_link()?)?;
+                archive.append_link(&mut header, name, target)?;
             } else {
-                let mode = if fs::is_executable(&path) {
+                let mode = if self.dir.is_executable(file) {
                     0o755
                 } else {
                     0o644
                 };
-                let bytes = fs::read(&path)?;
+                let bytes = self.folder.read(&self.dir, file)?;
                 archive.append_data(&mut header(mode, bytes.len()), name, &*bytes)?;
             }
         }
@@ -211,13 +233,13 @@ impl Context {
 
 impl Sources {
     /// Reads the files of [`Context::list`].
-    pub fn read(dir: &Path, project: &Path) -> Result<Self, Error> {
-        let context = Context::list(dir, project)?;
+    pub fn read(folder: Folder) -> Result<Self, Error> {
+        let context = Context::list(&folder)?;
         let tag = tag(context.archive(Sha256::new())?);
         Ok(Self {
+            has_indexes: context.dir.is_dir(Path::new("META-INF"))?,
             context,
             tag,
-            has_indexes: fs::is_dir(&dir.join("META-INF"))?,
         })
     }
 

@@ -123,6 +123,7 @@ pub struct NamespaceSettings {
     pub name: Spanned<String>,
     /// By Name or Domain of the org.
     pub of: Ordered<Spanned<String>>,
+    pub partners: Vec<Spanned<String>>,
     pub create: Spanned<bool>,
 }
 

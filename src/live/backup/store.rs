@@ -179,7 +179,9 @@ impl Store {
     }
 
     pub(super) fn folder(path: &std::path::Path) -> Result<Self, Error> {
-        fs::make_private_dir(path).map_err(failed)?;
+        let dir = fs::Dir::named(path).map_err(failed)?;
+        dir.check_no_links().map_err(failed)?;
+        dir.make_private().map_err(failed)?;
         let store = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
         let store = store.with_automatic_cleanup(true).with_fsync(true);
         Ok(Self(Kind::Objects(Box::new(store))))

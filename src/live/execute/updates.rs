@@ -158,10 +158,7 @@ impl Executor<'_> {
         let of_others = self.published(update);
         let of_others =
             of_others.filter(|it| it.edit == *update.edit && !update.signers.contains(&it.msp_id));
-        signatures.extend(of_others.map(|it| ConfigSignature {
-            signature_header: hex::decode(&it.header).unwrap_or_default(),
-            signature: hex::decode(&it.signature).unwrap_or_default(),
-        }));
+        signatures.extend(of_others.map(Signature::decoded));
 
         let signed = ConfigUpdateEnvelope {
             config_update: update.bytes.clone(),

@@ -58,10 +58,11 @@ pub(super) async fn observe(
         .zip(wanted)
         .next()
         .map(|(config, wanted)| {
-            let comparison = Current::new(name, config.clone()).compare(wanted)?;
+            let current = Current::new(name, config.clone());
             Ok(Compared {
                 sequence: config.sequence,
-                comparison,
+                comparison: current.compare(wanted)?,
+                current,
             })
         });
 

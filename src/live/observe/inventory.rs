@@ -1,6 +1,7 @@
 //! The observation for a plan, which adds objects, volume claims and records to that of the status.
 
 use crate::cluster::{self, concurrently};
+use crate::crypto::key_fingerprint;
 use crate::diag::Problem;
 use crate::live::{Deployment, Live};
 use crate::network::names;
@@ -34,7 +35,12 @@ impl Live {
                 Some(objects) => objects,
                 None if desired.objects.is_none() => BTreeMap::new(),
                 None => {
-                    let namespaces = namespaces(desired, &inventory);
+                    let mut namespaces = desired.named_namespaces();
+                    for namespace in inventory.former_namespaces(desired) {
+                        if self.may_be_own(namespace, deployment).await? {
+                            namespaces.insert(namespace);
+                        }
+                    }
                     self.cluster
                         .objects(&desired.name, &namespaces, &deployment.manifests)
                         .await?
@@ -42,17 +48,48 @@ impl Live {
             };
             Ok(inventory)
         };
-        let (observed, inventory) =
+        let (observed, mut inventory) =
             tokio::try_join!(super::network(self, &deployment.payload.configs), inventory)?;
 
         let managed = desired.managed_namespaces();
         if let Some((_, reason)) = observed.hidden.iter().find(|it| managed.contains(&**it.0)) {
             return Err(cluster::Error::Forbidden(reason.clone()));
         }
+        inventory.signatures.retain(|signature| {
+            let found = observed.channels.get(&signature.channel);
+            let compared = found.and_then(|found| found.comparison.as_ref()?.as_ref().ok());
+            let wanted = deployment.payload.configs.get(&signature.channel);
+            compared.zip(wanted).is_some_and(|(compared, wanted)| {
+                compared.sequence == signature.sequence
+                    && signature.is_genuine(&compared.current, wanted)
+            })
+        });
         Ok(Observed {
             inventory,
             ..observed
         })
+    }
+
+    /// Whether a namespace that only a record names can have objects of this project. Others may
+    /// be able to edit records, and another project's network can have the same name.
+    async fn may_be_own(
+        &self,
+        namespace: &str,
+        deployment: &Deployment,
+    ) -> Result<bool, cluster::Error> {
+        let files = match self
+            .cluster
+            .secret_files(&self.desired.name, namespace)
+            .await
+        {
+            Err(cluster::Error::Forbidden(_)) => return Ok(false),
+            files => files?,
+        };
+        let keys: BTreeSet<_> = files
+            .iter()
+            .filter_map(|file| key_fingerprint(file))
+            .collect();
+        Ok(keys.is_empty() || !keys.is_disjoint(&deployment.authorities))
     }
 
     /// What Kubernetes and the records show without any call to a node, or why the cluster has
@@ -160,23 +197,4 @@ fn readable(desired: &Desired) -> impl Iterator<Item = &str> {
     };
     let all = desired.namespaces().into_iter();
     all.filter(move |it| !desired.is_partner(it) || has_org(it))
-}
-
-/// The namespaces that may have objects of the network, including those of removed orgs.
-pub(in crate::live) fn namespaces<'a>(
-    desired: &'a Desired,
-    inventory: &'a Inventory,
-) -> BTreeSet<&'a str> {
-    let mut namespaces = desired.managed_namespaces();
-    if desired.scope.orgs.is_none() {
-        let records = inventory.records.values();
-        namespaces.extend(records.flat_map(|it| &it.namespaces).map(String::as_str));
-    }
-    let objects = desired
-        .objects
-        .iter()
-        .flatten()
-        .map(|it| &*it.key.namespace);
-    namespaces.extend(objects.filter(|it| !it.is_empty()));
-    namespaces
 }

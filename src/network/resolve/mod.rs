@@ -86,6 +86,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         monitoring: monitoring::network(cx, &orgs, plan.kafka.as_ref()),
         allotted_ports: plan.exposures.allotted,
         external_nodes: plan.external.nodes,
+        partner_namespaces: plan.external.namespaces,
         orgs,
         channels: plan.channels,
         chaincodes: plan.chaincodes.list,

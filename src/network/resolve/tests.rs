@@ -91,12 +91,7 @@ fn try_beside(network: &str, configtx: &str, values: &str) -> (Result<Network, S
         ("values.yaml", values),
     ];
     for (name, text) in files {
-        crate::fs::write(
-            &dir.path().join(name),
-            text.as_bytes(),
-            crate::fs::Mode::Public,
-        )
-        .unwrap();
+        crate::fs::testing::write(&dir.path().join(name), text.as_bytes()).unwrap();
     }
     let mut problems = Problems::new();
     let network = input::load(&Project::in_dir(dir.path()), &mut problems).and_then(|inputs| {

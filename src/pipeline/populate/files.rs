@@ -2,9 +2,8 @@
 
 use super::ConfigMaps;
 use crate::channel::{self, AnchorsOf, Hosts};
-use crate::crypto::PublicMaterial;
+use crate::crypto::{MspFolder, PublicMaterial};
 use crate::diag::{Problems, Stop};
-use crate::fs;
 use crate::network::populate::chaincodes;
 use crate::network::populate::elsewhere;
 use crate::network::populate::steps::{self, PublicFiles, Step};
@@ -148,10 +147,8 @@ fn roots(
     };
     let mut roots: BTreeMap<String, String> = orgs.map(root).collect();
     for (member, dir) in elsewhere::orgs(network, kind) {
-        let mut bytes = Vec::new();
-        for name in fs::list(&dir.join("tlscacerts"))? {
-            bytes.extend(fs::read(&dir.join("tlscacerts").join(name))?);
-        }
+        let files = MspFolder::elsewhere(dir, &mut Problems::new())?.tlscacerts;
+        let bytes: Vec<u8> = files.into_iter().flat_map(|file| file.bytes).collect();
         roots.insert(elsewhere::root_file(member), BASE64_STANDARD.encode(bytes));
     }
     Ok(roots)

@@ -118,9 +118,7 @@ impl Desired {
             channels: channels.collect(),
             certificates: certificates.collect(),
             objects: None,
-            application_namespaces: (network.orgs.iter().flat_map(|it| &it.users))
-                .filter_map(|it| Some(it.secret_namespace()?.to_owned()))
-                .collect(),
+            other_namespaces: other_namespaces(network),
             former_system_channel: None,
             signers: BTreeSet::new(),
             allowed: network.agents.allowed.clone(),
@@ -128,6 +126,17 @@ impl Desired {
             scope: Scope::default(),
         }
     }
+}
+
+/// See [`Desired::other_namespaces`].
+fn other_namespaces(network: &Network) -> BTreeSet<String> {
+    let users = network.orgs.iter().flat_map(|org| &org.users);
+    let of_applications = users.filter_map(|user| user.secret_namespace());
+    let builders = network.orgs.iter().filter_map(|org| org.k8s_builder());
+    let of_jobs = builders.map(|builder| builder.namespace.as_str());
+    let of_partners = network.partner_namespaces.iter().map(String::as_str);
+    let all = of_applications.chain(of_jobs).chain(of_partners);
+    all.map(str::to_owned).collect()
 }
 
 /// Whether the nodes of an org have a channel's ledger.

@@ -37,9 +37,10 @@ pub struct Desired {
     /// `None` if others apply the manifests.
     #[serde(skip)]
     pub objects: Option<Vec<ObjectKey>>,
-    /// Those in which applications get Secrets.
+    /// Those that the files name besides the namespaces of workloads: for applications, for the
+    /// Jobs of chaincodes, and for redirections to partners.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub application_namespaces: BTreeSet<String>,
+    pub other_namespaces: BTreeSet<String>,
     /// The name of the system channel, if the files no longer have it.
     pub former_system_channel: Option<String>,
     /// The MSP IDs of the administrators who sign.
@@ -164,6 +165,21 @@ impl Key {
             namespace: namespace.to_owned(),
             name: name.to_owned(),
         }
+    }
+
+    /// `namespace/name`, or the name of a cluster-wide object.
+    pub fn qualified(&self) -> String {
+        match &*self.namespace {
+            "" => self.name.clone(),
+            namespace => format!("{namespace}/{self}"),
+        }
+    }
+
+    /// Whether a claim has a name that this workload gives its claims: `data-NAME-0` for a pod of a
+    /// StatefulSet, or its own name.
+    pub fn is_owner_of(&self, claim: &str) -> bool {
+        let pod = claim.trim_end_matches(|c: char| c.is_ascii_digit());
+        claim == self.name || pod.ends_with(&format!("-{self}-"))
     }
 
     /// The claim of this StatefulSet's only pod for one of its templates.
@@ -328,6 +344,27 @@ impl Desired {
         let managed = self.workloads.iter().filter(|it| self.manages(&it.org));
         let keys = managed.map(|it| &it.key).chain(&self.scope.agent);
         keys.map(|it| &*it.namespace).collect()
+    }
+
+    /// The namespaces that the files give to this run. Deleting anywhere else needs consent.
+    pub fn named_namespaces(&self) -> BTreeSet<&str> {
+        let of_objects = self
+            .objects
+            .iter()
+            .flatten()
+            .map(|object| &object.key.namespace);
+        let others = self
+            .other_namespaces
+            .iter()
+            .filter(|_| self.scope.orgs.is_none());
+        let mut all = self.managed_namespaces();
+        all.extend(
+            of_objects
+                .chain(others)
+                .map(String::as_str)
+                .filter(|name| !name.is_empty()),
+        );
+        all
     }
 
     /// The namespace in which this run keeps its records. The orderers come first, and their

@@ -188,8 +188,7 @@ impl<'a> Planner<'a> {
         Record {
             channel: view.name().to_owned(),
             authorities: orgs.flat_map(|it| it.authorities.clone()).collect(),
-            namespaces: &namespaces.map(str::to_owned).collect()
-                | &self.desired.application_namespaces,
+            namespaces: &namespaces.map(str::to_owned).collect() | &self.desired.other_namespaces,
             is_shared: !view.desired.others.is_empty(),
             fabric_version: oldest
                 .map(|it| it.to_string())

@@ -75,7 +75,22 @@ impl<'a> Planner<'a> {
                 (self.plan.refusals).push(Problem::new(Code::FK0922, message).help(help));
                 return None;
             }
-            Object::Changed(Changed { fields, claims }) => {
+            Object::Occupied => {
+                let namespace = &key.namespace;
+                let message = format!(
+                    "the address of another company's node would replace the {kind} `{namespace}/{key}`"
+                );
+                let help = "ask that company to use another namespace, or to set a `host` in `expose`, and import its new file";
+                self.plan
+                    .refusals
+                    .push(Problem::new(Code::FK0930, message).help(help));
+                return None;
+            }
+            Object::Changed(Changed {
+                fields,
+                claims,
+                is_unowned,
+            }) => {
                 if object.is_workload() && fields.iter().any(|it| it.starts_with(POD_TEMPLATE)) {
                     self.changing.insert(key);
                 }
@@ -83,6 +98,10 @@ impl<'a> Planner<'a> {
                 step.details.clone_from(fields);
                 if claims.is_some() {
                     step.action = Action::Recreate(object.clone());
+                }
+                if *is_unowned {
+                    step.subject = key.qualified();
+                    step = step.destroying("takes over an object that fabkube has not created");
                 }
                 step
             }
@@ -191,7 +210,7 @@ impl<'a> Planner<'a> {
             return;
         }
 
-        let uses = self.package_uses();
+        let (uses, named) = (self.package_uses(), self.desired.named_namespaces());
         let mut is_early = !self.plan.steps.is_empty() || !self.plan.obstacles.is_empty();
         let mut steps = Vec::new();
         for (object, component) in extra {
@@ -212,6 +231,13 @@ impl<'a> Planner<'a> {
                         step = step.destroying(reason);
                     }
                 }
+            }
+            if !named.contains(&*key.namespace) {
+                step.subject = key.qualified();
+                step = step.destroying(format!(
+                    "your files do not name the namespace `{}`",
+                    key.namespace
+                ));
             }
             let step = step.because("not in your files");
             match &**component {

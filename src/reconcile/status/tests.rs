@@ -96,7 +96,7 @@ fn desired() -> Desired {
         version: FabricVersion::new(2, 5, 16),
         volumes: Vec::new(),
         objects: None,
-        application_namespaces: Default::default(),
+        other_namespaces: Default::default(),
         former_system_channel: None,
         signers: Default::default(),
         cluster_domain: String::new(),

@@ -194,6 +194,7 @@ pub(super) fn shared(network: &Network) -> Variable {
         monitoring: _,
         allotted_ports: _,
         external_nodes: _,
+        partner_namespaces: _,
     } = network;
     let has_system_channel = channels
         .iter()

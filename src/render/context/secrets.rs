@@ -2,6 +2,7 @@
 
 use super::{Shown, View};
 use crate::crypto::{IdentityPublic, MspFolder, PairKeys, PemFile, Secret, TlsPublic};
+use crate::render::REDACTED;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::Serialize;
@@ -142,7 +143,7 @@ impl View<'_> {
             (Shown::Placeholders, _) => "<secret>".to_owned(),
             (Shown::Values, Some(value)) => value.to_owned(),
             // `crypto` has checked that the keys exist if they are needed.
-            (Shown::Digests, _) | (Shown::Values, None) => format!("redacted:{}", secret.digest()),
+            (Shown::Digests, _) | (Shown::Values, None) => format!("{REDACTED}{}", secret.digest()),
         }
     }
 }

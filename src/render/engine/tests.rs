@@ -8,7 +8,7 @@ use serde_json::json;
 fn with_own(text: &str) -> Templates {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("peer/own.yaml.j2");
-    crate::fs::write(&path, text.as_bytes(), crate::fs::Mode::Public).unwrap();
+    crate::fs::testing::write(&path, text.as_bytes()).unwrap();
     Templates::load(Some(dir.path()), &mut Problems::new()).unwrap()
 }
 

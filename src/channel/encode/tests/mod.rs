@@ -180,7 +180,7 @@ fn with_files(msp: &Path, certificate: &Path) -> Network {
 
 fn preflighted(network: &Network) -> Problems {
     let mut problems = Problems::new();
-    let keys = Store::open(&fixture().join("crypto-config"), Generate::Never);
+    let keys = Store::open(&fixture().join("crypto-config"), Generate::Never).unwrap();
     preflight(network, &keys, Hosts::AsWritten, &mut problems).unwrap();
     problems
 }

@@ -51,6 +51,7 @@ fn references() -> Vec<Reference> {
 
 fn entries(dir: &Path) -> Vec<PathBuf> {
     let names = Store::open(dir, Generate::Never)
+        .unwrap()
         .list(Path::new(""))
         .unwrap();
     names.into_iter().map(|name| dir.join(name)).collect()
@@ -198,7 +199,7 @@ fn every_configtxgen_artifact_is_reproduced() {
     let references = references();
     assert!(references.len() >= 5, "{}", references.len());
     for reference in &references {
-        let bytes = crate::fs::read(&reference.file).unwrap();
+        let bytes = crate::fs::testing::read(&reference.file).unwrap();
         let theirs = Taken::apart(&bytes, &reference.file);
         let ours = reference.ours(&theirs);
         let taken = Taken::apart(&ours, &reference.file);

@@ -13,7 +13,7 @@ fn fixture(name: &str) -> Vec<u8> {
     ]
     .iter()
     .collect();
-    crate::fs::read(&path).unwrap()
+    crate::fs::testing::read(&path).unwrap()
 }
 
 fn read(bytes: &[u8], name: &str, major: Major) -> Decoded {

@@ -2,6 +2,7 @@
 
 mod envelope;
 mod facts;
+mod omitted;
 mod page;
 mod policy;
 mod signers;
@@ -9,7 +10,9 @@ mod tree;
 mod update;
 
 pub use facts::{Facts, digest, facts, is_revocation};
-pub use policy::policy;
+pub use omitted::omitted;
+pub use policy::{policy, whole_policy};
+pub use tree::ADMINS;
 
 use page::Page;
 use serde_json::Value;

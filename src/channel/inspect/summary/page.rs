@@ -4,24 +4,15 @@ use crate::crypto::Certificate;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
-use std::fmt::Write as _;
 
 #[derive(Debug, Default)]
 pub struct Page(String);
 
 impl Page {
-    /// Adds an indented line. Escapes control characters, so that a file cannot control the terminal.
+    /// Adds an indented line. Line breaks in it are escaped, so that a file cannot imitate lines.
     pub fn line(&mut self, depth: usize, text: &str) {
-        for _ in 0..depth {
-            self.0.push_str("  ");
-        }
-        for c in text.chars() {
-            if c.is_control() {
-                let _ = write!(self.0, "{}", c.escape_unicode());
-            } else {
-                self.0.push(c);
-            }
-        }
+        self.0.push_str(&"  ".repeat(depth));
+        self.0.push_str(&text.replace('\n', "\\n"));
         self.0.push('\n');
     }
 

@@ -2,7 +2,7 @@
 //! their names are printed.
 
 use super::page::bytes;
-use super::{digest, list, text};
+use super::{digest, list, omitted, text};
 use crate::crypto::Certificate;
 use crate::network::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
 use serde_json::Value;
@@ -26,6 +26,13 @@ pub fn policy(policy: &Value) -> String {
         Some(kind) => format!("unknown type {kind}"),
         None => "none".to_owned(),
     }
+}
+
+/// The same, with the fields that this notation omits.
+pub fn whole_policy(value: &Value) -> String {
+    let omitted = omitted(value, policy).into_iter();
+    let omitted = omitted.map(|(name, text)| format!("; {name}: {text}"));
+    [policy(value)].into_iter().chain(omitted).collect()
 }
 
 fn implicit_rule(name: &str) -> Option<ImplicitRule> {
@@ -55,13 +62,18 @@ fn rule(value: &Value, identities: &[Value]) -> String {
         .and_then(|index| usize::try_from(index).ok());
     match index.and_then(|index| identities.get(index)) {
         // With quotes in its MSP ID, one principal would read as two.
-        Some(identity) => format!("'{}'", principal(&identity["principal"]).escape_debug()),
+        Some(identity) => format!("'{}'", principal(identity).escape_debug()),
         None => "nobody".to_owned(),
     }
 }
 
 /// A role as configtx.yaml writes it, an organizational unit, or the name in a certificate.
-fn principal(principal: &Value) -> String {
+fn principal(identity: &Value) -> String {
+    let principal = &identity["principal"];
+    let kind = text(&identity["principal_classification"]);
+    if !["ROLE", "ORGANIZATION_UNIT", "IDENTITY"].contains(&kind) {
+        return "unknown principal".to_owned();
+    }
     let msp_id = text(&principal["msp_identifier"]);
     let role = text(&principal["role"]).to_lowercase();
     if let Some(role) = PrincipalRole::ALL

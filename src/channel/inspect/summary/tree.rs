@@ -1,11 +1,11 @@
 //! Prints a configuration tree, group by group.
 
 use super::page::Page;
-use super::{Facts, facts, members, policy, text};
+use super::{Facts, facts, members, omitted, policy, text};
 use serde_json::Value;
 
 /// The usual `mod_policy`. Only others are printed.
-const ADMINS: &str = "Admins";
+pub const ADMINS: &str = "Admins";
 
 /// A group with its values and policies, followed by its subgroups, each sorted by key.
 pub fn group(path: &str, group: &Value, page: &mut Page) {
@@ -48,6 +48,10 @@ pub fn value(key: &str, value: &Value, page: &mut Page) {
     } else {
         named(&facts, page);
     }
+    named(
+        &omitted(&value["value"], |value| super::facts(key, value)),
+        page,
+    );
 }
 
 /// Whether a value fits on one line: it is a single text or a list.
@@ -76,6 +80,15 @@ fn named(facts: &Facts, page: &mut Page) {
     }
 }
 
+/// The `mod_policy` of an element, unless it is the usual one.
+pub fn mod_policy(element: &Value) -> Option<String> {
+    match text(&element["mod_policy"]) {
+        "" => Some("no mod_policy".to_owned()),
+        ADMINS => None,
+        policy => Some(format!("mod_policy {policy}")),
+    }
+}
+
 /// The version and the `mod_policy` of an element, if they differ from the default.
 fn version_and_mod_policy(element: &Value) -> String {
     let mut notes = Vec::new();
@@ -83,11 +96,7 @@ fn version_and_mod_policy(element: &Value) -> String {
         "" | "0" => {}
         version => notes.push(format!("version {version}")),
     }
-    match text(&element["mod_policy"]) {
-        "" => notes.push("no mod_policy".to_owned()),
-        ADMINS => {}
-        policy => notes.push(format!("mod_policy {policy}")),
-    }
+    notes.extend(mod_policy(element));
     if notes.is_empty() {
         return String::new();
     }

@@ -1,9 +1,13 @@
 //! Summarizes config updates: what they read, add and change (fabric `common/configtx/update.go`).
 
-use super::page::Page;
-use super::{facts, is_revocation, members, policy, signers, text, tree};
+use super::omitted::set_fields;
+use super::page::{Page, bytes};
+use super::{digest, facts, is_revocation, members, policy, signers, text, tree};
 use crate::diag::count;
-use serde_json::Value;
+use serde_json::{Value, json};
+
+/// How the change of an added element begins.
+const NEW: &str = "new";
 
 /// An update with its signatures.
 pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {
@@ -39,19 +43,25 @@ fn sets(update: &Value, page: &mut Page) {
     page.line(0, "");
     page.line(0, "writes");
     group("/Channel", &update["read_set"], &update["write_set"], page);
+    for (key, data) in members(&update["isolated_data"]) {
+        page.line(1, &format!("isolated data {key}: {}", digest(&bytes(data))));
+    }
 }
 
 /// Every element of the read set with its version.
 fn read(path: &str, group: &Value, page: &mut Page) {
     page.line(1, &format!("{path} version {}", version(group)));
+    ignored(path, group, page);
     for (key, value) in members(&group["values"]) {
         page.line(1, &format!("{path}/{key} version {}", version(value)));
+        ignored(&format!("{path}/{key}"), value, page);
     }
     for (key, policy) in members(&group["policies"]) {
         page.line(
             1,
             &format!("{path}/{key} (policy) version {}", version(policy)),
         );
+        ignored(&format!("{path}/{key} (policy)"), policy, page);
     }
     for (key, below) in members(&group["groups"]) {
         read(&format!("{path}/{key}"), below, page);
@@ -67,25 +77,43 @@ fn version(element: &Value) -> &str {
 
 /// How an element of the write set differs from the read set. `None` if it is unchanged.
 fn change(read: &Value, written: &Value) -> Option<String> {
-    match version(written) {
-        "0" if read.is_null() => Some("new".to_owned()),
-        same if !read.is_null() && same == version(read) => None,
-        written => Some(format!("changed to version {written}")),
+    let change = match version(written) {
+        "0" if read.is_null() => NEW.to_owned(),
+        same if !read.is_null() && same == version(read) => return None,
+        written => format!("changed to version {written}"),
+    };
+    Some(match tree::mod_policy(written) {
+        Some(mod_policy) => format!("{change} ({mod_policy})"),
+        None => change,
+    })
+}
+
+/// Mentions the content of an element that is not written, which tools leave empty.
+fn ignored(path: &str, element: &Value, page: &mut Page) {
+    let content = json!(["mod_policy", "value", "policy"].map(|key| &element[key]));
+    if !set_fields(&content).is_empty() && path != "/Channel/Consortium" {
+        let digest = digest(content.to_string().as_bytes());
+        page.line(
+            1,
+            &format!("{path} has content that orderers ignore ({digest})"),
+        );
     }
 }
 
 fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
     if let Some(change) = change(read, written) {
         page.line(1, &format!("{path} {change}"));
-        if !read.is_null() {
+        if !change.starts_with(NEW) {
             held(written, page);
         }
+    } else {
+        ignored(path, written, page);
     }
     for (key, value) in members(&written["values"]) {
         if let Some(change) = change(&read["values"][key], value) {
             page.line(1, &format!("{path}/{key} {change}"));
             tree::value(key, value, page);
-            if key == "MSP" && change != "new" {
+            if key == "MSP" && !change.starts_with(NEW) {
                 let number = facts(key, &value["value"])
                     .keys()
                     .filter(|it| is_revocation(it))
@@ -93,6 +121,8 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
                 let kept = count(number, "revocation");
                 page.line(2, &format!("keeps {kept}, and undoes all others; `fabkube plan --proposal FILE` shows which"));
             }
+        } else {
+            ignored(&format!("{path}/{key}"), value, page);
         }
     }
     for (key, policy) in members(&written["policies"]) {
@@ -101,9 +131,11 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
                 1,
                 &format!(
                     "{path}/{key} (policy) {change}: {}",
-                    policy::policy(&policy["policy"])
+                    policy::whole_policy(&policy["policy"])
                 ),
             );
+        } else {
+            ignored(&format!("{path}/{key} (policy)"), policy, page);
         }
     }
     for (key, below) in members(&written["groups"]) {

@@ -8,7 +8,6 @@ use crate::channel::testing::{
 };
 use crate::channel::*;
 use crate::diag::{Code, Place};
-use crate::fs::Mode;
 use crate::network::sample::{channel_of, raft_two_orgs};
 use crate::network::{Beginning, CertificateSource, Consensus, Consortium, MspSource, Network};
 use fabric_client::proto::configtx::ConfigGroup;
@@ -191,13 +190,8 @@ fn an_idemix_org_changes_its_keys_or_stays_unchanged() {
         network
     };
     let write = |name: &str, key: &str| {
-        crate::fs::make_dir(&dir.path().join("msp")).unwrap();
-        crate::fs::write(
-            &dir.path().join("msp").join(name),
-            key.as_bytes(),
-            Mode::Public,
-        )
-        .unwrap();
+        crate::fs::testing::make_dir(&dir.path().join("msp")).unwrap();
+        crate::fs::testing::write(&dir.path().join("msp").join(name), key.as_bytes()).unwrap();
     };
     write("IssuerPublicKey", "issuer");
     write("RevocationPublicKey", "revocation");

@@ -1,6 +1,7 @@
 //! Config updates: what counts as a change, and its steps. In `tests/it`, Fabric itself checks them.
 
 mod kinds;
+mod reviews;
 
 use crate::channel::config::{block, delta};
 use crate::channel::testing::{
@@ -9,7 +10,6 @@ use crate::channel::testing::{
 use crate::channel::*;
 use crate::crypto::PublicMaterial;
 use crate::diag::{Code, Place, Problems, Stop};
-use crate::fs::Mode;
 use crate::network::Network;
 use crate::network::sample::raft_two_orgs;
 use fabric_client::proto::configtx::{
@@ -311,7 +311,7 @@ fn a_configuration_from_a_file_is_used_unchanged() {
             sequence: 9,
             channel_group: Some(group),
         };
-        crate::fs::write(&file, &config.encode_to_vec(), Mode::Public).unwrap();
+        crate::fs::testing::write(&file, &config.encode_to_vec()).unwrap();
         let mut problems = Problems::new();
         let target = current.target_of_file(&file, &mut problems).unwrap();
         (
@@ -333,9 +333,10 @@ fn a_configuration_from_a_file_is_used_unchanged() {
         consenters[0].client_tls_cert.clone_from(&renewed);
         consenters[0].server_tls_cert = renewed;
     });
-    assert_eq!(
-        printed(&target(other).0[0]),
-        ["  /Channel/Orderer ConsensusType differs in order, or in details that are not shown"]
+    let changes = printed(&target(other).0[0]);
+    assert!(
+        changes[1].contains("0/server_tls_cert has more than certificates"),
+        "{changes:?}"
     );
     // An org leaves, but a policy still needs its signature.
     let mut other = known.clone();
@@ -378,7 +379,7 @@ fn arbitrary_bytes_do_not_panic() {
             let mut turned = whole.clone();
             turned[place] ^= 1 << (i % 8);
             for bytes in [&whole[..place], &turned] {
-                crate::fs::write(&file, bytes, Mode::Public).unwrap();
+                crate::fs::testing::write(&file, bytes).unwrap();
                 let mut problems = Problems::new();
                 let _ = Signable::read(&file, &mut problems);
                 if let Ok(read) = Current::read(&file, &mut problems) {

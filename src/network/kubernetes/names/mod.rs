@@ -227,6 +227,9 @@ pub const FLOW: &str = "flow";
 /// The component of the operator.
 pub const OPERATOR: &str = "operator";
 
+/// The component of the Services that redirect to nodes of other companies.
+pub const EXTERNAL_NODE: &str = "external-node";
+
 /// The component of scheduled backups.
 pub const BACKUP: &str = "backup";
 

@@ -5,6 +5,7 @@ use super::{Reading, revision};
 use crate::diag::{Code, Place, Problem};
 use crate::input::choices::{RuntimeKind, Sharing};
 use crate::input::given_text;
+use crate::input::sources::Folder;
 use crate::network::addresses::port;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::roster::drafts::OrgDraft;
@@ -12,7 +13,7 @@ use crate::network::{
     ChaincodeRuntime, Content, Image, Install, Language, OrgId, ServerTls, names,
 };
 use crate::yaml::Spanned;
-use std::path::PathBuf;
+use std::path::Path;
 
 /// The default of PIVT's charts.
 const DEFAULT_LANGUAGE: Language = Language::Node;
@@ -139,8 +140,12 @@ impl Reading<'_> {
     }
 
     /// The chaincode's `path`, if it is set: the folder with its indexes or its sources.
-    fn path(&self) -> Option<PathBuf> {
-        given_text(&self.entry.path).map(|path| self.dir.join(&path.value))
+    fn path(&self) -> Option<Folder> {
+        self.folder(given_text(&self.entry.path)?.value.as_ref())
+    }
+
+    fn folder(&self, path: &Path) -> Option<Folder> {
+        Some(self.cx.inputs.network.as_ref()?.folder(self.entry, path))
     }
 
     /// The package for fabric-builder-k8s: an image with its digest, and a label that Kubernetes accepts (fabric-builder-k8s
@@ -189,7 +194,7 @@ impl Reading<'_> {
     fn source(&self, name: &Spanned<String>) -> Option<Content> {
         let path = self
             .path()
-            .unwrap_or_else(|| self.dir.join(SOURCES).join(&name.value));
+            .or_else(|| self.folder(&Path::new(SOURCES).join(&name.value)))?;
         let language = if self.entry.language.is_set() {
             settings::choice(self.cx, &self.entry.language, "chaincode language")?
         } else {

@@ -24,7 +24,6 @@ use crate::network::{
 use crate::yaml::Spanned;
 use runtime::Runtimes;
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// The default of PIVT's charts.
 const DEFAULT_VERSION: &str = "1.0";
@@ -64,7 +63,6 @@ pub fn build(
             orgs,
             runtimes,
             channels,
-            dir: &network.dir,
             cx,
         };
         let Some(chaincode) = reading.chaincode(&chaincodes.list) else {
@@ -91,8 +89,6 @@ struct Reading<'a> {
     orgs: &'a [OrgDraft],
     runtimes: &'a Runtimes,
     channels: &'a [Channel],
-    /// The folder of network.yaml, where its relative paths start.
-    dir: &'a Path,
     cx: &'a Context<'a>,
 }
 
@@ -110,6 +106,7 @@ impl Reading<'_> {
             image,
             runtime: _,
             path: _,
+            test_keys: _,
             collections,
             endorsement_plugin,
             validation_plugin,

@@ -108,14 +108,18 @@ impl Reading<'_> {
             }
             _ => "set `path` to the folder with the chaincode's sources, relative to network.yaml",
         };
-        let message = format!("the chaincode's folder `{path}` {error}");
+        let problem = match error {
+            sources::Error::Refused(problem) => problem.clone().at(&path.place),
+            _ => Problem::new(
+                Code::FK0806,
+                format!("the chaincode's folder `{path}` {error}"),
+            )
+            .at(&path.place)
+            .help(help),
+        };
         // Commands about keys and channels work without the sources.
         if self.cx.purpose == Purpose::Deployment {
-            (self.cx).report(
-                Problem::new(Code::FK0806, message)
-                    .at(&path.place)
-                    .help(help),
-            );
+            self.cx.report(problem);
         }
         Some(Origin::Given(Image {
             reference: String::new(),

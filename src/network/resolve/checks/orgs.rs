@@ -1,9 +1,10 @@
 //! Checks that settings belong to orgs and nodes that exist.
 
-use crate::diag::{Code, Problem, names_or};
+use crate::diag::{Code, Problem, alike_msp_ids, names_or};
 use crate::input::values::OrgSettings;
 use crate::network::resolve::context::Context;
 use crate::network::{Channel, MspSource, Org, OrgKind};
+use std::collections::BTreeSet;
 
 /// Settings for an unknown org or node would silently have no effect.
 pub fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
@@ -90,8 +91,20 @@ fn check_kind_of_org(cx: &Context<'_>, domain: &str, orgs: &[&Org], settings: &O
     }
 }
 
-/// Reports an MSP folder that is used with two IDs: nodes can have only one.
+/// Reports an MSP folder that is used with two IDs, and IDs that look alike.
 pub fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
+    let members = channels.iter().flat_map(|channel| channel.config.orgs());
+    let mut known = BTreeSet::new();
+    for (_, member) in members {
+        if !known.contains(member.msp_id.as_str()) {
+            let alike = alike_msp_ids([member.msp_id.as_str()], known.iter().copied());
+            alike
+                .into_iter()
+                .for_each(|found| cx.report(found.at(&member.place)));
+            known.insert(member.msp_id.as_str());
+        }
+    }
+
     for org in orgs {
         let members = channels
             .iter()

@@ -4,8 +4,8 @@ use crate::diag::{Code, Problem};
 use crate::lock::{self, ToldNode};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ExternalNode, ExternalService, Way};
-use std::collections::BTreeMap;
+use crate::network::{ExternalNode, ExternalService, Way, names};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The external nodes, with the Services and hosts file entries for them.
 #[derive(Debug, Default)]
@@ -15,12 +15,28 @@ pub struct ExternalNodes {
     pub services: Vec<(String, ExternalService)>,
     /// IP addresses by host, for the pods' hosts files: for hosts that no Service can have.
     pub hosts: BTreeMap<String, String>,
+    /// `namespaces.partners` of values.yaml.
+    pub namespaces: Vec<String>,
 }
 
 impl ExternalNodes {
     /// Reads the lock file. Orgs of this network are skipped.
     pub fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
         let mut found = Self::default();
+        for name in &cx.inputs.values.settings.namespaces.partners {
+            match names::check_namespace(name) {
+                Ok(()) => found.namespaces.push(name.value.clone()),
+                Err(reason) => cx.report(
+                    Problem::new(
+                        Code::FK0211,
+                        format!("invalid namespace `{name}`: {reason}"),
+                    )
+                    .at(&name.place)
+                    .help("use the name that `fabkube import` prints"),
+                ),
+            }
+        }
+
         for (org, nodes) in &cx.lock.external_nodes {
             if orgs
                 .iter()
@@ -44,7 +60,33 @@ impl ExternalNodes {
                 );
             }
         }
+        found.check_namespaces(cx, orgs);
         found
+    }
+
+    /// Others choose the addresses, so only the user's own files can permit their namespaces.
+    fn check_namespaces(&self, cx: &Context<'_>, orgs: &[OrgDraft]) {
+        let mut named: BTreeSet<_> = orgs
+            .iter()
+            .map(|org| &org.namespace)
+            .chain(&self.namespaces)
+            .collect();
+        for (namespace, service) in &self.services {
+            if named.insert(namespace) {
+                let message = format!(
+                    "another company's node needs the Service `{}` in the namespace `{namespace}`, which your files do not name",
+                    service.name
+                );
+                let help = format!(
+                    "if nothing else in your cluster uses this namespace, add it to `namespaces.partners` in values.yaml: `namespaces: {{partners: [{namespace}]}}`; otherwise, ask that company to set a `host` in `expose`"
+                );
+                cx.report(
+                    Problem::new(Code::FK0930, message)
+                        .at(&lock::place())
+                        .help(help),
+                );
+            }
+        }
     }
 
     fn add(&mut self, cx: &Context<'_>, address: &str, at: &str) -> Result<(), String> {

@@ -40,6 +40,7 @@ impl<'a> Placement<'a> {
     /// Reads `namespaces` of values.yaml and `-n`.
     pub fn new(cx: &Context<'a>) -> Self {
         let NamespaceSettings {
+            partners: _,
             mode,
             name,
             of,

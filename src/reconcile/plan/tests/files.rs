@@ -211,7 +211,7 @@ impl Files {
             channels: self.channels.iter().map(channel).collect(),
             certificates: Vec::new(),
             objects: Some(self.workloads().iter().map(|it| object(it)).collect()),
-            application_namespaces: Default::default(),
+            other_namespaces: Default::default(),
             former_system_channel: None,
             signers: self
                 .peers

@@ -29,6 +29,7 @@ impl Case {
                 case.observed.inventory.objects.insert(
                     object,
                     Object::Changed(Changed {
+                        is_unowned: false,
                         fields,
                         claims: None,
                     }),

@@ -6,6 +6,7 @@ mod files;
 mod histories;
 mod keys;
 mod lessons;
+mod ownership;
 mod world;
 
 use super::{Plan, plan};

@@ -169,6 +169,7 @@ impl World {
                 },
                 true if !is_node || workload.template == self.files.setting => Object::Same,
                 true => Object::Changed(Changed {
+                    is_unowned: false,
                     fields: vec!["spec.template.x".into()],
                     claims: None,
                 }),
@@ -293,6 +294,7 @@ impl World {
         found.config = Some(Ok(channel.config.membership()));
         found.comparison = Some(Ok(Compared {
             sequence: channel.sequence,
+            current: crate::channel::Current::new("", Default::default()),
             comparison: channel.config.compare(&self.files.config()),
         }));
 

@@ -1,0 +1,84 @@
+//! Finds the fields that a description leaves out, so that a review shows everything that is
+//! signed. A field is left out if changing it does not change the description.
+
+use super::page::bytes;
+use super::{Facts, digest};
+use crate::crypto::only_certificates;
+use serde_json::Value;
+
+/// Each field needs a description of the whole value, so larger values only get a digest.
+const MOST_FIELDS: usize = 300;
+
+/// Longer texts are shown by their digest.
+const LONGEST_TEXT: usize = 80;
+
+/// The fields of a value that are set, but that `describe` does not show: `field /a/0/b` and its
+/// content. Usually, there are none.
+pub fn omitted<T: PartialEq>(value: &Value, describe: impl Fn(&Value) -> T) -> Facts {
+    let fields = set_fields(value);
+    if fields.len() > MOST_FIELDS {
+        return [(
+            "all fields".to_owned(),
+            digest(value.to_string().as_bytes()),
+        )]
+        .into();
+    }
+
+    let (description, mut changed) = (describe(value), value.clone());
+    let mut omitted = Facts::new();
+    for (pointer, field) in fields {
+        let mut replace = |new: Value| {
+            if let Some(field) = changed.pointer_mut(&pointer) {
+                *field = new;
+            }
+            changed.clone()
+        };
+        let is_shown = describe(&replace(other_than(field))) != description;
+        replace(field.clone());
+
+        let content = bytes(field);
+        let text = if only_certificates(content.clone()).is_some_and(|only| only != content) {
+            format!("has more than certificates ({})", digest(&content))
+        } else if is_shown {
+            continue;
+        } else {
+            match field.to_string() {
+                long if long.len() > LONGEST_TEXT => digest(long.as_bytes()),
+                short => short,
+            }
+        };
+        omitted.insert(format!("field {pointer}"), text);
+    }
+    omitted
+}
+
+/// The texts, numbers and booleans that are not protobuf's default, with their JSON pointers.
+pub(super) fn set_fields(value: &Value) -> Vec<(String, &Value)> {
+    let children: Vec<(String, &Value)> = match value {
+        Value::Array(items) => (0..)
+            .map(|index: usize| index.to_string())
+            .zip(items)
+            .collect(),
+        Value::Object(members) => members
+            .iter()
+            .map(|(key, member)| (key.replace('~', "~0").replace('/', "~1"), member))
+            .collect(),
+        _ if value.is_null() || *value == false || *value == 0 || *value == "" || *value == "0" => {
+            return Vec::new();
+        }
+        _ => return vec![(String::new(), value)],
+    };
+    let below = |(name, child): (String, _)| {
+        let fields = set_fields(child).into_iter();
+        fields.map(move |(pointer, field)| (format!("/{name}{pointer}"), field))
+    };
+    children.into_iter().flat_map(below).collect()
+}
+
+fn other_than(field: &Value) -> Value {
+    match field {
+        Value::String(text) => format!("{text}?").into(),
+        Value::Number(number) => number.as_i64().unwrap_or(0).wrapping_add(1).into(),
+        _ => false.into(),
+    }
+}

@@ -1,0 +1,128 @@
+//! The only writer to stdout and stderr. Certificates, ledgers, logs and the files of others can
+//! contain any text, so it escapes control characters, and removes private keys.
+
+#![expect(
+    clippy::disallowed_methods,
+    reason = "all output goes through this module"
+)]
+
+use crate::guard;
+use anstyle::Style;
+use std::fmt::{self, Write as _};
+use std::io::{self, IsTerminal, StdoutLock, Write};
+
+/// Text that is safe to print. Its only escape sequences are those of [`Text::paint`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Text(String);
+
+impl Text {
+    /// Appends any text.
+    pub fn push(&mut self, text: impl Into<Text>) -> &mut Self {
+        self.0.push_str(&text.into().0);
+        self
+    }
+
+    /// Appends text in a style, which is dropped where colors are not wanted.
+    pub fn paint(&mut self, style: Style, text: &str) -> &mut Self {
+        let _ = write!(self.0, "{style}{}{style:#}", Text::from(text).0);
+        self
+    }
+
+    /// Without line breaks at its end.
+    pub fn trimmed(&self) -> Self {
+        Self(self.0.trim_end().to_owned())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// Displays it without styles.
+impl fmt::Display for Text {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        anstream::adapter::strip_str(&self.0).fmt(f)
+    }
+}
+
+impl<T: AsRef<str>> From<T> for Text {
+    fn from(text: T) -> Self {
+        let mut safe = String::new();
+        for c in guard::redact(text.as_ref()).chars() {
+            // This escape is also valid in the strings of JSON and YAML.
+            if is_invisible(c) && !matches!(c, '\n' | '\t') {
+                let _ = write!(safe, "\\u{:04x}", u32::from(c));
+            } else {
+                safe.push(c);
+            }
+        }
+        Self(safe)
+    }
+}
+
+/// Control characters, and those that hide text or change its direction.
+fn is_invisible(c: char) -> bool {
+    c.is_control()
+        || matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
+        || matches!(c, '\u{2060}'..='\u{2069}' | '\u{feff}')
+}
+
+/// A text on one line, so that it cannot imitate the other lines of a table or a plan.
+pub fn one_line(text: &str) -> String {
+    Text::from(text).0.replace(['\t', '\n'], " ")
+}
+
+/// Writes a product to stdout.
+pub fn print(text: impl Into<Text>) -> io::Result<()> {
+    let mut out = anstream::stdout().lock();
+    out.write_all(text.into().0.as_bytes())?;
+    out.flush()
+}
+
+/// Writes to stderr. A closed stderr is ignored.
+pub fn eprint(text: impl Into<Text>) {
+    let _ = anstream::stderr().write_all(text.into().0.as_bytes());
+}
+
+/// Stdout for exact bytes: Secrets, and products that were checked and escaped when they were
+/// created.
+pub fn exact() -> StdoutLock<'static> {
+    io::stdout().lock()
+}
+
+/// Clears the screen, if stdout is a terminal.
+pub fn clear() -> io::Result<()> {
+    match io::stdout().is_terminal() {
+        true => exact().write_all(b"\x1b[H\x1b[2J"),
+        false => Ok(()),
+    }
+}
+
+/// Whether a person can see a question, and answer it.
+pub fn is_interactive() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Asks a question, and returns the next line of stdin without the white space around it.
+pub fn ask(question: &str) -> io::Result<String> {
+    eprint(question);
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    if !io::stdin().is_terminal() {
+        eprint("\n");
+    }
+    Ok(answer.trim().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_painted_text_has_escape_sequences() {
+        let mut text = Text::from("a\u{1b}[2J\u{9b}\r\u{202e}\n");
+        text.paint(Style::new().bold(), "\u{1b}[8m");
+        let expected = "a\\u001b[2J\\u009b\\u000d\\u202e\n\u{1b}[1m\\u001b[8m\u{1b}[0m";
+        assert_eq!(text.0, expected);
+    }
+}

@@ -1,0 +1,49 @@
+//! The problems of paths that `fs` refuses, and of private keys that `guard` finds.
+
+use super::{Code, Place, Problem, Stop};
+use crate::fs::{self, Reason, Refusal};
+
+impl From<fs::Error> for Stop {
+    fn from(error: fs::Error) -> Self {
+        match error {
+            fs::Error::Refused(refusal) => Problem::from(refusal).into(),
+            failure => Stop::Failed(failure),
+        }
+    }
+}
+
+impl From<Problem> for Stop {
+    fn from(problem: Problem) -> Self {
+        Stop::Refused(problem.into())
+    }
+}
+
+impl From<Refusal> for Problem {
+    fn from(refusal: Refusal) -> Self {
+        let place = Place::file(&refusal.path);
+        let help = match &refusal.reason {
+            Reason::PrivateKey => {
+                return Problem::private_key(&format!("`{}`", refusal.path.display())).at(&place);
+            }
+            Reason::Leaves(_) | Reason::Hidden(_) | Reason::OtherType => {
+                "if you expect this, use a copy of the target instead, or name the target with an option such as `--crypto-dir`, `--configtx` or `-f`; otherwise, find out who added it"
+            }
+            Reason::Link => {
+                "remove the link; if you need its target, move that here, or name it with an option such as `--output-dir` or `--crypto-dir`"
+            }
+            Reason::Special => "remove it, or replace it with a regular file",
+        };
+        Problem::new(Code::FK0118, refusal.to_string())
+            .at(&place)
+            .help(help)
+    }
+}
+
+impl Problem {
+    /// The problem of something public, such as ``the export``, in which `guard` has found a key.
+    pub fn private_key(what: &str) -> Self {
+        Problem::new(Code::FK0606, format!("{what} would contain a private key")).help(
+            "remove the key from the certificate, setting or template that it comes from; if others may have seen it, read `fabkube explain leak`",
+        )
+    }
+}

@@ -1,0 +1,253 @@
+//! A folder that code may use, and cannot leave: neither by `..`, nor by an absolute path, nor by a
+//! link. Links within it are followed for reading, but never for writing.
+
+use super::SecretBytes;
+use super::error::{Reason, Result, failed, if_there, is_missing};
+use super::links::{self, Follow, Located, check_inside, locate};
+use cap_fs_ext::{FollowSymlinks, OpenOptionsFollowExt, OpenOptionsSyncExt};
+use cap_std::fs::{Metadata, OpenOptions};
+use std::fs;
+use std::io::{self, Read};
+use std::path::{Component, Path, PathBuf};
+
+/// A confined folder, which need not exist yet. The paths of its methods are relative to it, and
+/// fail with a [`super::Refusal`] if they leave it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Dir {
+    /// As the user has written it, for messages.
+    shown: PathBuf,
+    real: PathBuf,
+    /// See [`Located::link`]. If there is one, the folder is read-only.
+    link: Option<PathBuf>,
+}
+
+impl Dir {
+    /// A folder that the command line names, or one with a fixed name in the project. It can be
+    /// anywhere, but not through a link that leaves its repository.
+    pub fn named(path: &Path) -> Result<Self> {
+        Self::locate(path, Follow::Inside)
+    }
+
+    /// A folder that the project's files name, and that can be anywhere. The caller must use
+    /// nothing from it but public keys.
+    pub fn anywhere(path: &Path) -> Result<Self> {
+        Self::locate(path, Follow::Anywhere)
+    }
+
+    fn locate(path: &Path, follow: Follow) -> Result<Self> {
+        let Located { real, link, .. } = locate(path, follow)?;
+        Ok(Self {
+            shown: path.to_owned(),
+            real,
+            link,
+        })
+    }
+
+    /// A folder that a file in this one names. It must be in the same git work tree; without git,
+    /// in the project or beside it.
+    pub fn nearby(&self, path: &Path) -> Result<Self> {
+        let project = links::shared_tree(&self.real).unwrap_or(&self.real);
+        let tree = self.work_tree().or(project.parent()).unwrap_or(project);
+        self.reach(tree, path)
+    }
+
+    /// A folder in this one, which is confined to itself.
+    pub fn sub(&self, below: &Path) -> Result<Self> {
+        self.reach(&self.real, below)
+    }
+
+    fn reach(&self, tree: &Path, path: &Path) -> Result<Self> {
+        let dir = Self::anywhere(&self.path(path))?;
+        check_inside(tree, &self.real, &dir.real).map_err(|reason| reason.at(&dir.shown))?;
+        Ok(dir)
+    }
+
+    /// The root of the git work tree that contains it.
+    pub(super) fn work_tree(&self) -> Option<&Path> {
+        links::work_tree(&self.real)
+    }
+
+    /// Its absolute path, without links.
+    pub fn real(&self) -> &Path {
+        &self.real
+    }
+
+    /// The path of a file in it, for messages.
+    pub fn path(&self, below: &Path) -> PathBuf {
+        match below.as_os_str().is_empty() {
+            true => self.shown.clone(),
+            false => self.shown.join(below),
+        }
+    }
+
+    /// The bytes of a regular file, or `None` if it does not exist.
+    pub fn read(&self, below: &Path) -> Result<Option<Vec<u8>>> {
+        let mut bytes = Vec::new();
+        Ok(self.read_into(below, &mut bytes)?.map(|()| bytes))
+    }
+
+    /// Like [`Dir::read`], for a file that may contain a private key.
+    pub fn read_secret(&self, below: &Path) -> Result<Option<SecretBytes>> {
+        let mut bytes = Vec::new();
+        let read = self.read_into(below, &mut bytes);
+        let bytes = SecretBytes::new(bytes);
+        Ok(read?.map(|()| bytes))
+    }
+
+    fn read_into(&self, below: &Path, bytes: &mut Vec<u8>) -> Result<Option<()>> {
+        let mut options = OpenOptions::new();
+        // Opening a pipe would wait for its writer.
+        options.read(true).nonblock(true).follow(FollowSymlinks::No);
+        let opened = self.access("read", below, |root, below| {
+            let file = root.open_with(below, &options)?;
+            Ok((file.metadata()?, file))
+        })?;
+        let Some((metadata, file)) = opened else {
+            return Ok(None);
+        };
+        if !metadata.is_file() && !metadata.is_dir() {
+            return Err(Reason::Special.at(&self.path(below)));
+        }
+
+        // One byte more than the file, so that reading its end does not move a secret in memory.
+        let length = usize::try_from(metadata.len()).unwrap_or(0);
+        let read = bytes
+            .try_reserve_exact(length.saturating_add(1))
+            .map_err(io::Error::from)
+            .and_then(|()| file.take(u64::MAX).read_to_end(bytes));
+        read.map(|_| Some(()))
+            .map_err(|error| failed("read", &self.path(below))(error))
+    }
+
+    /// Whether a file or folder exists. Fails if this is unknown: in a folder without permission,
+    /// or behind a broken link.
+    pub fn exists(&self, below: &Path) -> Result<bool> {
+        Ok(self.metadata(below)?.is_some())
+    }
+
+    /// Whether a folder exists. Fails like [`Dir::exists`].
+    pub fn is_dir(&self, below: &Path) -> Result<bool> {
+        Ok(self.metadata(below)?.is_some_and(|found| found.is_dir()))
+    }
+
+    /// Whether the owner may run a file. Never on Windows.
+    pub fn is_executable(&self, below: &Path) -> bool {
+        #[cfg(unix)]
+        if let Ok(Some(metadata)) = self.metadata(below) {
+            return cap_std::fs::MetadataExt::mode(&metadata) & 0o100 != 0;
+        }
+        false
+    }
+
+    /// The text of a link; `None` for anything else.
+    pub fn link_text(&self, below: &Path) -> Option<PathBuf> {
+        self.root().ok()?.read_link_contents(below).ok()
+    }
+
+    fn metadata(&self, below: &Path) -> Result<Option<Metadata>> {
+        self.access("access", below, |root, below| {
+            match root.symlink_metadata(below)? {
+                link if link.is_symlink() => Err(io::Error::other("it is a link")),
+                metadata => Ok(metadata),
+            }
+        })
+    }
+
+    /// The names in a folder, sorted; empty if it does not exist. Fails if a name is not UTF-8: if
+    /// it were skipped, the file would seem to be missing.
+    pub fn list(&self, below: &Path) -> Result<Vec<String>> {
+        let names = self.access("list", below, |root, below| {
+            let entries = root.read_dir(below)?;
+            entries.map(|entry| Ok(entry?.file_name())).collect()
+        })?;
+        let mut names: Vec<_> = names.unwrap_or_default();
+        names.sort();
+        let text = |name: std::ffi::OsString| {
+            let wrong = io::Error::other("its name is not UTF-8; rename it");
+            name.into_string()
+                .map_err(|name| failed("use", &self.path(below).join(name))(wrong))
+        };
+        names.into_iter().map(text).collect()
+    }
+
+    /// Everything below it except folders, sorted, without the content of hidden folders. A link
+    /// to a folder is followed once, because links can form loops.
+    pub fn walk(&self, below: &Path) -> Result<Vec<PathBuf>> {
+        let mut found = Vec::new();
+        for path in self.entries(below)? {
+            match self.is_dir(&path)? {
+                true => found.extend(self.entries(&path)?),
+                false => found.push(path),
+            }
+        }
+        Ok(found)
+    }
+
+    /// Fails if it is reached through a link, or contains one outside of hidden folders.
+    pub fn check_no_links(&self) -> Result<()> {
+        self.writable(Path::new(""))?;
+        let entries = self.entries(Path::new(""))?;
+        match entries.iter().find(|path| self.link_text(path).is_some()) {
+            Some(link) => Err(Reason::Link.at(&self.path(link))),
+            None => Ok(()),
+        }
+    }
+
+    /// Like [`Dir::walk`], with links as they are.
+    fn entries(&self, below: &Path) -> Result<Vec<PathBuf>> {
+        let mut found = Vec::new();
+        for name in self.list(below)? {
+            let path = below.join(name);
+            if self.link_text(&path).is_some() || !self.is_dir(&path)? {
+                found.push(path);
+            } else if !links::is_hidden(&path) {
+                found.extend(self.entries(&path)?);
+            }
+        }
+        Ok(found)
+    }
+
+    /// It is opened for each access, because it may be created or removed meanwhile.
+    fn root(&self) -> io::Result<cap_std::fs::Dir> {
+        cap_std::fs::Dir::open_ambient_dir(&self.real, cap_std::ambient_authority())
+    }
+
+    /// Runs an operation that cap-std confines; `None` if the path does not exist.
+    fn access<T>(
+        &self,
+        action: &'static str,
+        below: &Path,
+        operation: impl Fn(&cap_std::fs::Dir, &Path) -> io::Result<T>,
+    ) -> Result<Option<T>> {
+        let attempt = |below: &Path| operation(&self.root()?, &Path::new(".").join(below));
+        let result = match attempt(below) {
+            Ok(found) => return Ok(Some(found)),
+            Err(error) if is_missing(&error) => Err(error),
+            // Usually a link. Its target tells a refusal from a failure, and can be inside even if
+            // the link is absolute.
+            Err(error) => match self.sub(below)?.real.strip_prefix(&self.real) {
+                Ok(target) => attempt(target),
+                Err(_) => Err(error),
+            },
+        };
+        if_there(&self.path(below), action, result)
+    }
+
+    /// The path at which a file or folder can be written or removed. Fails if a link is on the way.
+    pub fn writable(&self, below: &Path) -> Result<PathBuf> {
+        if let Some(link) = &self.link {
+            return Err(Reason::Link.at(link));
+        }
+        let mut path = self.shown.clone();
+        for component in below.components() {
+            let Component::Normal(name) = component else {
+                return Err(Reason::Leaves(self.real.clone()).at(&self.path(below)));
+            };
+            path.push(name);
+            if fs::symlink_metadata(&path).is_ok_and(|found| found.is_symlink()) {
+                return Err(Reason::Link.at(&path));
+            }
+        }
+        Ok(path)
+    }
+}

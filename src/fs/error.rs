@@ -1,0 +1,115 @@
+//! Why a file cannot be used: the system has failed, or a rule forbids it.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// A failed operation on a path.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("could not {action} `{}`", path.display())]
+    Failed {
+        action: &'static str,
+        path: PathBuf,
+        source: io::Error,
+    },
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+}
+
+/// A path that fabkube does not use, because somebody else may have chosen it.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("`{}` {reason}", path.display())]
+pub struct Refusal {
+    pub path: PathBuf,
+    pub reason: Reason,
+}
+
+/// The rule that a path breaks. It is displayed as the rest of a sentence about that path.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Reason {
+    #[error("leads out of `{}`", .0.display())]
+    Leaves(PathBuf),
+    #[error("leads into the hidden folder `{}`", .0.display())]
+    Hidden(PathBuf),
+    #[error("is a link to another type of file")]
+    OtherType,
+    #[error("is a link, and fabkube does not write through links")]
+    Link,
+    #[error("is not a regular file")]
+    Special,
+    #[error("would contain a private key")]
+    PrivateKey,
+}
+
+impl Reason {
+    pub(super) fn at(self, path: &Path) -> Error {
+        Error::Refused(Refusal {
+            path: path.to_owned(),
+            reason: self,
+        })
+    }
+}
+
+impl Error {
+    /// Whether the path is a folder instead of a file.
+    pub fn is_of_folder(&self) -> bool {
+        // Windows reports this as a denied permission.
+        matches!(self, Self::Failed { path, .. } if path.is_dir())
+    }
+
+    /// Whether the permission was denied.
+    pub fn is_denied(&self) -> bool {
+        matches!(self, Self::Failed { source, .. } if source.kind() == io::ErrorKind::PermissionDenied)
+    }
+}
+
+pub(super) type Result<T> = std::result::Result<T, Error>;
+
+pub(super) fn failed<'a>(
+    action: &'static str,
+    path: &'a Path,
+) -> impl FnOnce(io::Error) -> Error + 'a {
+    move |source| Error::Failed {
+        action,
+        path: path.to_path_buf(),
+        source,
+    }
+}
+
+/// Whether a path does not exist. This includes a missing parent folder, or a file in its place.
+pub(super) fn is_missing(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+    )
+}
+
+/// The result for a path, or `None` if it does not exist.
+pub(super) fn if_there<T>(
+    path: &Path,
+    action: &'static str,
+    found: io::Result<T>,
+) -> Result<Option<T>> {
+    match found {
+        Ok(found) => Ok(Some(found)),
+        Err(error) if is_missing(&error) => dangling(path).map_or(Ok(None), Err),
+        Err(error) => Err(failed(action, path)(error)),
+    }
+}
+
+/// An error for a broken link on the way to a path, if that is why nothing was found. Its target
+/// may be on a disk that is not mounted, so it must not be created again.
+pub(super) fn dangling(path: &Path) -> Option<Error> {
+    let (link, metadata) = path
+        .ancestors()
+        .find_map(|path| Some((path, path.symlink_metadata().ok()?)))?;
+    if !metadata.is_symlink() || fs::metadata(link).is_ok() {
+        return None;
+    }
+    let target = fs::read_link(link).ok()?;
+    Some(failed("follow the link", link)(io::Error::other(format!(
+        "it points to `{}`, which does not exist",
+        target.display()
+    ))))
+}

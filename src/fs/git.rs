@@ -1,0 +1,45 @@
+//! Asks git which files it would commit. Only git knows all ignore files, and what it tracks.
+
+use super::Dir;
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+
+impl Dir {
+    /// The files in it that git tracks or does not ignore, sorted. None without git.
+    pub fn committable(&self) -> Vec<PathBuf> {
+        let Some(prefix) = self.below_work_tree() else {
+            return Vec::new();
+        };
+        let arguments = "--literal-pathspecs ls-files -z --cached --others --exclude-standard";
+        let listed = self.git(arguments, self.real().as_os_str());
+        let names = listed.map(|ended| ended.stdout).unwrap_or_default();
+        let names = String::from_utf8_lossy(&names);
+        let mut files: Vec<PathBuf> = names
+            .split_terminator('\0')
+            .filter_map(|name| Some(Path::new(name).strip_prefix(prefix).ok()?.to_owned()))
+            .collect();
+        files.sort();
+        files.dedup();
+        files
+    }
+
+    /// Whether `git add` would take a file, which need not exist yet. Never without git.
+    pub fn would_commit(&self, below: &Path) -> bool {
+        let ended = self.git("check-ignore --quiet", self.real().join(below).as_os_str());
+        ended.is_some_and(|ended| ended.status.code() == Some(1))
+    }
+
+    fn below_work_tree(&self) -> Option<&Path> {
+        self.real().strip_prefix(self.work_tree()?).ok()
+    }
+
+    /// git runs at the root of the work tree. Anywhere below, a pull request could have added a
+    /// bare repository, whose configuration starts programs.
+    fn git(&self, arguments: &str, path: &OsStr) -> Option<Output> {
+        let mut command = Command::new("git");
+        command.arg("-C").arg(self.work_tree()?);
+        command.args(arguments.split(' ')).arg("--").arg(path);
+        command.stdin(Stdio::null()).output().ok()
+    }
+}

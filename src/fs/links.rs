@@ -1,0 +1,139 @@
+//! Follows the links in a path. A pull request can add links to a repository, so these must stay
+//! inside it. All other links are the user's own, and may lead anywhere.
+
+use super::error::{Reason, Result, dangling, failed};
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+
+/// A folder with one of these is a project, or a part of one.
+const PROJECT_FILES: [&str; 5] = [
+    "fabkube.lock",
+    "crypto-config.yaml",
+    "crypto-config",
+    "configtx.yaml",
+    "network.yaml",
+];
+
+/// Where a path leads.
+pub(super) struct Located {
+    /// Absolute, without links and `..`. It need not exist.
+    pub real: PathBuf,
+    /// The first link on the way that a repository or a project contains.
+    pub link: Option<PathBuf>,
+    /// Whether the path ends in a repository or a project.
+    pub is_shared: bool,
+}
+
+/// How the links of repositories and projects are followed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Follow {
+    /// Only to places in the same repository; without git, in the same project.
+    Inside,
+    /// To any place, because the caller checks the result.
+    Anywhere,
+}
+
+/// Resolves a path, one component at a time.
+pub(super) fn locate(path: &Path, follow: Follow) -> Result<Located> {
+    let mut real = match path.is_absolute() {
+        true => PathBuf::new(),
+        false => fs::canonicalize(".").map_err(failed("access", Path::new(".")))?,
+    };
+    let (mut shown, mut link) = (PathBuf::new(), None);
+    for component in path.components() {
+        shown.push(component);
+        match component {
+            Component::CurDir => {}
+            Component::ParentDir => drop(real.pop()),
+            Component::Prefix(_) | Component::RootDir => {
+                real.push(component);
+                // On Windows, real paths have a prefix of their own.
+                if component == Component::RootDir {
+                    real = fs::canonicalize(&real).map_err(failed("access", &shown))?;
+                }
+            }
+            Component::Normal(name) if !real.join(name).is_symlink() => real.push(name),
+            Component::Normal(name) => {
+                let (source, tree) = (real.join(name), shared_tree(&real));
+                let target = match (fs::canonicalize(&source), tree) {
+                    (Ok(target), _) => target,
+                    // A pipe, such as `/dev/stdin`.
+                    (Err(_), None) if source.exists() => source.clone(),
+                    (Err(error), _) => {
+                        return Err(dangling(&shown).unwrap_or(failed("access", &shown)(error)));
+                    }
+                };
+                if let Some(tree) = tree {
+                    link.get_or_insert_with(|| shown.clone());
+                    if follow == Follow::Inside {
+                        check_link(tree, &source, &target).map_err(|reason| reason.at(&shown))?;
+                    }
+                }
+                real = target;
+            }
+        }
+    }
+    Ok(Located {
+        is_shared: real.parent().and_then(shared_tree).is_some(),
+        real,
+        link,
+    })
+}
+
+/// A `values.yaml` must not be a key or a file with passwords: messages quote it.
+fn check_link(tree: &Path, link: &Path, target: &Path) -> std::result::Result<(), Reason> {
+    let file_type = |path: &Path| {
+        let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
+        if extension == "yml" {
+            "yaml".into()
+        } else {
+            extension
+        }
+    };
+    check_inside(tree, link, target)?;
+    match target.is_dir() || file_type(link) == file_type(target) {
+        true => Ok(()),
+        false => Err(Reason::OtherType),
+    }
+}
+
+/// Checks that the way from `origin` to `target` stays in `tree`, and enters no hidden folder, such
+/// as `.git` with the token of CI. All three are real paths.
+pub(super) fn check_inside(
+    tree: &Path,
+    origin: &Path,
+    target: &Path,
+) -> std::result::Result<(), Reason> {
+    if !target.starts_with(tree) {
+        return Err(Reason::Leaves(tree.to_owned()));
+    }
+    let mut entered = target
+        .ancestors()
+        .take_while(|dir| !origin.starts_with(dir));
+    match entered.find(|dir| is_hidden(dir) && dir.is_dir()) {
+        Some(dir) => Err(Reason::Hidden(dir.to_owned())),
+        None => Ok(()),
+    }
+}
+
+/// Names with two dots are not hidden: Kubernetes mounts Secrets and ConfigMaps through `..data`.
+pub(super) fn is_hidden(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+    name.starts_with(b".") && !name.starts_with(b"..")
+}
+
+/// The root of the git work tree that contains a real path. git never checks out a `.git`, so a
+/// pull request cannot move this root.
+pub(super) fn work_tree(path: &Path) -> Option<&Path> {
+    path.ancestors().find(|dir| has(dir, ".git"))
+}
+
+/// The work tree that contains a real path; without git, the project.
+pub(super) fn shared_tree(path: &Path) -> Option<&Path> {
+    let is_project = |dir: &&Path| PROJECT_FILES.iter().any(|name| has(dir, name));
+    work_tree(path).or_else(|| path.ancestors().find(is_project))
+}
+
+fn has(dir: &Path, name: &str) -> bool {
+    dir.join(name).symlink_metadata().is_ok()
+}

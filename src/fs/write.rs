@@ -1,0 +1,210 @@
+//! Atomic writes into a confined folder. A public file never gets a private key.
+
+use super::error::{Reason, Result, dangling, failed};
+use super::{Dir, TEMPORARY, parent};
+use crate::guard;
+use std::fs;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
+
+/// Who may read a new file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mode {
+    /// 0644: certificates, blocks, manifests.
+    Public,
+    /// 0644, and not checked again: chaincode packages, which may contain test keys.
+    Checked,
+    /// 0600: private keys, and manifests of Secrets.
+    Secret,
+}
+
+impl Mode {
+    #[cfg(unix)]
+    pub(super) fn bits(self) -> u32 {
+        match self {
+            Mode::Public | Mode::Checked => 0o644,
+            Mode::Secret => 0o600,
+        }
+    }
+
+    /// Fails if a public file would contain a private key.
+    pub fn check(self, path: &Path, bytes: &[u8]) -> Result<()> {
+        match self == Mode::Public && guard::holds_key(bytes) {
+            true => Err(Reason::PrivateKey.at(path)),
+            false => Ok(()),
+        }
+    }
+}
+
+/// Where a file is written before it gets its name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Staging {
+    Beside,
+    /// In one folder of a store, so that a killed run leaves nothing incomplete anywhere else.
+    Scratch,
+}
+
+/// What happens if a file exists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Existing {
+    Fail,
+    /// Unless it already has these bytes.
+    Replace,
+}
+
+/// A file to write.
+#[derive(Clone, Copy)]
+pub struct NewFile<'a> {
+    /// Relative to its folder.
+    pub path: &'a Path,
+    pub bytes: &'a [u8],
+    pub mode: Mode,
+}
+
+impl Dir {
+    /// Writes a new file, atomically. Fails if it exists.
+    pub fn write_new(&self, path: &Path, bytes: &[u8], mode: Mode) -> Result<()> {
+        let file = NewFile { path, bytes, mode };
+        self.write_file(file, Existing::Fail, Staging::Beside)
+    }
+
+    /// Writes a file or replaces it, atomically. A file that has these bytes stays unchanged.
+    pub fn write(&self, path: &Path, bytes: &[u8], mode: Mode) -> Result<()> {
+        let file = NewFile { path, bytes, mode };
+        self.write_file(file, Existing::Replace, Staging::Beside)
+    }
+
+    /// Writes a file and its missing folders, atomically.
+    pub fn write_file(
+        &self,
+        file: NewFile<'_>,
+        existing: Existing,
+        staging: Staging,
+    ) -> Result<()> {
+        let path = &self.writable(file.path)?;
+        file.mode.check(path, file.bytes)?;
+        if existing == Existing::Replace && self.read(file.path)?.as_deref() == Some(file.bytes) {
+            return Ok(());
+        }
+
+        make_dir(parent(path))?;
+        let staged = match staging {
+            Staging::Beside => stage(parent(path), file),
+            Staging::Scratch => {
+                let scratch = self.writable(&scratch())?;
+                make_dir(&scratch)?;
+                stage(&scratch, file)
+            }
+        };
+        let staged = staged.map_err(failed("write", path))?;
+        let moved = match existing {
+            Existing::Fail => staged.persist_noclobber(path),
+            Existing::Replace => staged.persist(path),
+        };
+        match moved.map_err(|failure| failure.error) {
+            Err(error)
+                if error.kind() == io::ErrorKind::CrossesDevices && staging == Staging::Scratch =>
+            {
+                self.write_file(file, existing, Staging::Beside)
+            }
+            moved => moved.map(drop).map_err(failed("write", path)),
+        }
+    }
+
+    /// Removes a file, or a folder with everything in it, if it exists.
+    pub fn remove(&self, below: &Path) -> Result<()> {
+        let path = &self.writable(below)?;
+        let removed = match path.is_dir() {
+            true => fs::remove_dir_all(path),
+            false => fs::remove_file(path),
+        };
+        match removed {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed.map_err(failed("remove", path)),
+        }
+    }
+
+    /// Removes the incomplete files that a killed run has left in [`Staging::Scratch`].
+    pub fn clear_scratch(&self) -> Result<()> {
+        match self.exists(&scratch())? {
+            true => self.remove(&scratch()),
+            false => Ok(()),
+        }
+    }
+
+    /// Removes the folder of [`Staging::Scratch`] if it is empty.
+    pub fn close_scratch(&self) {
+        if let Ok(path) = self.writable(&scratch()) {
+            let _ = fs::remove_dir(path);
+        }
+    }
+
+    /// Checks that files can be created in it, or in its nearest existing parent. Leaves nothing
+    /// behind, even if it is killed.
+    pub fn try_writing(&self) -> Result<()> {
+        let dir = self.writable(Path::new(""))?;
+        let nearest = dir.ancestors().find(|dir| dir.exists());
+        let nearest = nearest.unwrap_or(Path::new("."));
+        tempfile::tempfile_in(nearest)
+            .map(drop)
+            .map_err(failed("write to", nearest))
+    }
+
+    /// Creates it and its parents, unless it exists.
+    pub fn create(&self) -> Result<()> {
+        make_dir(&self.writable(Path::new(""))?)
+    }
+
+    /// Creates it so that other users cannot read it and git ignores it, unless it exists.
+    pub fn make_private(&self) -> Result<()> {
+        if self.exists(Path::new(""))? {
+            return Ok(());
+        }
+        self.write_new(Path::new(".gitignore"), b"*\n", Mode::Public)?;
+        #[cfg(unix)]
+        fs::set_permissions(
+            self.real(),
+            std::os::unix::fs::PermissionsExt::from_mode(0o700),
+        )
+        .map_err(failed("protect the folder", self.real()))?;
+        Ok(())
+    }
+
+    /// Flushes everything written to it to the disk. Call it once for many files: `sync_all` for
+    /// each one takes ten times as long as generating the keys in them.
+    pub fn keep(&self) -> Result<()> {
+        // On other systems, each file was already flushed when it was written.
+        #[cfg(target_os = "linux")]
+        if let Ok(folder) = fs::File::open(self.real()) {
+            let path = self.path(Path::new(""));
+            rustix::fs::syncfs(&folder).map_err(|error| failed("write", &path)(error.into()))?;
+        }
+        Ok(())
+    }
+}
+
+/// The folder of [`Staging::Scratch`].
+pub(super) fn scratch() -> PathBuf {
+    format!("{TEMPORARY}new").into()
+}
+
+/// Creates a folder and its parents.
+pub(super) fn make_dir(dir: &Path) -> Result<()> {
+    fs::create_dir_all(dir)
+        .map_err(|error| dangling(dir).unwrap_or_else(|| failed("create the folder", dir)(error)))
+}
+
+fn stage(dir: &Path, file: NewFile<'_>) -> io::Result<NamedTempFile> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(TEMPORARY);
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(
+        file.mode.bits(),
+    ));
+    let mut staged = builder.tempfile_in(dir)?;
+    staged.write_all(file.bytes)?;
+    #[cfg(not(target_os = "linux"))]
+    staged.as_file().sync_all()?;
+    Ok(staged)
+}

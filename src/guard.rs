@@ -1,0 +1,249 @@
+//! The one check for private keys in everything that leaves fabkube without being a Secret.
+//!
+//! It finds keys in DER and in PEM, also inside one or two more layers of base64: a key in a block
+//! in an export, or in the manifest of a Secret. It is a net for mistakes, and cannot find a key
+//! that somebody has scrambled.
+
+use base64::Engine as _;
+use base64::alphabet::STANDARD;
+use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use memchr::memmem::{self, Finder};
+use std::borrow::Cow;
+use std::ops::Range;
+use std::sync::LazyLock;
+use zeroize::Zeroizing;
+
+/// How a key's DER continues after the header of its outer SEQUENCE.
+const BEGINNINGS: [&[u8]; 10] = [
+    // PKCS#8 (RFC 5208): the version, and the algorithm. P-256, P-384 and P-521, Ed25519, RSA.
+    b"\x02\x01\x00\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01",
+    b"\x02\x01\x00\x30\x10\x06\x07\x2a\x86\x48\xce\x3d\x02\x01",
+    b"\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04",
+    b"\x02\x01\x01\x30\x05\x06\x03\x2b\x65\x70\x04",
+    b"\x02\x01\x00\x30\x0d\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01\x05\x00\x04",
+    // SEC1 (RFC 5915): the version, and the length of the scalar.
+    b"\x02\x01\x01\x04\x20",
+    b"\x02\x01\x01\x04\x30",
+    // PKCS#1 (RFC 8017): the version, and the length of the modulus.
+    b"\x02\x01\x00\x02\x82\x01\x01\x00",
+    b"\x02\x01\x00\x02\x82\x01\x81\x00",
+    b"\x02\x01\x00\x02\x82\x02\x01\x00",
+];
+
+/// The end of the first line of a key's PEM, whatever its type.
+const LABEL: &[u8] = b"PRIVATE KEY-----";
+
+/// How far before its base64 a key's label can be, in bytes. Encrypted keys have two headers.
+const LABEL_DISTANCE: usize = 120;
+
+/// Shorter words are not the start of base64. Lines of PEM have 64 characters.
+const SHORTEST_BASE64: usize = 32;
+
+/// How many layers of base64 are decoded, including that of PEM.
+const LAYERS: usize = 3;
+
+/// So many bytes at the end of a key's DER identify it: a public coordinate, or else the secret.
+const TAIL: usize = 32;
+
+static FINDERS: LazyLock<[Finder<'static>; 10]> = LazyLock::new(|| BEGINNINGS.map(Finder::new));
+
+/// Accepts text that was cut anywhere.
+const BASE64: GeneralPurpose = GeneralPurpose::new(
+    &STANDARD,
+    GeneralPurposeConfig::new()
+        .with_decode_padding_mode(DecodePaddingMode::Indifferent)
+        .with_decode_allow_trailing_bits(true),
+);
+
+/// Whether these bytes contain a private key, even an encrypted one.
+pub fn holds_key(bytes: &[u8]) -> bool {
+    holds_key_within(bytes, LAYERS)
+}
+
+/// A text with `<private key>` in place of each key.
+pub fn redact(text: &str) -> Cow<'_, str> {
+    let bytes = text.as_bytes();
+    let mut keys: Vec<_> = base64_runs(bytes)
+        .filter(|run| is_key(bytes, run, LAYERS))
+        .collect();
+    let mut redacted = Cow::Borrowed(text);
+    while let Some(run) = keys.pop() {
+        redacted.to_mut().replace_range(run, "<private key>");
+    }
+    redacted
+}
+
+/// Whether `other` contains one of the private keys in `bytes`, in any format, or its certificate.
+pub fn shares_key(bytes: &[u8], other: &[u8]) -> bool {
+    // A key without its public part ends with the secret, which the longer form contains too.
+    let has_tail = |of: &[u8], within: &[u8]| {
+        any_layer(of, LAYERS, &|layer| {
+            ders(layer).any(|der| {
+                let tail = &der[der.len().saturating_sub(TAIL)..];
+                any_layer(within, LAYERS, &|layer| memmem::find(layer, tail).is_some())
+            })
+        })
+    };
+    has_tail(bytes, other) || has_tail(other, bytes)
+}
+
+fn holds_key_within(bytes: &[u8], layers: usize) -> bool {
+    ders(bytes).next().is_some()
+        || layers > 0 && base64_runs(bytes).any(|run| is_key(bytes, &run, layers))
+}
+
+/// Whether a run of base64 follows the label of a key, or decodes to something with a key.
+fn is_key(bytes: &[u8], run: &Range<usize>, layers: usize) -> bool {
+    let before = &bytes[run.start.saturating_sub(LABEL_DISTANCE)..run.start];
+    let is_labelled = memmem::rfind(before, LABEL).is_some_and(|label| {
+        // Neither the last line of a key, nor a label in source code with other text behind it.
+        let mut between = before[label + LABEL.len()..].iter();
+        memmem::rfind(&before[..label], b"BEGIN") > memmem::rfind(&before[..label], b"END")
+            && (memmem::find(&before[label..], b"Proc-Type").is_some()
+                || between.all(|byte| b" \t\r\n\\nr\"'+,".contains(byte)))
+    });
+    is_labelled || decodings(&bytes[run.clone()]).any(|inner| holds_key_within(&inner, layers - 1))
+}
+
+/// Whether `test` accepts these bytes, or anything that base64 in them decodes to.
+fn any_layer(bytes: &[u8], layers: usize, test: &dyn Fn(&[u8]) -> bool) -> bool {
+    let mut inner = base64_runs(bytes).flat_map(|run| decodings(&bytes[run]));
+    test(bytes) || layers > 0 && inner.any(|inner| any_layer(&inner, layers - 1, test))
+}
+
+/// The keys in DER, without their headers. A key that was cut off ends with the bytes.
+fn ders(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let starts = FINDERS.iter().flat_map(|finder| finder.find_iter(bytes));
+    starts.filter_map(|start| {
+        let length = match bytes[..start] {
+            [.., 0x30, 0x82, high, low] => u16::from_be_bytes([high, low]),
+            [.., 0x30, 0x81, length] | [.., 0x30, length @ 0x25..0x80] => length.into(),
+            _ => return None,
+        };
+        Some(&bytes[start..bytes.len().min(start + usize::from(length))])
+    })
+}
+
+fn is_base64(byte: u8) -> bool {
+    matches!(byte, b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'+' | b'/')
+}
+
+/// The length of the white space or the escaped line break at the start; 0 if there is none.
+fn gap(bytes: &[u8]) -> usize {
+    match bytes {
+        [b' ' | b'\t' | b'\r' | b'\n', ..] => 1,
+        [b'\\', b'n' | b'r', ..] => 2,
+        _ => 0,
+    }
+}
+
+/// The places of base64: long words, with the short last line that may follow them.
+fn base64_runs(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
+    let word_end = |from: usize| {
+        let length = bytes[from..].iter().position(|&byte| !is_base64(byte));
+        length.map_or(bytes.len(), |length| from + length)
+    };
+    let mut next = 0;
+    std::iter::from_fn(move || {
+        // A long word covers the end of this window, so most text is skipped unread.
+        let start = loop {
+            let window = bytes.get(next..next + SHORTEST_BASE64)?;
+            match window.iter().rposition(|&byte| !is_base64(byte)) {
+                Some(other) => next += other + gap(&bytes[next + other..]).max(1),
+                None => break next,
+            }
+        };
+
+        let (mut line, mut end) = (start, word_end(start));
+        while end - line >= SHORTEST_BASE64 {
+            line = end;
+            while let length @ 1.. = gap(&bytes[line..]) {
+                line += length;
+            }
+            match word_end(line) {
+                word if word > line => end = word,
+                _ => break,
+            }
+        }
+        next = end;
+        Some(start..end)
+    })
+}
+
+/// What a run decodes to from each of its first four characters: others may precede the base64.
+fn decodings(run: &[u8]) -> impl Iterator<Item = Zeroizing<Vec<u8>>> + use<> {
+    let mut text = Zeroizing::new(Vec::with_capacity(run.len()));
+    let mut rest = run;
+    while let [first, ..] = rest {
+        if gap(rest) == 0 {
+            text.push(*first);
+        }
+        rest = &rest[gap(rest).max(1)..];
+    }
+
+    (0..4).filter_map(move |skipped| {
+        let text = text.get(skipped..)?;
+        let whole = &text[..text.len() - usize::from(text.len() % 4 == 1)];
+        BASE64.decode(whole).ok().map(Zeroizing::new)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use base64::prelude::BASE64_STANDARD;
+
+    /// A P-256 key in SEC1, with or without its public part.
+    fn sec1(secret: u8, public: Option<u8>) -> Vec<u8> {
+        let public = public.map_or(Vec::new(), |byte| vec![byte; 80]);
+        let content = [&b"\x02\x01\x01\x04\x20"[..], &[secret; 32], &public].concat();
+        [&[0x30, content.len() as u8][..], &content].concat()
+    }
+
+    fn pem(label: &str, der: &[u8]) -> String {
+        pem::encode(&pem::Pem::new(label, der))
+    }
+
+    #[test]
+    fn keys_are_found_in_every_usual_form() {
+        let key = pem("EC PRIVATE KEY", &sec1(7, Some(8)));
+        let encoded = |prefix: &str, text: &str| BASE64_STANDARD.encode([prefix, text].concat());
+        let forms = [
+            key.clone(),
+            format!("{key:?}"),
+            key.replace("\r\n", " "),
+            key.lines().nth(1).unwrap().to_owned(),
+            format!("+{}", encoded("", &key)),
+            encoded("a", &key),
+            encoded("ab", &encoded("", &key)),
+            pem("ENCRYPTED PRIVATE KEY", &[1; 90]),
+            pem("OPENSSH PRIVATE KEY", &[1; 90]),
+        ];
+        for form in forms {
+            assert!(holds_key(form.as_bytes()), "{form}");
+            let redacted = redact(&format!("before: {form}; after")).into_owned();
+            assert!(redacted.starts_with("before: ") && redacted.ends_with("; after"));
+            assert_eq!(base64_runs(redacted.as_bytes()).count(), 0, "{redacted}");
+        }
+        assert!(holds_key(&[b"block", &sec1(7, None)[..]].concat()));
+    }
+
+    #[test]
+    fn certificates_and_labels_in_source_code_are_not_keys() {
+        let certificate = pem("CERTIFICATE", &[1; 400]);
+        let code =
+            "if has(\"-----BEGIN PRIVATE KEY-----\") { aVeryLongNameOfAFunctionThatParsesIt() }";
+        for text in [&certificate, code, &"0123456789abcdef".repeat(4), ""] {
+            assert!(!holds_key(text.as_bytes()), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_key_is_recognized_in_another_format_and_by_its_certificate() {
+        let key = pem("EC PRIVATE KEY", &sec1(7, Some(8)));
+        let shares = |other: &[u8]| shares_key(key.as_bytes(), other);
+        assert!(shares(&sec1(7, None)));
+        assert!(shares(pem("CERTIFICATE", &[8; 80]).as_bytes()));
+        assert!(!shares(&sec1(1, Some(3))));
+    }
+}

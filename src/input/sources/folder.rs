@@ -1,0 +1,97 @@
+//! The folder that network.yaml names for a chaincode, and the files that may leave it.
+
+use super::ignore::Ignored;
+use crate::diag::{Code, Place, Problem, Stop};
+use crate::fs::{self, Dir};
+use crate::guard;
+use serde::{Serialize, Serializer};
+use std::path::{Path, PathBuf};
+
+/// The folder of a chaincode, before it is opened. It is serialized as its path.
+#[derive(Clone, Debug, Default)]
+pub struct Folder {
+    /// The folder of network.yaml.
+    pub base: PathBuf,
+    /// Relative to `base`.
+    pub path: PathBuf,
+    /// Of the chaincode in network.yaml.
+    pub place: Place,
+    /// The files that may contain private keys, as lines of a `.dockerignore`.
+    pub test_keys: Vec<String>,
+    /// The project's `crypto-config` folder.
+    pub keys: PathBuf,
+}
+
+impl Serialize for Folder {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.shown().serialize(serializer)
+    }
+}
+
+impl Folder {
+    /// Its path, for messages.
+    pub fn shown(&self) -> PathBuf {
+        self.base.join(&self.path)
+    }
+
+    /// The folder of network.yaml.
+    pub fn project(&self) -> Result<Dir, fs::Error> {
+        Dir::named(&self.base)
+    }
+
+    /// Opens it, unless it is outside of the project's repository. It need not exist.
+    pub fn open(&self) -> Result<Dir, Stop> {
+        self.project()?
+            .nearby(&self.path)
+            .map_err(|error| misplaced(error, &self.place))
+    }
+
+    /// Reads a file that goes into a package or an image. `dir` is this folder, or its Go module.
+    /// Fails with FK0822 if the file contains a private key, unless that is one of the test keys.
+    pub fn read(&self, dir: &Dir, file: &Path) -> Result<Vec<u8>, Stop> {
+        let bytes = dir.read(file)?.unwrap_or_default();
+        if !guard::holds_key(&bytes) {
+            return Ok(bytes);
+        }
+
+        let listed = Ignored::new(&self.test_keys.join("\n"));
+        let (whose, help) = if self.is_project_key(&bytes)? {
+            let help = "remove the file: other organizations get the chaincode's files";
+            ("a private key of this network", help.to_owned())
+        } else if listed.is_ok_and(|listed| listed.contains(file)) {
+            return Ok(bytes);
+        } else {
+            let help = format!(
+                "remove the file; if the key is only for tests, add `testKeys: [{:?}]` to the chaincode in network.yaml",
+                glob::Pattern::escape(&fs::slashed(file))
+            );
+            ("a private key", help)
+        };
+        let path = dir.path(file);
+        let message = format!("the chaincode's file `{}` contains {whose}", path.display());
+        let problem = Problem::new(Code::FK0822, message).at(&Place::file(&path));
+        Err(problem.at(&self.place).help(help).into())
+    }
+
+    /// Certificates count too, because CI has no private keys to compare.
+    fn is_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
+        let store = Dir::named(&self.keys)?;
+        for file in store.walk(Path::new(""))? {
+            let known = store.read_secret(&file)?;
+            if known.is_some_and(|known| guard::shares_key(bytes, known.expose())) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+/// The problem of a path in network.yaml for which [`Dir::nearby`] has failed.
+pub fn misplaced(error: fs::Error, place: &Place) -> Stop {
+    let fs::Error::Refused(refusal) = error else {
+        return error.into();
+    };
+    let help = "move or copy it into the project's git repository (without git: into the project, or beside it), and correct the path";
+    let problem = Problem::new(Code::FK0118, refusal.to_string());
+    problem.at(place).help(help).into()
+}

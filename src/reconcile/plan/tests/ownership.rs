@@ -1,0 +1,66 @@
+//! Objects that may be somebody else's.
+
+use super::*;
+use crate::reconcile::desired::{Key, ObjectKey};
+use crate::reconcile::observed::{Changed, Object};
+
+fn service(namespace: &str) -> ObjectKey {
+    ObjectKey {
+        kind: "Service".to_owned(),
+        key: Key::new(namespace, "db"),
+    }
+}
+
+/// A network whose files have the Service `shop/db`, which exists in this state.
+fn with_manifest(found: Object) -> Case {
+    let mut case = Case::running();
+    case.desired.objects.as_mut().unwrap().push(service("shop"));
+    case.observed
+        .inventory
+        .objects
+        .insert(service("shop"), found);
+    case
+}
+
+#[test]
+fn a_redirection_never_replaces_another_service() {
+    assert_eq!(with_manifest(Object::Occupied).refusals(), [Code::FK0930]);
+}
+
+#[test]
+fn taking_over_an_object_needs_consent() {
+    let unowned = Object::Changed(Changed {
+        is_unowned: true,
+        ..Changed::default()
+    });
+    let hazards = with_manifest(unowned).plan().hazards();
+    assert!(
+        hazards
+            .first()
+            .unwrap()
+            .starts_with("update Service: shop/db")
+    );
+}
+
+#[test]
+fn deleting_outside_of_the_named_namespaces_needs_consent() {
+    let mut case = Case::running();
+    let extra = Object::Extra {
+        org: String::new(),
+        component: String::new(),
+    };
+    case.observed
+        .inventory
+        .objects
+        .insert(service("shop"), extra);
+    let hazards = case.plan().hazards();
+    assert!(
+        hazards
+            .first()
+            .unwrap()
+            .starts_with("delete Service: shop/db")
+    );
+
+    case.desired.other_namespaces.insert("shop".to_owned());
+    assert!(case.plan().hazards().is_empty() && case.ready() == ["delete Service: db"]);
+}

@@ -1,0 +1,90 @@
+//! What an editor of ConfigMaps can and cannot do.
+
+use super::words;
+use crate::live::{routed_server, run_in};
+use crate::support::Project;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+#[test]
+fn no_script_comes_from_a_config_map() {
+    let project = Project::sample_with_stores();
+    let command = "render --populate --set addressing=domain,cli.enabled=true";
+    let manifests = project.run(&words(command)).ok().stdout;
+    for document in serde_yaml::Deserializer::from_str(&manifests) {
+        let object = Value::deserialize(document).unwrap();
+        let names = object["data"]
+            .as_object()
+            .into_iter()
+            .flat_map(|data| data.keys());
+        for name in names.filter(|_| object["kind"] == "ConfigMap") {
+            assert!(!name.ends_with(".sh"), "{name}");
+        }
+    }
+}
+
+/// A cluster in which the record of the sample names the namespace `other` and the node `postgres`.
+/// The only objects of the network are in `other`: a Service, and a Secret with this certificate.
+fn with_edited_record(certificate: String) -> String {
+    let labels = json!({"app.kubernetes.io/instance": "sample"});
+    let record = json!({"channel": "mychannel", "namespaces": ["other"], "nodes": ["postgres"]});
+    routed_server(move |request| {
+        let metadata = |name: &str| json!({"name": name, "labels": labels});
+        let path = request.split([' ', '?']).nth(1).unwrap();
+        let items = match path.rsplit('/').take(2).collect::<Vec<_>>()[..] {
+            _ if request.starts_with("PATCH") => return (200, json!({})),
+            ["configmaps", "fabric"] if request.contains("record") => {
+                json!([{"metadata": metadata("record"), "data": {"record.json": record.to_string()}}])
+            }
+            ["secrets", "other"] => {
+                let data = json!({"ca.crt": BASE64_STANDARD.encode(&certificate)});
+                json!([{"metadata": metadata("keys"), "data": data}])
+            }
+            ["persistentvolumeclaims", _] => {
+                json!([{"metadata": {"name": "data-postgres-0", "labels": {"app": "postgres"}}}])
+            }
+            [_, "fabric" | "other"] => json!([]),
+            _ => {
+                return (
+                    404,
+                    json!({"kind": "Status", "reason": "NotFound", "code": 404}),
+                );
+            }
+        };
+        (200, json!({ "items": items }))
+    })
+}
+
+#[test]
+fn a_record_cannot_widen_what_is_deleted() {
+    let (project, other) = (Project::sample_with_stores(), Project::sample());
+    other.run(&["crypto", "generate"]).ok();
+    let ca = "crypto-config/peerOrganizations/org1.example.com/ca/ca.org1.example.com-cert.pem";
+
+    let of_other = with_edited_record(other.read(ca));
+    let plan = run_in(&project, &of_other, "{}", "plan");
+    assert!(
+        plan.starts_with('0') && plan.contains(" 0 to remove"),
+        "{plan}"
+    );
+    let destroy = run_in(&project, &of_other, "{}", "destroy --delete-volumes");
+    for text in [
+        "nothing to delete",
+        "`other`",
+        "`fabric/data-postgres-0` stays",
+    ] {
+        assert!(destroy.contains(text), "{destroy}");
+    }
+
+    let plan = run_in(
+        &project,
+        &with_edited_record(project.read(ca)),
+        "{}",
+        "plan",
+    );
+    assert!(
+        plan.contains("delete Secret: other/keys") && plan.contains("; 1 destructive"),
+        "{plan}"
+    );
+}

@@ -1,0 +1,174 @@
+//! What the files of a stranger's pull request can and cannot do.
+
+use super::{CA_KEY, append, link, refused, words};
+use crate::support::{Project, read, root, write_program};
+use std::process::Command;
+
+const RENDER: &str = "render --output-dir manifests --secrets redact";
+const MANIFEST: &str = "manifests/fabric/org1-peer0.service.yaml";
+
+/// The sample with a chaincode in `cc`, which has these settings.
+fn with_chaincode(settings: &str) -> Project {
+    let project = Project::sample_with_stores();
+    let entry = format!("{{name: assets, path: cc, channels: [{{name: mychannel}}], {settings}}}");
+    append(
+        &project,
+        "network.yaml",
+        &format!("  chaincodes:\n  - {entry}\n"),
+    );
+    project.write("cc/go.mod", "module cc\n");
+    project
+}
+
+fn git(project: &Project, arguments: &str) {
+    let mut command = Command::new("git");
+    let ended = command
+        .args(words(arguments))
+        .current_dir(project.path())
+        .output();
+    assert!(ended.unwrap().status.success(), "git {arguments}");
+}
+
+#[test]
+fn links_in_the_output_folder_are_neither_read_nor_written() {
+    let project = Project::sample_with_stores();
+    project.run(&words(RENDER)).ok();
+    for target in [&format!("../../{CA_KEY}"), "/proc/self/environ", "/gone"] {
+        link(&project.path().join(MANIFEST), target);
+        refused(&project, RENDER, "FK0118");
+        let printed = refused(&project, &format!("{RENDER} --check"), "FK0118");
+        assert!(
+            !printed.contains("KEY") && !printed.contains("PATH="),
+            "{printed}"
+        );
+    }
+
+    link(&project.path().join("manifests"), "crypto-config");
+    refused(&project, RENDER, "FK0118");
+}
+
+#[test]
+fn a_diff_hides_secrets_that_were_rendered_earlier() {
+    let project = Project::sample_with_stores();
+    project.run(&["render", "--output-dir", "manifests"]).ok();
+    let diff = project
+        .run(&words(&format!("{RENDER} --check")))
+        .wrong()
+        .stdout;
+    assert!(
+        diff.contains("not shown") && !diff.contains("\n-  "),
+        "{diff}"
+    );
+}
+
+#[test]
+fn links_cannot_leave_a_chaincode() {
+    for settings in ["image: 'assets:1'", "version: '1'"] {
+        let project = with_chaincode(settings);
+        for target in [&format!("../../{CA_KEY}"), "/proc/self/environ"] {
+            link(&project.path().join("cc/META-INF/notes.txt"), target);
+            refused(&project, "check", "FK0118");
+            refused(&project, "render --secrets redact", "FK0118");
+        }
+    }
+}
+
+#[test]
+fn a_chaincode_can_contain_test_keys_but_no_keys_of_the_network() {
+    let other = "tests/fixtures/bft/crypto-config/ordererOrganizations/east.example.com/ca/priv_sk";
+    let project = with_chaincode("version: '1'");
+    project.write("cc/testdata/key.pem", &read(&root().join(other)));
+    let printed = refused(&project, "check", "FK0822");
+    let remedy = printed.split('`').find(|text| text.starts_with("testKeys"));
+    project.replace("network.yaml", "version: '1'", remedy.unwrap());
+    project.run(&["check"]).ok();
+
+    // As in CI, where only the certificates can identify the key.
+    project.write("cc/testdata/key.pem", &project.read(CA_KEY));
+    project.remove(CA_KEY);
+    assert!(refused(&project, "check", "FK0822").contains("of this network"));
+}
+
+#[test]
+fn templates_cannot_move_a_key_out_of_its_secret() {
+    let project = Project::sample_with_stores();
+    let object = "{apiVersion: v1, kind: ConfigMap, metadata: {name: {{ peer.name ~ '-x' }}}";
+    let data = "data: {x: {{ identity.tls.data['tls.key'] | reverse }}}}";
+    project.write("own/peer/x.yaml.j2", &format!("{object}, {data}"));
+    refused(&project, "render --templates own", "FK0606");
+}
+
+#[test]
+fn a_key_in_a_setting_does_not_reach_a_manifest() {
+    let project = Project::sample_with_stores();
+    let set = format!("--set-file defaults.podAnnotations.note={CA_KEY}");
+    refused(
+        &project,
+        &format!("render --secrets redact {set}"),
+        "FK0606",
+    );
+}
+
+#[test]
+fn configtx_yaml_cannot_choose_keys_outside_of_the_project() {
+    let (project, other) = (Project::sample(), Project::sample_with_stores());
+    let keys = other.path().join("crypto-config").display().to_string();
+    project.replace("configtx.yaml", "crypto-config/", &format!("{keys}/"));
+    assert!(refused(&project, "render", "FK0118").contains(&format!("`--crypto-dir {keys}`")));
+    project.run(&["render", "--crypto-dir", &keys]).ok();
+}
+
+#[test]
+fn keys_can_be_in_a_mounted_secret() {
+    let (project, mount) = (Project::sample_with_stores(), Project::empty());
+    let expected = project.run(&["render", "--frozen"]).ok().stdout;
+    let keys = project.path().join("crypto-config");
+    std::fs::rename(keys, mount.path().join("..2026_01_01")).unwrap();
+    link(&mount.path().join("..data"), "..2026_01_01");
+    for name in ["ordererOrganizations", "peerOrganizations"] {
+        link(&mount.path().join(name), format!("..data/{name}"));
+    }
+    let ran = project.run(&["render", "--crypto-dir", mount.path().to_str().unwrap()]);
+    assert!(ran.ok().stdout == expected);
+}
+
+#[test]
+fn control_characters_in_files_do_not_reach_the_terminal() {
+    let project = Project::sample();
+    append(&project, "values.yaml", "\"\\e[2J\\n::error::x\": 1\n");
+    let printed = project.run(&["check", "--color", "always"]).wrong().stdout;
+    assert!(printed.contains("`\\u001b[2J ::error::x`"), "{printed}");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn keys_with_other_names_are_reported_with_git() {
+    let project = Project::sample();
+    git(&project, "init");
+    project.run(&["crypto", "generate"]).ok();
+    project.run(&["check", "--deny-warnings"]).ok();
+
+    let renamed = CA_KEY.replace("priv_sk", "ca-key.pem");
+    project.write(&renamed, &project.read(CA_KEY));
+    project.remove(CA_KEY);
+    assert!(refused(&project, "check --deny-warnings", "FK0604").contains(&renamed));
+    append(&project, "crypto-config/.gitignore", "ca-key.pem\n");
+    project.run(&["check", "--deny-warnings"]).ok();
+}
+
+#[test]
+#[ignore = "needs git"]
+fn a_committed_repository_starts_no_program_with_git() {
+    let project = Project::sample_with_stores();
+    git(&project, "init");
+    git(&project, "init --bare manifests");
+    let (program, proof) = (project.path().join("hook"), project.path().join("ran"));
+    write_program(&program, &format!("#!/bin/sh\ntouch {}\n", proof.display()));
+    let settings = format!(
+        "bare = false\nworktree = .\nfsmonitor = {}",
+        program.display()
+    );
+    project.replace("manifests/config", "bare = true", &settings);
+    project.run(&["render", "--output-dir", "manifests"]).ok();
+    assert!(!proof.exists());
+}
