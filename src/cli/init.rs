@@ -233,7 +233,7 @@ fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<P
     if !fs::named::exists(&ignored)? {
         fs::named::write_new(
             &ignored,
-            b"# Private keys\n*_sk\n*.key\n*.secret.yaml\n",
+            b"# Private keys\n*_sk\n*.key\n*-key.pem\n*.secret.yaml\n",
             Mode::Public,
         )?;
         paths.push(ignored);

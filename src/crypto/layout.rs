@@ -24,10 +24,10 @@ const CHAINCODES: &str = "chaincodes";
 /// The file name of a generated private key, as in cryptogen 2.x.
 pub(super) const KEY: &str = "priv_sk";
 
-/// A `.gitignore` for the files that [`KEY`] and [`key`] name, and for the unfinished files of a
-/// killed run.
+/// A `.gitignore` for the files that [`KEY`] and [`key`] name, for keys from cfssl, and for the
+/// unfinished files of a killed run.
 pub(super) const GITIGNORE: &str =
-    "# Private keys. Commit the other files.\n*_sk\n*.key\n.fabkube-*\n";
+    "# Private keys. Commit the other files.\n*_sk\n*.key\n*-key.pem\n.fabkube-*\n";
 
 /// `ca` and `tlsca`.
 pub(super) fn authority_dir(org: &Org, authority: Usage) -> PathBuf {

@@ -29,7 +29,7 @@ mod signature;
 mod signer;
 mod signing_identity;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod trace;
 mod trust;
 mod unignored;

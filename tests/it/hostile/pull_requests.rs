@@ -148,11 +148,16 @@ fn keys_with_other_names_are_reported_with_git() {
     project.run(&["crypto", "generate"]).ok();
     project.run(&["check", "--deny-warnings"]).ok();
 
-    let renamed = CA_KEY.replace("priv_sk", "ca-key.pem");
-    project.write(&renamed, &project.read(CA_KEY));
+    let usual = CA_KEY.replace("priv_sk", "ca-key.pem");
+    project.write(&usual, &project.read(CA_KEY));
     project.remove(CA_KEY);
+    project.run(&["check", "--deny-warnings"]).ok();
+
+    let renamed = CA_KEY.replace("priv_sk", "private.pem");
+    project.write(&renamed, &project.read(&usual));
+    project.remove(&usual);
     assert!(refused(&project, "check --deny-warnings", "FK0604").contains(&renamed));
-    append(&project, "crypto-config/.gitignore", "ca-key.pem\n");
+    append(&project, "crypto-config/.gitignore", "private.pem\n");
     project.run(&["check", "--deny-warnings"]).ok();
 }
 

@@ -1,6 +1,11 @@
 //! A review shows everything that is signed.
 
 use super::*;
+use crate::channel::testing::group_of;
+use crate::crypto::SigningIdentity;
+use crate::crypto::tests::Case;
+use crate::fs::Dir;
+use fabric_client::proto::configtx::ConfigSignature;
 use fabric_client::proto::orderer::BatchSize;
 use fabric_client::proto::peer::{Acls, ApiResource};
 use prost::encoding::{decode_varint, encode_varint};
@@ -201,4 +206,35 @@ fn the_mod_policy_of_a_new_element_is_shown_unless_it_is_the_usual_one() {
             assert!(!is_shown || text.contains(mod_policy), "{text}");
         }
     }
+}
+
+#[test]
+fn only_an_administrator_asks_for_the_signatures_of_others() {
+    let (own, strangers) = (Case::made(), Case::empty());
+    strangers.generate();
+    let (network, material) = (&own.network, own.generate());
+    let current = running(group_of(network, material.public(), Hosts::AsWritten));
+    let encoding = Encoding {
+        network,
+        public: material.public(),
+        hosts: Hosts::AsWritten,
+    };
+    let problems = &mut Problems::new();
+    let foreign = without_foreign(&mut network.clone(), Some(&current), problems).unwrap();
+    let wanted = &wanted(encoding, Extent::Everything, foreign, problems).unwrap()[0];
+    let edit = Edit::State(ConsensusState::Maintenance);
+    let update = current.update(wanted, &edit, problems).unwrap().unwrap();
+
+    let mut signer = |case: &Case, user: &str, signed: &[u8]| {
+        let folder =
+            format!("peerOrganizations/org1.example.com/users/{user}@org1.example.com/msp");
+        let folder = Dir::named(&case.path(&folder)).unwrap();
+        let identities = SigningIdentity::read(&folder, "Org1MSP", problems).unwrap();
+        let signature = ConfigSignature::new(signed, &identities[0]).unwrap();
+        current.signer(wanted, &edit, &signature)
+    };
+    assert_eq!(signer(&own, "Admin", &update).as_deref(), Some("Org1MSP"));
+    assert_eq!(signer(&own, "Admin", b"another update"), None);
+    assert_eq!(signer(&own, "User1", &update), None);
+    assert_eq!(signer(&strangers, "Admin", &update), None);
 }
