@@ -33,12 +33,18 @@ fn look_alike(one: &str, other: &str) -> bool {
     };
     let letters = |name: &str| name.replace(|c: char| !c.is_alphanumeric(), "");
     let shape = |name: &str| {
-        let name = letters(name).replace(['I', '1'], "l").replace('0', "O");
-        name.replace("rn", "m").replace("vv", "w")
+        let name = letters(name)
+            .replace(['I', 'l', '1'], "|")
+            .replace('0', "o");
+        name.to_ascii_lowercase()
+            .replace("rn", "m")
+            .replace("vv", "w")
     };
+    let ascii = |name: &str| shape(&name.replace(|c: char| !c.is_ascii(), ""));
     one != other
         && (letters(one).eq_ignore_ascii_case(&letters(other))
-            || is_same(&shape(one), &shape(other)))
+            || is_same(&shape(one), &shape(other))
+            || (one.is_ascii() || other.is_ascii()) && ascii(one) == ascii(other))
 }
 
 #[cfg(test)]
@@ -54,6 +60,8 @@ mod tests {
             "Org1-MSP ",
             "\u{41e}rg1MSP",
             "Org1\u{200b}MSP",
+            "Org1\u{3164}MSP",
+            "0RG1msp",
         ] {
             assert!(look_alike(id, "Org1MSP"), "{id}");
         }

@@ -10,15 +10,23 @@ use crate::network::{Network, Purpose};
 use crate::project::Project;
 use crate::store::{Generate, Keys, Policy, Store};
 
-/// The administrators of the project's orgs whose keys exist.
-pub fn administrators(
-    project: &Project,
-    problems: &mut Problems,
-) -> Result<Vec<crypto::SigningIdentity>, Stop> {
+/// Who can sign here, and whom the project knows.
+pub struct Signers {
+    /// The administrators of the project's orgs whose keys exist.
+    pub identities: Vec<crypto::SigningIdentity>,
+    /// Of all orgs in the files, including those of other companies.
+    pub msp_ids: Vec<String>,
+}
+
+/// Reads the keys of the project's administrators.
+pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
     let keys = Dir::named(&project.crypto_store())?;
     crypto::warn_of_unignored(&keys, problems);
-    crypto::administrators(&network, &keys, problems)
+    Ok(Signers {
+        identities: crypto::administrators(&network, &keys, problems)?,
+        msp_ids: network.msp_ids().map(str::to_owned).collect(),
+    })
 }
 
 /// Reports keys and certificates that no file names.

@@ -18,7 +18,7 @@ mod transactions;
 
 pub use agents::flow;
 pub use certificates::{
-    administrators, certificates, note_unnamed, renew, replace_keys, revoke, verify,
+    Signers, administrators, certificates, note_unnamed, renew, replace_keys, revoke, verify,
 };
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization};
 pub use connect::{LocalUser, WantedUser};

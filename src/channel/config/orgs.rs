@@ -104,11 +104,3 @@ pub fn sections(group: &ConfigGroup) -> Vec<Vec<String>> {
 pub fn key_of(certificate: &[u8]) -> Vec<u8> {
     key_fingerprint(certificate).map_or_else(|| certificate.to_vec(), String::into_bytes)
 }
-
-/// The MSP IDs of all orgs in a configuration, or in the write set of an update.
-pub fn msp_ids(root: &ConfigGroup) -> Vec<String> {
-    let sections = sections(root);
-    let sections = sections.iter().filter_map(|section| root.at(section));
-    let orgs = sections.flat_map(|section| section.groups.values());
-    orgs.filter_map(msp_id_of).collect()
-}

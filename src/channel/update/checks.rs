@@ -149,6 +149,13 @@ fn msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
         .collect()
 }
 
+/// The MSP IDs of all orgs, and those in all policies.
+pub(super) fn named_msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
+    let mut all = msp_ids(group);
+    policies("", group, &mut |_, ids| all.extend(ids));
+    all
+}
+
 fn policies(path: &str, group: &ConfigGroup, found: &mut impl FnMut(&str, BTreeSet<String>)) {
     for (key, policy) in &group.policies {
         let read = policy.policy.as_ref().and_then(read_policy);

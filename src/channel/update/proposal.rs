@@ -1,11 +1,12 @@
 //! Finds out what another company's update would do to the running channel, as orderers do (fabric `common/configtx/update.go`).
 
 use super::changes::{self, Change, ChangeKind, Element};
+use super::checks::named_msp_ids;
 use super::current::Current;
 use super::settings::{Setting, settings};
 use super::signing::Signable;
 use super::wanted::Wanted;
-use crate::channel::config::orgs::{msp_ids, msp_of, sections};
+use crate::channel::config::orgs::{msp_of, sections};
 use crate::channel::config::policy::required;
 use crate::crypto::{Certificate, is_administrator};
 use crate::diag::{Problems, alike_msp_ids};
@@ -90,7 +91,7 @@ impl Current {
             .filter_map(|(key, it)| Setting::hazard(key, Some(it), new.get(key)));
         let mut hazards = BTreeSet::from_iter(hazards);
 
-        let (known, all) = (msp_ids(&self.group), msp_ids(&after));
+        let (known, all) = (named_msp_ids(&self.group), named_msp_ids(&after));
         let alike = alike_msp_ids(
             all.iter().map(String::as_str),
             known.iter().map(String::as_str),

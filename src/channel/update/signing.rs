@@ -1,8 +1,9 @@
 //! Signs config updates and wraps them in envelopes (fabric `internal/peer/channel/create.go`, `sanityCheckAndSignConfigTx`).
 //! `crypto` provides the keys.
 
+use super::checks::named_msp_ids;
 use crate::channel::config::block::{Stamp, now, payload, transaction};
-use crate::channel::config::orgs::{msp_ids, msp_of, sections};
+use crate::channel::config::orgs::{msp_of, sections};
 use crate::channel::config::update_file::{self, Wrapping};
 use crate::channel::file::file_bytes;
 use crate::channel::inspect::inspection::Inspection;
@@ -94,9 +95,12 @@ impl Signable {
 
     /// Everything that a signature covers, for people. Warns of MSP IDs in it that look like each
     /// other, or like `known` ones.
-    pub fn summary(&self, known: &[&str], problems: &mut Problems) -> Result<String, Stop> {
-        let ids = msp_ids(&self.config_update().write_set.unwrap_or_default());
-        let alike = alike_msp_ids(ids.iter().map(String::as_str), known.iter().copied());
+    pub fn summary(&self, known: &[String], problems: &mut Problems) -> Result<String, Stop> {
+        let ids = named_msp_ids(&self.config_update().write_set.unwrap_or_default());
+        let alike = alike_msp_ids(
+            ids.iter().map(String::as_str),
+            known.iter().map(String::as_str),
+        );
         problems.extend(alike.into_iter().map(|found| found.at(&self.place)));
 
         let (bytes, message) = (self.update.encode_to_vec(), "common.ConfigUpdateEnvelope");

@@ -6,7 +6,7 @@ use crate::cli::report;
 use crate::crypto::{self, SigningIdentity};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Mode};
-use crate::pipeline;
+use crate::pipeline::{self, Signers};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -52,10 +52,13 @@ impl Sign {
         }
         // Read both before stopping, to report all problems at once.
         let update = Signable::read(&self.file, problems);
-        let identities = self.identities(project, problems);
-        let (mut update, mut identities) = (update?, identities?);
-        let own: Vec<&str> = identities.iter().map(SigningIdentity::msp_id).collect();
-        let summary = update.summary(&own, problems)?;
+        let signers = self.signers(project, problems);
+        let mut update = update?;
+        let Signers {
+            mut identities,
+            msp_ids,
+        } = signers?;
+        let summary = update.summary(&msp_ids, problems)?;
         problems.stop_on_errors()?;
         if self.envelope {
             update.check_roles(&identities, problems)?;
@@ -105,16 +108,15 @@ impl Sign {
     }
 
     /// The identity in `--msp-dir`, or all administrators whose keys are here.
-    fn identities(
-        &self,
-        project: &ProjectArgs,
-        problems: &mut Problems,
-    ) -> Result<Vec<SigningIdentity>, Stop> {
+    fn signers(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<Signers, Stop> {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(id)) => {
                 let dir = fs::Dir::named(dir)?;
                 crypto::warn_of_unignored(&dir, problems);
-                SigningIdentity::read(&dir, id, problems)
+                Ok(Signers {
+                    identities: SigningIdentity::read(&dir, id, problems)?,
+                    msp_ids: vec![id.clone()],
+                })
             }
             _ => pipeline::administrators(&project.project(None), problems),
         }

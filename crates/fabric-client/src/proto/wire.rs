@@ -53,6 +53,15 @@ impl<'a> Fields<'a> {
         self.0.iter().copied()
     }
 
+    /// Drops the occurrences of a field that come before the last one that `resets` accepts. A
+    /// member of a `oneof` starts anew after each other member.
+    pub fn reset(&mut self, number: u32, resets: impl Fn(u32, Raw<'a>) -> bool) {
+        let last = self.0.iter().rposition(|&(other, raw)| resets(other, raw));
+        let later = self.0.split_off(last.unwrap_or_default());
+        self.0.retain(|&(other, _)| other != number);
+        self.0.extend(later);
+    }
+
     /// All occurrences of a field with text, bytes or a message.
     pub fn all_bytes(&self, number: u32) -> impl DoubleEndedIterator<Item = &'a [u8]> + '_ {
         self.0.iter().filter_map(move |(n, raw)| match raw {

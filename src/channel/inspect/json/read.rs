@@ -109,22 +109,19 @@ impl Reader {
             ));
         }
         self.depth += 1;
-        let wire = Fields::parse(bytes)?;
+        let mut wire = Fields::parse(bytes)?;
         let known: Vec<&'static Field> = message
             .fields
             .iter()
             .filter(|field| field.is_in(self.major))
             .collect();
+        let chosen = choose(&mut wire, &known);
         let mut members = BTreeMap::new();
         for field in &known {
-            let wire = match field.label {
-                Label::Choice => match chosen(&wire, &known) {
-                    Some(number) if number == field.number => &wire,
-                    _ => continue,
-                },
-                _ => &wire,
-            };
-            let value = self.below(field.name.to_owned(), |reader| reader.field(wire, field))?;
+            if field.label == Label::Choice && chosen != Some(field.number) {
+                continue;
+            }
+            let value = self.below(field.name.to_owned(), |reader| reader.field(&wire, field))?;
             members.insert(field.name, value);
         }
         for (number, raw) in wire.iter() {
@@ -298,17 +295,19 @@ impl Reader {
     }
 }
 
-/// The field that is set, of several that exclude each other: the last one.
-fn chosen(wire: &Fields<'_>, known: &[&Field]) -> Option<u32> {
+/// The field that is set, of several that exclude each other: the last one. As in Go, it loses what
+/// it had before one of the others.
+fn choose(wire: &mut Fields<'_>, known: &[&Field]) -> Option<u32> {
     let is_choice = |number: u32, raw: Raw<'_>| {
         known
             .iter()
             .any(|field| field.label == Label::Choice && field.number == number && fits(field, raw))
     };
-    wire.iter()
-        .rev()
-        .find(|(number, raw)| is_choice(*number, *raw))
-        .map(|(number, _)| number)
+    let (chosen, _) = wire.iter().rfind(|&(number, raw)| is_choice(number, raw))?;
+    wire.reset(chosen, |number, raw| {
+        number != chosen && is_choice(number, raw)
+    });
+    Some(chosen)
 }
 
 /// Whether the content on the wire can belong to the field.

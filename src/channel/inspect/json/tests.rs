@@ -227,3 +227,19 @@ fn truncated_and_damaged_files_are_handled() {
         }
     }
 }
+
+/// Go reads `n: 0`, which needs no signature.
+#[test]
+fn a_member_of_a_oneof_starts_anew_after_another() {
+    use fabric_client::proto::policies::SignaturePolicy;
+    use fabric_client::proto::schema::{Declared, Major};
+
+    let (two_of, signed_by, no_number) = (b"\x12\x02\x08\x02", b"\x08\x01", b"\x12\x00");
+    let needed = |parts: &[&[u8]]| {
+        let reader = super::read::Reader::new(Major::V2);
+        let read = reader.read(&parts.concat(), SignaturePolicy::schema());
+        read.unwrap().value["n_out_of"]["n"].clone()
+    };
+    assert_eq!(needed(&[signed_by, two_of, no_number]), 2);
+    assert_eq!(needed(&[two_of, signed_by, no_number]), 0);
+}

@@ -237,8 +237,9 @@ fn certificate(value: &Value) -> String {
 }
 
 /// A short digest, for comparing by eye.
+/// Long enough that nobody can find other bytes with the same text.
 pub fn digest(bytes: &[u8]) -> String {
-    format!("sha256:{}…", &hex::encode(Sha256::digest(bytes))[..12])
+    format!("sha256:{}…", &hex::encode(Sha256::digest(bytes))[..32])
 }
 
 fn address(node: &Value) -> String {
