@@ -221,7 +221,7 @@ impl Cluster {
         match owner {
             Owner::Network(other) => return Ok(Object::Foreign(other.to_owned())),
             Owner::Shared => return Ok(Object::Same),
-            _ if is_redirection(manifest) && !is_redirection(&live) => return Ok(Object::Occupied),
+            Owner::Unknown if is_redirection(manifest) => return Ok(Object::Occupied),
             Owner::This | Owner::Unknown => {}
         }
         if !live["metadata"]["deletionTimestamp"].is_null() {

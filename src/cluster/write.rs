@@ -156,17 +156,19 @@ impl Cluster {
     }
 
     /// The objects with a network's labels, including those of flows, but without its records.
+    /// Each has its label `component`.
     pub async fn all_objects(
         &self,
         network: &str,
         namespaces: &BTreeSet<&str>,
-    ) -> Result<Vec<ObjectKey>, Error> {
+    ) -> Result<Vec<(ObjectKey, String)>, Error> {
         let all = self.labelled(network, namespaces).await?.into_iter();
-        let own = all.filter(|(_, it)| {
-            it["metadata"]["labels"]["app.kubernetes.io/component"] != records::COMPONENT
-                && it["metadata"]["ownerReferences"].is_null()
+        let own = all.filter_map(|(key, object)| {
+            let component = label(&object, "app.kubernetes.io/component");
+            (component != records::COMPONENT && object["metadata"]["ownerReferences"].is_null())
+                .then(|| (key, component.to_owned()))
         });
-        Ok(own.map(|it| it.0).collect())
+        Ok(own.collect())
     }
 
     /// Deletes a network's Jobs and Workflows.

@@ -38,8 +38,10 @@ impl Live {
             Err(refusal) => return Ok(Err(refusal)),
         };
 
-        let all = desired.named_namespaces();
-        let objects = self.cluster.all_objects(&desired.name, &all).await?;
+        let objects = self.deletable().await?;
+        // The others only get redirections.
+        let mut all = desired.named_namespaces();
+        all.retain(|namespace| desired.can_own(namespace, ""));
         let workloads = objects
             .iter()
             .filter(|it| it.is_workload())
@@ -69,7 +71,8 @@ impl Live {
         let used = objects
             .iter()
             .chain(&claims)
-            .map(|it| it.key.namespace.clone());
+            .map(|object| object.key.namespace.clone())
+            .filter(|namespace| all.contains(&**namespace));
         Ok(Ok(Teardown {
             namespaces: used.collect(),
             records: observed.inventory.records.keys().cloned().collect(),
@@ -78,6 +81,15 @@ impl Live {
             claims,
             unproven_claims,
         }))
+    }
+
+    /// The objects of this project in the namespaces that the files name.
+    async fn deletable(&self) -> Result<Vec<ObjectKey>, Error> {
+        let desired = &self.desired;
+        let namespaces = desired.named_namespaces();
+        let mut all = self.cluster.all_objects(&desired.name, &namespaces).await?;
+        all.retain(|(object, component)| desired.can_own(&object.key.namespace, component));
+        Ok(all.into_iter().map(|(object, _)| object).collect())
     }
 
     /// Deletes the objects, and waits until their pods are gone.
@@ -100,7 +112,7 @@ impl Live {
         let work = async {
             cluster.delete_jobs(network, &namespaces).await?;
             // A run that held the Lease before may have added some.
-            delete(&cluster.all_objects(network, &namespaces).await?).await?;
+            delete(&self.deletable().await?).await?;
             for namespace in &namespaces {
                 cluster
                     .wait_for_no_pods(network, namespace, timeout)

@@ -65,8 +65,22 @@ pub(super) fn check_organization(
         for added in new.trusted_beyond(known).into_iter().chain(others) {
             if !local.trusted.contains(&added.fingerprint) {
                 let name = &organization.msp_id;
-                let message =
-                    format!("this file adds the {added} to the known organization `{name}`");
+                let is_address = new_addresses
+                    .as_ref()
+                    .is_some_and(|new| new.fingerprint == added.fingerprint);
+                let message = match is_address {
+                    true => format!(
+                        "this file changes the {added}: {}",
+                        address_lines(organization)
+                            .iter()
+                            .map(|line| line.trim())
+                            .collect::<Vec<_>>()
+                            .join("; ")
+                    ),
+                    false => {
+                        format!("this file adds the {added} to the known organization `{name}`")
+                    }
+                };
                 let help = format!(
                     "ask the company that runs `{name}` whether its own `fabkube export` prints this fingerprint; if so, add `--trust {}`",
                     added.fingerprint

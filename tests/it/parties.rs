@@ -503,7 +503,7 @@ fn service_names_route_to_the_remote_cluster() {
         "harbor.yaml",
         &lines.map(|line| format!("{line}\n")).collect::<String>(),
     );
-    mill.run(&["import", "harbor.yaml"]).ok();
+    mill.import_trusting("harbor.yaml").ok();
     assert!(!mill.read("fabkube.lock").contains(" at: "));
 }
 

@@ -118,7 +118,8 @@ impl Desired {
             channels: channels.collect(),
             certificates: certificates.collect(),
             objects: None,
-            other_namespaces: other_namespaces(network),
+            other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
+            partner_namespaces: partner_namespaces(network),
             former_system_channel: None,
             signers: BTreeSet::new(),
             allowed: network.agents.allowed.clone(),
@@ -128,15 +129,23 @@ impl Desired {
     }
 }
 
-/// See [`Desired::other_namespaces`].
+/// The namespaces of applications, and of the Jobs of chaincodes.
 fn other_namespaces(network: &Network) -> BTreeSet<String> {
     let users = network.orgs.iter().flat_map(|org| &org.users);
     let of_applications = users.filter_map(|user| user.secret_namespace());
     let builders = network.orgs.iter().filter_map(|org| org.k8s_builder());
     let of_jobs = builders.map(|builder| builder.namespace.as_str());
-    let of_partners = network.partner_namespaces.iter().map(String::as_str);
-    let all = of_applications.chain(of_jobs).chain(of_partners);
-    all.map(str::to_owned).collect()
+    of_applications.chain(of_jobs).map(str::to_owned).collect()
+}
+
+/// See [`Desired::partner_namespaces`].
+fn partner_namespaces(network: &Network) -> BTreeSet<String> {
+    let own = other_namespaces(network);
+    let listed = network.partner_namespaces.iter();
+    listed
+        .filter(|name| !own.contains(*name))
+        .cloned()
+        .collect()
 }
 
 /// Whether the nodes of an org have a channel's ledger.

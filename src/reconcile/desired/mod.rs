@@ -41,6 +41,9 @@ pub struct Desired {
     /// Jobs of chaincodes, and for redirections to partners.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub other_namespaces: BTreeSet<String>,
+    /// Those of them that are for redirections.
+    #[serde(skip)]
+    pub partner_namespaces: BTreeSet<String>,
     /// The name of the system channel, if the files no longer have it.
     pub former_system_channel: Option<String>,
     /// The MSP IDs of the administrators who sign.
@@ -344,6 +347,17 @@ impl Desired {
         let managed = self.workloads.iter().filter(|it| self.manages(&it.org));
         let keys = managed.map(|it| &it.key).chain(&self.scope.agent);
         keys.map(|it| &*it.namespace).collect()
+    }
+
+    /// Whether an object with the network's labels can be this project's. Partners propose their
+    /// namespaces, and these can contain another network with the same name.
+    pub fn can_own(&self, namespace: &str, component: &str) -> bool {
+        component == crate::network::names::EXTERNAL_NODE
+            || !self.partner_namespaces.contains(namespace)
+            || self
+                .workloads
+                .iter()
+                .any(|workload| workload.key.namespace == namespace)
     }
 
     /// The namespaces that the files give to this run. Deleting anywhere else needs consent.

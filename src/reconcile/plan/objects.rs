@@ -201,7 +201,10 @@ impl<'a> Planner<'a> {
     pub(super) fn prune(&mut self, views: &[View<'a>]) {
         let objects = self.observed.inventory.objects.iter();
         let extra = Vec::from_iter(objects.filter_map(|(object, found)| match found {
-            Object::Extra { org, component } if self.desired.manages(org) => {
+            Object::Extra { org, component }
+                if self.desired.manages(org)
+                    && self.desired.can_own(&object.key.namespace, component) =>
+            {
                 Some((object, component))
             }
             _ => None,

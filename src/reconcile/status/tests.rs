@@ -97,6 +97,7 @@ fn desired() -> Desired {
         volumes: Vec::new(),
         objects: None,
         other_namespaces: Default::default(),
+        partner_namespaces: Default::default(),
         former_system_channel: None,
         signers: Default::default(),
         cluster_domain: String::new(),

@@ -79,3 +79,11 @@ fn an_msp_id_that_looks_like_a_known_one_is_reported() {
         "{printed}"
     );
 }
+
+#[test]
+fn an_import_redirects_only_hosts_in_its_own_domain() {
+    let harbor = harbor();
+    let redirected = "host: kubernetes.default\n        at: 203.0.113.9:7051";
+    harbor.replace("mill.yaml", "host: mill-peer1.mill.example.com", redirected);
+    assert!(refused(&harbor, "import mill.yaml", "FK0916").contains("`mill.example.com`"));
+}

@@ -45,7 +45,8 @@ impl ExternalNodes {
                 continue;
             }
             for ToldNode { address, at } in nodes.values() {
-                let Some(Err(reason)) = at.as_deref().map(|at| found.add(cx, address, at)) else {
+                let Some(Err(reason)) = at.as_deref().map(|at| found.add(cx, org, address, at))
+                else {
                     continue;
                 };
                 let message = format!(
@@ -78,7 +79,7 @@ impl ExternalNodes {
                     service.name
                 );
                 let help = format!(
-                    "if nothing else in your cluster uses this namespace, add it to `namespaces.partners` in values.yaml: `namespaces: {{partners: [{namespace}]}}`; otherwise, ask that company to set a `host` in `expose`"
+                    "if nothing else in your cluster uses this namespace, add `partners: [{namespace}]` to `namespaces` in values.yaml; otherwise, ask that company to set a `host` in `expose`"
                 );
                 cx.report(
                     Problem::new(Code::FK0930, message)
@@ -89,7 +90,8 @@ impl ExternalNodes {
         }
     }
 
-    fn add(&mut self, cx: &Context<'_>, address: &str, at: &str) -> Result<(), String> {
+    /// `org` is the node's folder, such as `peerOrganizations/example.com`.
+    fn add(&mut self, cx: &Context<'_>, org: &str, address: &str, at: &str) -> Result<(), String> {
         let node = ExternalNode {
             address: address.parse()?,
             at: at.parse()?,
@@ -105,6 +107,10 @@ impl ExternalNodes {
                 self.services.push((namespace, service));
             }
             Way::HostsFile { ip, host } => {
+                let domain = org.rsplit('/').next().unwrap_or(org).to_ascii_lowercase();
+                if !host.ends_with(&format!(".{domain}")) {
+                    return Err(format!("only its hosts in `{domain}` can be redirected"));
+                }
                 if self.hosts.insert(host, ip.to_string()).is_some() {
                     return Err("another external node has the same name".to_owned());
                 }

@@ -212,6 +212,7 @@ impl Files {
             certificates: Vec::new(),
             objects: Some(self.workloads().iter().map(|it| object(it)).collect()),
             other_namespaces: Default::default(),
+            partner_namespaces: Default::default(),
             former_system_channel: None,
             signers: self
                 .peers

@@ -63,4 +63,8 @@ fn deleting_outside_of_the_named_namespaces_needs_consent() {
 
     case.desired.other_namespaces.insert("shop".to_owned());
     assert!(case.plan().hazards().is_empty() && case.ready() == ["delete Service: db"]);
+
+    // A partner has proposed this namespace, so it may contain another network with this name.
+    case.desired.partner_namespaces.insert("shop".to_owned());
+    assert!(case.plan().is_empty());
 }
