@@ -137,6 +137,7 @@ impl ProjectArgs {
 
     /// The same without a note, for commands that only use a running network.
     pub fn running_project(&self) -> Project {
+        crate::fs::set_project(&self.dir);
         let of_kind = |kind: SetKind, texts: &[String]| -> Vec<Assignment> {
             texts
                 .iter()

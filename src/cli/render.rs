@@ -80,11 +80,10 @@ impl Args {
             self.secrets != SecretsArg::Store || self.output_dir.is_none(),
             "`--secrets store` prints to stdout: remove `--output-dir`"
         );
-        let again = project.repeated();
+        let (selected, again) = (project.project(None), project.repeated());
         let folder = self.output_dir.as_deref().map(output::open).transpose()?;
-        let rendered = project.reported(|problems| {
-            self.objects(&project.project(None), folder.as_ref(), &again, problems)
-        })?;
+        let rendered = project
+            .reported(|problems| self.objects(&selected, folder.as_ref(), &again, problems))?;
         let objects = rendered.objects;
         if self.secrets == SecretsArg::Store {
             return Ok(terminal::exact().write_all(rendered.entries.as_bytes())?);

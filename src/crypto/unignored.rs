@@ -21,7 +21,10 @@ pub fn warn_of_unignored(dir: &Dir, problems: &mut Problems) {
     let Some(first) = keys.first() else { return };
 
     let name = fs::slashed(first.file_name().unwrap_or_default().as_ref());
-    let message = format!("git does not ignore {}", count(keys.len(), "private key"));
+    let message = format!(
+        "git tracks or does not ignore {}",
+        count(keys.len(), "private key")
+    );
     let help = format!(
         "add their names, such as `{name}`, to `{}`; if git already tracks them, also run `git rm --cached FILE`, and read `fabkube explain leak`",
         dir.path(".gitignore".as_ref()).display()

@@ -26,7 +26,7 @@ impl From<Refusal> for Problem {
                 return Problem::private_key(&format!("`{}`", refusal.path.display())).at(&place);
             }
             Reason::Leaves(_) | Reason::Hidden(_) | Reason::OtherType => {
-                "if you expect this, use a copy of the target instead, or name the target with an option such as `--crypto-dir`, `--configtx` or `-f`; otherwise, find out who added it"
+                "if you expect this, replace the link with a copy of its target, or remove it and name the target with an option such as `--crypto-dir`, `--configtx` or `-f`; otherwise, find out who added it"
             }
             Reason::Link => {
                 "remove the link; if you need its target, move that here, or name it with an option such as `--output-dir` or `--crypto-dir`"

@@ -94,6 +94,13 @@ impl Dir {
         Ok(read?.map(|()| bytes))
     }
 
+    /// Fails if a file is a link to another type of file. This is for files that become public
+    /// without being parsed: others may have chosen the folder.
+    pub fn check_type(&self, below: &Path) -> Result<()> {
+        let target = self.sub(below)?;
+        links::check_type(below, &target.real).map_err(|reason| reason.at(&target.shown))
+    }
+
     fn read_into(&self, below: &Path, bytes: &mut Vec<u8>) -> Result<Option<()>> {
         let mut options = OpenOptions::new();
         // Opening a pipe would wait for its writer.
@@ -114,9 +121,15 @@ impl Dir {
         let read = bytes
             .try_reserve_exact(length.saturating_add(1))
             .map_err(io::Error::from)
-            .and_then(|()| file.take(u64::MAX).read_to_end(bytes));
-        read.map(|_| Some(()))
-            .map_err(|error| failed("read", &self.path(below))(error))
+            .and_then(|()| {
+                file.take(metadata.len().saturating_add(1))
+                    .read_to_end(bytes)
+            });
+        match read.map_err(failed("read", &self.path(below)))? > length {
+            // The files in `/proc` seem to be empty, and some never end.
+            true => Err(Reason::Special.at(&self.path(below))),
+            false => Ok(Some(())),
+        }
     }
 
     /// Whether a file or folder exists. Fails if this is unknown: in a folder without permission,

@@ -30,7 +30,7 @@ pub struct Refusal {
 pub enum Reason {
     #[error("leads out of `{}`", .0.display())]
     Leaves(PathBuf),
-    #[error("leads into the hidden folder `{}`", .0.display())]
+    #[error("leads into the hidden folder `{}`", .0.file_name().unwrap_or_default().display())]
     Hidden(PathBuf),
     #[error("is a link to another type of file")]
     OtherType,

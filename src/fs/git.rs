@@ -35,10 +35,13 @@ impl Dir {
     }
 
     /// git runs at the root of the work tree. Anywhere below, a pull request could have added a
-    /// bare repository, whose configuration starts programs.
+    /// bare repository, whose configuration starts programs. An archive can even contain a `.git`,
+    /// so git may neither start a monitor nor fetch missing objects.
     fn git(&self, arguments: &str, path: &OsStr) -> Option<Output> {
         let mut command = Command::new("git");
         command.arg("-C").arg(self.work_tree()?);
+        command.args(["-c", "core.fsmonitor="]);
+        command.env("GIT_ALLOW_PROTOCOL", "");
         command.args(arguments.split(' ')).arg("--").arg(path);
         command.stdin(Stdio::null()).output().ok()
     }

@@ -4,6 +4,7 @@
 use super::error::{Reason, Result, dangling, failed};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
+use std::sync::OnceLock;
 
 /// A folder with one of these is a project, or a part of one.
 const PROJECT_FILES: [&str; 5] = [
@@ -13,6 +14,21 @@ const PROJECT_FILES: [&str; 5] = [
     "configtx.yaml",
     "network.yaml",
 ];
+
+/// See [`set_project`].
+static PROJECT: OnceLock<PathBuf> = OnceLock::new();
+
+/// Tells this process that a folder is its project, even without git and without
+/// [`PROJECT_FILES`]: whoever adds links can also move these files.
+pub fn set_project(dir: &Path) {
+    // In a container, the current folder is often the root, which contains the system's links.
+    if let Some(real) = fs::canonicalize(dir)
+        .ok()
+        .filter(|real| real.parent().is_some())
+    {
+        PROJECT.get_or_init(|| real);
+    }
+}
 
 /// Where a path leads.
 pub(super) struct Located {
@@ -80,18 +96,24 @@ pub(super) fn locate(path: &Path, follow: Follow) -> Result<Located> {
     })
 }
 
-/// A `values.yaml` must not be a key or a file with passwords: messages quote it.
 fn check_link(tree: &Path, link: &Path, target: &Path) -> std::result::Result<(), Reason> {
-    let file_type = |path: &Path| {
-        let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
-        if extension == "yml" {
-            "yaml".into()
-        } else {
-            extension
-        }
-    };
     check_inside(tree, link, target)?;
-    match target.is_dir() || file_type(link) == file_type(target) {
+    check_type(link, target)
+}
+
+/// Checks that a link does not disguise a file. A `values.yaml` must not be a key or a file with
+/// passwords, because messages quote it. It can be `values.yaml.dev` or `prod.yml`.
+pub(super) fn check_type(link: &Path, target: &Path) -> std::result::Result<(), Reason> {
+    let name = |path: &Path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        name.to_ascii_lowercase().replace(".yml", ".yaml")
+    };
+    let (own, other) = (name(link), name(target));
+    let is_alike = match own.rsplit_once('.') {
+        Some((_, extension)) => other.split('.').skip(1).any(|part| part == extension),
+        None => own == other,
+    };
+    match target.is_dir() || is_alike && is_hidden(link) == is_hidden(target) {
         true => Ok(()),
         false => Err(Reason::OtherType),
     }
@@ -130,7 +152,10 @@ pub(super) fn work_tree(path: &Path) -> Option<&Path> {
 
 /// The work tree that contains a real path; without git, the project.
 pub(super) fn shared_tree(path: &Path) -> Option<&Path> {
-    let is_project = |dir: &&Path| PROJECT_FILES.iter().any(|name| has(dir, name));
+    let is_project = |dir: &&Path| {
+        PROJECT.get().is_some_and(|project| project == dir)
+            || PROJECT_FILES.iter().any(|name| has(dir, name))
+    };
     work_tree(path).or_else(|| path.ancestors().find(is_project))
 }
 

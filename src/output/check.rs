@@ -30,18 +30,12 @@ pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differ
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         if old.as_deref() != Some(&new) {
             let old = old.unwrap_or_default();
-            let content = Content::of(object.is_secret(), secrets, &old, &new);
+            let content = Content::of(secrets, &old, Some(object));
             differences.add(&dir.path(path), &old, &new, content);
         }
     }
     for (path, old) in stale(dir, &wanted)? {
-        let is_secret = old.lines().any(|line| line == "kind: Secret");
-        differences.add(
-            &dir.path(&path),
-            &old,
-            "",
-            Content::of(is_secret, secrets, &old, ""),
-        );
+        differences.add(&dir.path(&path), &old, "", Content::of(secrets, &old, None));
         differences.stale += 1;
     }
     Ok(differences)
@@ -56,11 +50,11 @@ enum Content {
 
 impl Content {
     /// Secrets are hidden, unless both texts are redacted. The folder may have been rendered with
-    /// other options.
-    fn of(is_secret: bool, secrets: Secrets, old: &str, new: &str) -> Self {
-        let may_have_secrets = new.is_empty() || new.contains(REDACTED);
-        let was_redacted = old.is_empty() || old.contains(REDACTED) || !may_have_secrets;
-        let is_redacted = secrets == Secrets::Redact && was_redacted;
+    /// other options, and others may choose the new text, so that says nothing about the old one.
+    fn of(secrets: Secrets, old: &str, new: Option<&Object>) -> Self {
+        let was_secret = old.lines().any(|line| line == "kind: Secret");
+        let is_secret = was_secret || new.is_some_and(Object::is_secret);
+        let is_redacted = secrets == Secrets::Redact && (old.is_empty() || old.contains(REDACTED));
         if is_secret && !is_redacted || guard::holds_key(old.as_bytes()) {
             Content::Hidden
         } else {

@@ -5,7 +5,8 @@ use crate::chaincode;
 use crate::channel::{self, Encoding, Extent, Hosts, Signable, Wanted};
 use crate::cluster::Manifests;
 use crate::crypto::Wallet;
-use crate::diag::{Problems, Severity, Stop};
+use crate::diag::{Problem, Problems, Severity, Stop};
+use crate::guard;
 use crate::network::Beginning;
 use crate::reconcile::desired::digest;
 use crate::reconcile::{Bundle, Desired, Payload};
@@ -75,7 +76,15 @@ pub(super) fn text(
         let admin = public.org(org.id).admin(org).map(|it| &it.certificate.pem);
         wanted.admin_certificate = admin.map(|it| digest(it)).unwrap_or_default();
     }
-    Ok(bundle.into_text())
+
+    let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
+    let configs = bundle.payload.configs.values().map(Wanted::to_bytes);
+    let beginnings = bundle.payload.beginnings.values().cloned();
+    let mut parts = configs.chain(beginnings).chain([network]);
+    match parts.any(|part| guard::holds_key(&part)) {
+        true => Err(Problem::private_key("the files of the operator").into()),
+        false => Ok(bundle.into_text()),
+    }
 }
 
 /// Adds what shows whether others have applied the manifests.

@@ -144,7 +144,11 @@ fn render_showing(
 }
 
 /// Only Secrets contain private keys, and only if their values are shown.
-fn check_no_keys(objects: &[Object], shown: Shown, problems: &mut Problems) {
+fn check_no_keys<'a>(
+    objects: impl IntoIterator<Item = &'a Object>,
+    shown: Shown,
+    problems: &mut Problems,
+) {
     for object in objects {
         let may_have_keys = object.is_secret() && shown == Shown::Values;
         if !may_have_keys && guard::holds_key(object.text().as_bytes()) {
@@ -239,7 +243,9 @@ pub fn scopes(
             .into_iter()
             .flat_map(|it| engine.render(&it, problems)),
     );
-    check_no_keys(&objects, Shown::Digests, problems);
+    // Their ConfigMaps contain packages, which can have test keys. Each file in them was checked.
+    let others = objects.iter().filter(|object| object.kind != "ConfigMap");
+    check_no_keys(others, Shown::Digests, problems);
     check(&objects, problems)?;
     Ok(objects)
 }

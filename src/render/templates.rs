@@ -99,6 +99,13 @@ impl Templates {
                 continue;
             }
             let path = dir.join(&below);
+            if name.contains(|c: char| c.is_control()) {
+                let message = "the name of the template contains a control character";
+                let problem = Problem::new(Code::FK0504, message).at(&Place::file(&path));
+                problems.push(problem.help("rename it"));
+                continue;
+            }
+            opened.check_type(&below)?;
             let Ok(text) = String::from_utf8(opened.read(&below)?.unwrap_or_default()) else {
                 problems.push(
                     Problem::new(Code::FK0501, "the template is not UTF-8 text")

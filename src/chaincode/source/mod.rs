@@ -45,6 +45,7 @@ pub fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<File>, St
         {
             continue;
         }
+        dir.check_type(&path)?;
         let content = folder.read(dir, &path)?;
         if path.starts_with(root.join("statedb/couchdb"))
             && path.extension().is_some_and(|end| end == "json")

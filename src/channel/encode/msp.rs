@@ -47,6 +47,7 @@ pub(super) fn idemix_msp_config(
     let dir = Dir::anywhere(&dir.join("msp"))?;
     let mut read = |name: &str| -> Result<Vec<u8>, Stop> {
         let path = dir.path(name.as_ref());
+        dir.check_type(name.as_ref())?;
         let bytes = if_file(dir.read(name.as_ref()))?;
         if bytes.is_none() {
             let message = format!(

@@ -55,7 +55,9 @@ impl Folder {
         }
 
         let listed = Ignored::new(&self.test_keys.join("\n"));
-        let (whose, help) = if self.is_project_key(&bytes)? {
+        let (whose, help) = if is_in_key_tree(dir.sub(file)?.real())
+            || self.is_project_key(&bytes)?
+        {
             let help = "remove the file: other organizations get the chaincode's files";
             ("a private key of this network", help.to_owned())
         } else if listed.is_ok_and(|listed| listed.contains(file)) {
@@ -84,6 +86,13 @@ impl Folder {
         }
         Ok(false)
     }
+}
+
+/// Whether a file is in a tree like cryptogen's. A pull request can give the project other keys,
+/// and then call the real ones test keys.
+fn is_in_key_tree(file: &Path) -> bool {
+    let mut names = file.iter();
+    names.any(|name| name == "ordererOrganizations" || name == "peerOrganizations")
 }
 
 /// The problem of a path in network.yaml for which [`Dir::nearby`] has failed.

@@ -211,8 +211,9 @@ impl Context {
             let name = slashed(file);
             if let Some(target) = self.dir.link_text(file) {
                 // Builders follow some links. Editors leave broken ones, which do no harm.
-                if let Err(refusal @ fs::Error::Refused(_)) = self.dir.exists(file) {
-                    return Err(refusal.into());
+                if let Err(fs::Error::Refused(refusal)) = self.dir.exists(file) {
+                    let help = "replace the link with a copy of its target, or add it to the chaincode's `.dockerignore`";
+                    return Err(Error::Refused(Problem::from(refusal).help(help).into()));
                 }
                 let mut header = header(0o777, 0);
                 header.set_entry_type(tar::EntryType::Symlink);

@@ -1,7 +1,7 @@
 //! What the files of a stranger's pull request can and cannot do.
 
 use super::{CA_KEY, append, link, refused, words};
-use crate::support::{Project, read, root, write_program};
+use crate::support::{OWN_IMAGE, Project, read, root, write_program};
 use std::process::Command;
 
 const RENDER: &str = "render --output-dir manifests --secrets redact";
@@ -17,6 +17,7 @@ fn with_chaincode(settings: &str) -> Project {
         &format!("  chaincodes:\n  - {entry}\n"),
     );
     project.write("cc/go.mod", "module cc\n");
+    project.write("cc/package.json", "{}");
     project
 }
 
@@ -59,6 +60,53 @@ fn a_diff_hides_secrets_that_were_rendered_earlier() {
         diff.contains("not shown") && !diff.contains("\n-  "),
         "{diff}"
     );
+
+    // The new template says nothing about the old file.
+    let empty = "{apiVersion: v1, kind: SECRET, metadata: {name: {{ peer.name ~ '-couchdb' }}, namespace: fabric}}";
+    project.write("own/peer/secret-couchdb.yaml.j2", empty);
+    project.write(
+        "manifests/fabric/org1-peer0-couchdb.secret.yaml",
+        "kind: Secret\ndata: {password: hunter2}\n",
+    );
+    let ran = project.run(&words(&format!("{RENDER} --check --templates own")));
+    let diff = ran.wrong().stdout;
+    assert!(
+        diff.contains("peer0-couchdb") && !diff.contains("hunter2"),
+        "{diff}"
+    );
+}
+
+#[test]
+fn a_link_cannot_disguise_a_file_as_a_template_or_an_index() {
+    let project = with_chaincode("image: 'assets:1'");
+    link(
+        &project.path().join("own"),
+        CA_KEY.trim_end_matches("/priv_sk"),
+    );
+    link(&project.path().join("own/_key.j2"), "priv_sk");
+    refused(
+        &project,
+        "render --secrets redact --templates own",
+        "FK0118",
+    );
+    project.remove("own/_key.j2");
+
+    project.write("cc/.env", "TOKEN=hunter2");
+    link(&project.path().join("cc/META-INF/notes.txt"), "../.env");
+    refused(&project, "check", "FK0118");
+}
+
+#[test]
+fn a_project_stays_confined_if_its_files_move() {
+    let (project, outside) = (Project::empty(), Project::empty());
+    for name in ["configtx.yaml", "crypto-config.yaml"] {
+        project.write(
+            &format!("cfg/{name}"),
+            &read(&root().join("samples").join(name)),
+        );
+    }
+    link(&project.path().join("manifests"), outside.path());
+    refused(&project, RENDER, "FK0118");
 }
 
 #[test]
@@ -82,6 +130,22 @@ fn a_chaincode_can_contain_test_keys_but_no_keys_of_the_network() {
     let remedy = printed.split('`').find(|text| text.starts_with("testKeys"));
     project.replace("network.yaml", "version: '1'", remedy.unwrap());
     project.run(&["check"]).ok();
+    let packed = "render --secrets redact --set chaincode.runtime=dind";
+    for option in ["--populate", "--set operator.enabled=true"] {
+        project
+            .run(&[&words(&format!("{packed} {option}")), OWN_IMAGE].concat())
+            .ok();
+    }
+
+    // The real keys, if a pull request gives the project others.
+    project.write("old/peerOrganizations/go.mod", "module cc\n");
+    project.write(
+        "old/peerOrganizations/testdata/key.pem",
+        &read(&root().join(other)),
+    );
+    project.replace("network.yaml", "path: cc", "path: old/peerOrganizations");
+    assert!(refused(&project, "check", "FK0822").contains("of this network"));
+    project.replace("network.yaml", "path: old/peerOrganizations", "path: cc");
 
     // As in CI, where only the certificates can identify the key.
     project.write("cc/testdata/key.pem", &project.read(CA_KEY));
@@ -175,5 +239,11 @@ fn a_committed_repository_starts_no_program_with_git() {
     );
     project.replace("manifests/config", "bare = true", &settings);
     project.run(&["render", "--output-dir", "manifests"]).ok();
+
+    // An archive can even contain a work tree.
+    git(&project, "init crypto-config");
+    let monitor = format!("[core]\nfsmonitor = {}\n", program.display());
+    append(&project, "crypto-config/.git/config", &monitor);
+    project.run(&["check"]).ok();
     assert!(!proof.exists());
 }
