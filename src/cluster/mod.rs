@@ -71,6 +71,8 @@ pub enum Error {
     Lease(String),
     #[error("the restore of `{0}` is unfinished, so nodes may have incomplete data")]
     Restoring(String),
+    #[error("the record in the ConfigMap `{}` is damaged, or from a newer fabkube", .0.qualified())]
+    Record(Key),
     #[error("unexpected answer from the cluster: {0}")]
     Unexpected(String),
 }
@@ -94,6 +96,9 @@ impl Error {
             }
             Self::Restoring(_) => {
                 "finish it with `fabkube backup restore NAME`, or restore another backup of the same nodes"
+            }
+            Self::Record(_) => {
+                "use the fabkube that has last changed this network; if the record is damaged, make sure that your files are the newest, and delete the ConfigMap"
             }
             Self::Unreachable { .. }
             | Self::NotFound(_)

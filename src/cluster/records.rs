@@ -15,6 +15,9 @@ use serde_json::json;
 /// The label `app.kubernetes.io/component` of records. They are never rendered or pruned.
 pub(super) const COMPONENT: &str = "record";
 
+/// Raise it when an older fabkube would misread a note, or lose a part of it.
+const FORMAT: &str = "1";
+
 const RECORD: &str = "record.json";
 const SIGNATURES: &str = "signatures.json";
 
@@ -25,30 +28,45 @@ pub struct Notes {
     pub signatures: Vec<(String, Vec<Signature>)>,
 }
 
-/// What cannot be read counts as missing.
-fn read<T: DeserializeOwned>(all: &[objects::Data], file: &str) -> Vec<(String, T)> {
-    let read = |found: &objects::Data| {
-        let content = serde_json::from_str(found.data.get(file)?).ok()?;
-        Some((found.metadata.labels.get(NETWORK)?.clone(), content))
-    };
-    all.iter().filter_map(read).collect()
+/// The content of a ConfigMap's file; `None` if it is damaged, or from a newer fabkube.
+fn parse<T: DeserializeOwned>(found: &objects::Data, file: &str) -> Option<T> {
+    let is_known = found
+        .data
+        .get("format")
+        .is_none_or(|format| format == FORMAT);
+    serde_json::from_str(found.data.get(file).filter(|_| is_known)?).ok()
 }
 
 impl Cluster {
-    /// The records and signatures in a namespace.
+    /// The records and signatures in a namespace. Fails with [`Error::Record`] if a record cannot
+    /// be read: without it, old files could undo revocations.
     pub async fn notes(&self, namespace: &str) -> Result<Notes, Error> {
         let selector =
             format!("app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component={COMPONENT}");
         let path = collection("v1", "ConfigMap", namespace).url_path;
         let selection = ListParams::default().labels(&selector);
-        let all = self.list(path, &selection).await?;
-        let mut records: Vec<(String, Record)> = read(&all, RECORD);
-        // The channel becomes part of the name of a ConfigMap that fabkube deletes.
-        records.retain(|(_, record)| check_channel_name(&record.channel).is_ok());
-        Ok(Notes {
-            records,
-            signatures: read(&all, SIGNATURES),
-        })
+
+        let mut notes = Notes::default();
+        for found in self.list::<objects::Data>(path, &selection).await? {
+            let network = found
+                .metadata
+                .labels
+                .get(NETWORK)
+                .cloned()
+                .unwrap_or_default();
+            if found.data.contains_key(SIGNATURES) {
+                // Its agent signs again.
+                let signatures = parse(&found, SIGNATURES).unwrap_or_default();
+                notes.signatures.push((network, signatures));
+            } else if found.data.contains_key(RECORD) {
+                // The channel becomes part of the name of a ConfigMap that fabkube deletes.
+                let record = parse::<Record>(&found, RECORD)
+                    .filter(|record| check_channel_name(&record.channel).is_ok())
+                    .ok_or_else(|| Error::Record(Key::new(namespace, &found.metadata.name)))?;
+                notes.records.push((network, record));
+            }
+        }
+        Ok(notes)
     }
 
     /// Creates or replaces a record.
@@ -86,7 +104,7 @@ impl Cluster {
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", COMPONENT, None)},
-            "data": {file: serde_json::to_string(content).map_err(unexpected)?},
+            "data": {"format": FORMAT, file: serde_json::to_string(content).map_err(unexpected)?},
         });
         let options = PatchParams::apply(MANAGER).force();
         let maps = collection("v1", "ConfigMap", &key.namespace);

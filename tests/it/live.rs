@@ -1,6 +1,7 @@
 //! Commands for a running network when the cluster is unusable.
 
 use crate::support::Project;
+use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
@@ -148,4 +149,54 @@ fn a_revoked_default_user_is_not_replaced_silently() {
         '2',
         "`User1@org1.example.com` is revoked, so `Admin@org1.example.com` signs",
     );
+}
+
+/// An API server whose lists are empty, except where `answer` has something else. That gets the
+/// method and the path of each request, without its query.
+fn empty_except(answer: impl Fn(&str) -> Option<(u16, Value)> + Send + 'static) -> String {
+    routed_server(move |request| {
+        let request = request
+            .split('?')
+            .next()
+            .unwrap()
+            .trim_end_matches(" HTTP/1.1");
+        answer(request).unwrap_or_else(|| match request.rsplit('/').nth(1) {
+            Some("fabric") => (200, json!({"items": []})),
+            _ if request.starts_with("GET") => failure(404),
+            _ => (200, json!({})),
+        })
+    })
+}
+
+fn failure(code: u16) -> (u16, Value) {
+    (
+        code,
+        json!({"kind": "Status", "code": code, "message": format!("failure {code}")}),
+    )
+}
+
+#[test]
+fn an_unreadable_record_does_not_count_as_absent() {
+    let project = Project::sample_with_stores();
+    let plan = |data: Value| {
+        let items = json!({"items": [{"metadata": {"name": "mine"}, "data": data}]});
+        let server = empty_except(move |request| {
+            request
+                .ends_with("/configmaps")
+                .then(|| (200, items.clone()))
+        });
+        run_in(&project, &server, "{}", "plan --skip-manifests")
+    };
+    let record = r#"{"channel": "mychannel"}"#;
+    expect(&plan(json!({"record.json": record})), '0', "to add");
+    for data in [
+        json!({"record.json": "{"}),
+        json!({"record.json": record, "format": "2"}),
+    ] {
+        expect(
+            &plan(data),
+            '2',
+            "`fabric/mine` is damaged, or from a newer",
+        );
+    }
 }
