@@ -1,7 +1,7 @@
 //! Compares the objects in the cluster with their manifests, and reads volume claims.
 
 use super::diff::{self, Field};
-use super::manifests::{LAST_APPLIED, Manifests, PRUNED, collection};
+use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, LAST_APPLIED, Manifests, PRUNED, collection};
 use super::write::{MANAGER, Mode, is_kubectl};
 use super::{Cluster, Error, concurrently, objects, records};
 use crate::network::{names, quantity};
@@ -29,6 +29,13 @@ pub(super) fn label<'a>(object: &'a Value, name: &str) -> &'a str {
     object["metadata"]["labels"][name]
         .as_str()
         .unwrap_or_default()
+}
+
+/// The namespaces in which to look for a network's objects.
+pub struct Searched<'a> {
+    pub all: BTreeSet<&'a str>,
+    /// Those in which it has nodes. If its objects cannot be listed there, that is an error.
+    pub of_nodes: BTreeSet<&'a str>,
 }
 
 /// Whose an existing object is.
@@ -73,7 +80,7 @@ impl Cluster {
     pub async fn objects(
         &self,
         network: &str,
-        namespaces: &BTreeSet<&str>,
+        namespaces: &Searched<'_>,
         manifests: &Manifests,
     ) -> Result<BTreeMap<ObjectKey, Object>, Error> {
         let mut found = self.labelled(network, namespaces).await?;
@@ -112,6 +119,7 @@ impl Cluster {
             let metadata = &found["metadata"];
             if metadata["ownerReferences"].is_null()
                 && metadata["deletionTimestamp"].is_null()
+                && object.kind != EXTERNAL_SECRET
                 && !["flow", records::COMPONENT].contains(&&*component)
             {
                 let org = label(&found, "org").to_owned();
@@ -125,15 +133,18 @@ impl Cluster {
     pub(super) async fn labelled(
         &self,
         network: &str,
-        namespaces: &BTreeSet<&str>,
+        namespaces: &Searched<'_>,
     ) -> Result<BTreeMap<ObjectKey, Value>, Error> {
         let selection = &ListParams::default().labels(&selector(network));
         let all = namespaces
+            .all
             .iter()
             .flat_map(|namespace| PRUNED.map(|kind| (*namespace, kind)));
         let lists = all.map(|(namespace, (kind, version))| async move {
             let path = collection(version, kind, namespace).url_path;
+            let is_needed = namespaces.of_nodes.contains(namespace) && ESSENTIAL.contains(&kind);
             let items: Vec<Value> = match self.list(path, selection).await {
+                Err(error @ Error::Forbidden(_)) if is_needed => return Err(error),
                 // The cluster lacks this kind, or the user has never been able to create one.
                 Err(Error::NotFound(_) | Error::Forbidden(_)) => Vec::new(),
                 items => items?,

@@ -15,13 +15,19 @@ pub(super) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-config
 /// All annotations together may have 256 KiB.
 const LARGEST_COPY: usize = 200 * 1024;
 
-/// The kinds that are deleted when the files no longer have them, with their API versions. Never
-/// namespaces or volume claims.
-pub(super) const PRUNED: [(&str, &str); 17] = [
+/// The kinds that every network has. Others may never have been permitted.
+pub(super) const ESSENTIAL: [&str; 4] = ["ConfigMap", "Secret", "Service", "StatefulSet"];
+
+/// Only `destroy` deletes this kind. `apply` never renders it, and its Secret would go with it.
+pub(super) const EXTERNAL_SECRET: &str = "ExternalSecret";
+
+/// The kinds that are deleted when the files no longer have them, with their API versions.
+pub(super) const PRUNED: [(&str, &str); 18] = [
     ("ConfigMap", "v1"),
     ("CronJob", "batch/v1"),
     ("Deployment", "apps/v1"),
     ("EndpointSlice", "discovery.k8s.io/v1"),
+    (EXTERNAL_SECRET, "external-secrets.io/v1"),
     ("Ingress", "networking.k8s.io/v1"),
     ("LimitRange", "v1"),
     ("NetworkPolicy", "networking.k8s.io/v1"),
@@ -119,4 +125,23 @@ pub(super) fn annotated(manifest: &Value) -> Value {
         manifest["metadata"]["annotations"][LAST_APPLIED] = copy.into();
     }
     manifest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::render::Templates;
+
+    #[test]
+    fn every_rendered_kind_is_pruned_or_exempt() {
+        // These hold data, or run once; `destroy` deletes Jobs and Workflows by their labels.
+        let exempt = ["Namespace", "PersistentVolumeClaim", "Job", "Workflow"];
+        for template in Templates::built_in().iter() {
+            let lines = template.text.lines();
+            for kind in lines.filter_map(|line| line.strip_prefix("kind: ")) {
+                let is_pruned = PRUNED.iter().any(|(pruned, _)| *pruned == kind);
+                assert!(is_pruned || exempt.contains(&kind), "{kind}");
+            }
+        }
+    }
 }

@@ -18,6 +18,7 @@ mod write;
 
 pub use agents::EventKind;
 pub use exec::{Script, Stream};
+pub use inventory::Searched;
 pub use logs::{Logs, Pods};
 pub use manifests::Manifests;
 pub use relay::{Relay, RelayEvent};

@@ -1,6 +1,6 @@
 //! Changes and deletes objects.
 
-use super::inventory::{FORMER_OWNER, NETWORK, label, selector};
+use super::inventory::{FORMER_OWNER, NETWORK, Searched, label, selector};
 use super::manifests::{Manifests, annotated, collection};
 use super::{Cluster, DEADLINE, Error, concurrently, objects, records};
 use crate::reconcile::desired::{Key, ObjectKey};
@@ -160,7 +160,7 @@ impl Cluster {
     pub async fn all_objects(
         &self,
         network: &str,
-        namespaces: &BTreeSet<&str>,
+        namespaces: &Searched<'_>,
     ) -> Result<Vec<(ObjectKey, String)>, Error> {
         let all = self.labelled(network, namespaces).await?.into_iter();
         let own = all.filter_map(|(key, object)| {

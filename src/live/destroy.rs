@@ -1,7 +1,7 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use crate::cluster::{Error, concurrently};
+use crate::cluster::{Error, Searched, concurrently};
 use crate::diag::Problem;
 use crate::reconcile::desired::{Key, ObjectKey};
 
@@ -86,7 +86,10 @@ impl Live {
     /// The objects of this project in the namespaces that the files name.
     async fn deletable(&self) -> Result<Vec<ObjectKey>, Error> {
         let desired = &self.desired;
-        let namespaces = desired.named_namespaces();
+        let namespaces = Searched {
+            all: desired.named_namespaces(),
+            of_nodes: desired.managed_namespaces(),
+        };
         let mut all = self.cluster.all_objects(&desired.name, &namespaces).await?;
         all.retain(|(object, component)| desired.can_own(&object.key.namespace, component));
         Ok(all.into_iter().map(|(object, _)| object).collect())

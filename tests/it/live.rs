@@ -200,3 +200,28 @@ fn an_unreadable_record_does_not_count_as_absent() {
         );
     }
 }
+
+#[test]
+fn destroy_fails_if_it_cannot_see_the_secrets() {
+    let project = Project::sample_with_stores();
+    let destroy = |hidden: &'static str| {
+        let server = empty_except(move |request| request.ends_with(hidden).then(|| failure(403)));
+        run_in(&project, &server, "{}", "destroy --yes")
+    };
+    expect(&destroy("/secrets"), '2', "failure 403");
+    expect(&destroy("/ingresses"), '0', "nothing to delete");
+}
+
+#[test]
+fn only_destroy_deletes_external_secrets() {
+    let project = Project::sample_with_stores();
+    let server = empty_except(|request| {
+        let items = json!({"items": [{"metadata": {"name": "keys"}}]});
+        request
+            .ends_with("/externalsecrets")
+            .then_some((200, items))
+    });
+    let run = |command| run_in(&project, &server, "{}", command);
+    expect(&run("plan"), '0', " 0 to remove");
+    expect(&run("destroy --yes"), '0', "deleted 1 object");
+}

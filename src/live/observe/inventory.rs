@@ -41,6 +41,10 @@ impl Live {
                             namespaces.insert(namespace);
                         }
                     }
+                    let namespaces = cluster::Searched {
+                        all: namespaces,
+                        of_nodes: desired.managed_namespaces(),
+                    };
                     self.cluster
                         .objects(&desired.name, &namespaces, &deployment.manifests)
                         .await?
