@@ -3,7 +3,7 @@
 use super::execute::Executor;
 use super::{Deployment, Live};
 use crate::cluster::{self, concurrently};
-use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::reconcile::action::{Action, Effect, Step, StepId, Wait};
 use crate::reconcile::observed::Object;
 use crate::reconcile::status::{Cause, Commands, Finding, Status};
 use crate::reconcile::{Observed, Plan, plan};
@@ -101,9 +101,9 @@ pub(super) struct Memory {
     /// By workload and cause.
     faults: BTreeMap<(String, Cause), Fault>,
     /// When each step was first refused, and its last error.
-    refusals: BTreeMap<String, (Instant, String)>,
+    refusals: BTreeMap<StepId, (Instant, String)>,
     /// How often each step has succeeded without leaving the plan.
-    repeats: BTreeMap<String, usize>,
+    repeats: BTreeMap<StepId, usize>,
 }
 
 /// A workload whose pod cannot run.
@@ -213,16 +213,16 @@ impl Run<'_> {
         let refusals = std::mem::take(&mut memory.refusals);
         let mut done = Vec::new();
         for (step, result) in results {
-            let label = step.label();
+            let id = step.id();
             let Err(error) = result else {
-                *memory.repeats.entry(label).or_default() += 1;
+                *memory.repeats.entry(id).or_default() += 1;
                 done.push(step);
                 continue;
             };
             (self.report)(Event::Failed(step, error.to_string()));
             if !error.is_transient() {
-                let since = refusals.get(&label).map_or_else(Instant::now, |it| it.0);
-                memory.refusals.insert(label, (since, error.to_string()));
+                let since = refusals.get(&id).map_or_else(Instant::now, |it| it.0);
+                memory.refusals.insert(id, (since, error.to_string()));
             }
         }
         (self.report)(Event::Done(&done));
@@ -292,11 +292,14 @@ impl Memory {
             .steps
             .iter()
             .filter(|it| !matches!(it.action, Action::Record(_)) && !it.only_signs());
-        let labels = BTreeSet::from_iter(steps.map(Step::label));
-        self.repeats.retain(|label, _| labels.contains(label));
-        let (label, _) = self.repeats.iter().find(|it| *it.1 >= MOST_REPEATS)?;
+        let planned: BTreeSet<_> = steps.map(Step::id).collect();
+        self.repeats.retain(|id, _| planned.contains(id));
+        let (id, _) = self
+            .repeats
+            .iter()
+            .find(|(_, repeats)| **repeats >= MOST_REPEATS)?;
         Some(Ending::Failed {
-            step: label.clone(),
+            step: id.label.clone(),
             reason: "it succeeds, but has no effect".to_owned(),
         })
     }
@@ -310,7 +313,7 @@ impl Memory {
         if let Some((step, (_, reason))) = refusals.find(|it| it.1.0.elapsed().min(idle) > PATIENCE)
         {
             return Some(Ending::Failed {
-                step: step.clone(),
+                step: step.label.clone(),
                 reason: reason.clone(),
             });
         }

@@ -64,6 +64,35 @@ pub enum Action {
     Wait,
 }
 
+impl Action {
+    /// The namespace of the object or node that it changes; `None` if it changes a channel.
+    fn namespace(&self) -> Option<&str> {
+        match self {
+            Self::Apply(object) | Self::Recreate(object) | Self::Delete(object) => {
+                Some(&object.key.namespace)
+            }
+            Self::Grow { claim, .. } => Some(&claim.namespace),
+            Self::Restart { node, .. }
+            | Self::Join { node, .. }
+            | Self::Leave { node, .. }
+            | Self::Install { node, .. } => Some(&node.namespace),
+            Self::Create { .. }
+            | Self::Update { .. }
+            | Self::Chaincode { .. }
+            | Self::Record(_)
+            | Self::Wait => None,
+        }
+    }
+}
+
+/// Identifies a step in the plans of one run. Objects in several namespaces can have one name.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StepId {
+    /// See [`Step::label`].
+    pub label: String,
+    namespace: Option<String>,
+}
+
 /// What happens to a signed update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delivery {
@@ -216,7 +245,15 @@ impl Step {
         )
     }
 
-    /// Identifies it in the plans of one run.
+    /// What stays the same when it is planned again.
+    pub fn id(&self) -> StepId {
+        StepId {
+            label: self.label(),
+            namespace: self.action.namespace().map(str::to_owned),
+        }
+    }
+
+    /// Its title and its subject, for messages.
     pub fn label(&self) -> String {
         format!("{}: {}", self.title, self.subject)
     }

@@ -68,3 +68,18 @@ fn deleting_outside_of_the_named_namespaces_needs_consent() {
     case.desired.partner_namespaces.insert("shop".to_owned());
     assert!(case.plan().is_empty());
 }
+
+#[test]
+fn steps_for_objects_with_one_name_have_different_ids() {
+    let mut case = with_manifest(Object::Missing);
+    case.desired.objects.as_mut().unwrap().push(service("mall"));
+    case.observed
+        .inventory
+        .objects
+        .insert(service("mall"), Object::Missing);
+    let plan = case.plan();
+    let [one, other] = &plan.steps[..] else {
+        panic!("{plan:?}")
+    };
+    assert!(one.label() == other.label() && one.id() != other.id());
+}
