@@ -44,6 +44,9 @@ use std::time::Duration;
 /// The limit for each request to Kubernetes, and for each question to a node.
 pub const DEADLINE: Duration = Duration::from_secs(10);
 
+/// The pauses before a failed read is repeated. kube itself repeats only after 429, 503 and 504.
+const READ_PAUSES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(1)];
+
 /// How many pods or nodes are asked at once.
 pub const CONCURRENCY: usize = 16;
 
@@ -58,6 +61,9 @@ pub enum Error {
     Certificate(String),
     #[error("cannot reach the cluster at {server}: {reason}")]
     Unreachable { server: String, reason: String },
+    /// The API server is busy or has failed (429 or 5xx).
+    #[error("the cluster cannot answer now: {0}")]
+    Unavailable(String),
     #[error("{0}")]
     Forbidden(String),
     #[error("{0}")]
@@ -79,6 +85,11 @@ pub enum Error {
 }
 
 impl Error {
+    /// Whether the same request may succeed later.
+    pub fn is_passing(&self) -> bool {
+        matches!(self, Self::Unreachable { .. } | Self::Unavailable(_))
+    }
+
     /// The remedy.
     pub fn help(&self) -> &'static str {
         match self {
@@ -102,6 +113,7 @@ impl Error {
                 "use the fabkube that has last changed this network; if the record is damaged, make sure that your files are the newest, and delete the ConfigMap"
             }
             Self::Unreachable { .. }
+            | Self::Unavailable(_)
             | Self::NotFound(_)
             | Self::Rejected(_)
             | Self::Unexpected(_) => {
@@ -179,7 +191,19 @@ impl Cluster {
         request: Result<http::Request<Vec<u8>>, kube::core::request::Error>,
     ) -> Result<T, Error> {
         let request = request.map_err(unexpected)?;
-        parse(&self.in_time(self.client.request_text(request)).await?)
+        // A write may have happened despite its error, so only a new plan can repeat it.
+        let mut pauses = READ_PAUSES
+            .iter()
+            .filter(|_| request.method() == http::Method::GET);
+        loop {
+            let answer = self
+                .in_time(self.client.request_text(request.clone()))
+                .await;
+            match (answer, pauses.next()) {
+                (Err(Error::Unavailable(_)), Some(pause)) => tokio::time::sleep(*pause).await,
+                (answer, _) => return parse(&answer?),
+            }
+        }
     }
 
     async fn in_time<T>(&self, request: impl Future<Output = kube::Result<T>>) -> Result<T, Error> {
@@ -197,6 +221,9 @@ impl Cluster {
                 404 => Error::NotFound(format!("{:.200}", status.message.trim())),
                 409 => Error::Conflict(status.message),
                 400 | 422 => Error::Rejected(format!("{:.500}", status.message)),
+                code @ (429 | 500..) => {
+                    Error::Unavailable(format!("{:.200} (status {code})", status.message))
+                }
                 code => unexpected(format!("{:.200} (status {code})", status.message)),
             },
             // Tokens are renewed within the client's stack of services.

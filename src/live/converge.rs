@@ -146,7 +146,7 @@ impl Run<'_> {
         loop {
             let (begun, is_fresh) = (Instant::now(), objects.is_none());
             let observed = match self.live.survey_with(self.deployment, objects.take()).await {
-                Err(cluster::Error::Unreachable { .. }) if seen.elapsed() < PATIENCE => {
+                Err(error) if error.is_passing() && seen.elapsed() < PATIENCE => {
                     sleep(PAUSE).await;
                     continue;
                 }

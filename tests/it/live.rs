@@ -2,10 +2,12 @@
 
 use crate::support::Project;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::process::Command;
+use std::sync::Mutex;
 
 /// The address of an API server that gives the same answer to every request.
 fn server(status: u16, body: &'static str) -> String {
@@ -224,4 +226,20 @@ fn only_destroy_deletes_external_secrets() {
     let run = |command| run_in(&project, &server, "{}", command);
     expect(&run("plan"), '0', " 0 to remove");
     expect(&run("destroy --yes"), '0', "deleted 1 object");
+}
+
+#[test]
+fn a_read_survives_a_failure_of_the_api_server() {
+    let seen = Mutex::new(BTreeSet::new());
+    let flaky = empty_except(move |request| {
+        let is_first = seen.lock().unwrap().insert(request.to_owned());
+        (is_first && request.starts_with("GET")).then(|| failure(500))
+    });
+    expect(&run(&flaky, "{}", "plan"), '0', "to add");
+    let broken = empty_except(|_| Some(failure(502)));
+    expect(
+        &run(&broken, "{}", "plan"),
+        '2',
+        "cannot answer now: failure 502",
+    );
 }

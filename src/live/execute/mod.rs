@@ -36,9 +36,9 @@ pub enum Error {
 impl Error {
     /// Whether it is likely to go away.
     pub fn is_transient(&self) -> bool {
-        use cluster::Error::{Conflict, Unreachable};
         match self {
-            Self::Cluster(error) => matches!(error, Conflict(_) | Unreachable { .. }),
+            Self::Cluster(cluster::Error::Conflict(_)) => true,
+            Self::Cluster(error) => error.is_passing(),
             Self::Node(failure) => failure.error.is_transient(),
             Self::Outdated(_) => true,
         }
