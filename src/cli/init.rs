@@ -159,7 +159,11 @@ fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
         .nearby(to)
         .map_err(|error| misplaced(error, &place))?;
 
-    let common = to.iter().zip(from).take_while(|it| it.0 == it.1).count();
+    let common = to
+        .iter()
+        .zip(from)
+        .take_while(|(one, other)| one == other)
+        .count();
     let up = from.iter().skip(common).map(|_| "..".as_ref());
     let path = fs::slashed(&PathBuf::from_iter(up.chain(to.iter().skip(common))));
     Ok(if path.is_empty() {

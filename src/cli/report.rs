@@ -99,7 +99,7 @@ pub fn text(problems: &Problems) -> Text {
         .filter(|problem| problem.severity == Severity::Error)
         .map(|problem| problem.code)
         .collect();
-    text.push(match Vec::from_iter(codes).as_slice() {
+    text.push(match codes.into_iter().collect::<Vec<_>>().as_slice() {
         [] => String::new(),
         [code] => format!("`fabkube explain {code}` says more\n"),
         _ => "`fabkube explain CODE` says more about each\n".to_owned(),

@@ -16,7 +16,7 @@ impl Table {
 
     pub fn row(&mut self, cells: &[String]) {
         self.rows
-            .push(cells.iter().map(|it| one_line(it)).collect());
+            .push(cells.iter().map(|cell| one_line(cell)).collect());
     }
 
     /// Whether it has only its heading.

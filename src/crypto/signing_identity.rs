@@ -151,7 +151,7 @@ pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<Signi
     for org in network.orgs.iter().filter(|it| it.node_ous.lists_admins()) {
         let Some(admin) = org.admin() else { continue };
         let dir = layout::member_dir(org, Member::User(admin));
-        for name in store.list(&dir)?.into_iter().filter(|it| is_kept(it)) {
+        for name in store.list(&dir)?.into_iter().filter(|name| is_kept(name)) {
             // A renewal keeps no key.
             let former = SigningIdentity::read_below(
                 store,

@@ -50,7 +50,7 @@ impl Watch {
 
     fn stamps(&self) -> BTreeMap<PathBuf, Stamp> {
         let contexts = self.folders.iter();
-        let contexts = contexts.filter_map(|it| Context::list(it).ok());
+        let contexts = contexts.filter_map(|folder| Context::list(folder).ok());
         let sources = contexts.flat_map(|Context { dir, files, .. }| {
             files.into_iter().map(move |file| dir.path(&file))
         });

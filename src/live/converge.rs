@@ -221,7 +221,9 @@ impl Run<'_> {
             };
             (self.report)(Event::Failed(step, error.to_string()));
             if !error.is_transient() {
-                let since = refusals.get(&id).map_or_else(Instant::now, |it| it.0);
+                let since = refusals
+                    .get(&id)
+                    .map_or_else(Instant::now, |(since, _)| *since);
                 memory.refusals.insert(id, (since, error.to_string()));
             }
         }

@@ -47,7 +47,7 @@ impl Live {
             .filter(|it| it.is_workload())
             .map(|it| &it.key);
         let workloads: Vec<&Key> = workloads
-            .chain(desired.workloads.iter().map(|it| &it.key))
+            .chain(desired.workloads.iter().map(|workload| &workload.key))
             .collect();
         let records = observed.inventory.records.values();
         let recorded: BTreeSet<_> = records.flat_map(|record| &record.nodes).collect();

@@ -82,7 +82,7 @@ pub(super) fn check(
     let lines = String::from_iter(
         found
             .iter()
-            .map(|it| format!("\n{}", it.to_string().replace('\n', " "))),
+            .map(|change| format!("\n{}", change.to_string().replace('\n', " "))),
     );
     let message = format!(
         "the imported genesis block of `{}` gives other rights than your configtx.yaml",

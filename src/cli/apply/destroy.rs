@@ -33,7 +33,7 @@ impl Args {
         self.cluster.run(args, async |cluster| {
             report::line(text::heading(&desired, &cluster.context));
             let live = Live::new(desired, wallets, cluster);
-            let teardown = live.teardown().await?.map_err(|it| refuse(args, &[it]))?;
+            let teardown = live.teardown().await?.map_err(|refusal| refuse(args, &[refusal]))?;
             let objects = count(teardown.objects.len(), "object");
             let claims = count(teardown.claims.len(), "volume");
 
@@ -67,7 +67,7 @@ impl Args {
                 return Err(cancelled());
             }
 
-            live.destroy(&teardown, volumes, self.timeout, |it| report::line(progress::locked(it))).await?;
+            live.destroy(&teardown, volumes, self.timeout, |holder| report::line(progress::locked(holder))).await?;
             report::line(&match volumes {
                 Volumes::Delete => format!("deleted {objects} and {claims}; your keys stay in the project"),
                 Volumes::Keep => format!(

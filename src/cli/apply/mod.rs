@@ -374,7 +374,7 @@ pub(super) fn explain(
         Ending::TimedOut(plan, findings) => {
             findings
                 .iter()
-                .for_each(|it| report::error(status::problem(it)));
+                .for_each(|finding| report::error(status::problem(finding)));
             let waits = BTreeSet::from_iter(plan.steps.iter().filter_map(|it| match &it.wait {
                 Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
                 None => Some(format!("\n  {}", it.label())),

@@ -114,7 +114,8 @@ pub(super) fn text(proposal: &Signable, review: &Review) -> String {
             .iter()
             .map(|it| format!("  destructive: {it}")),
     );
-    String::from_iter(lines.iter().map(|it| one_line(it) + "\n")) + "\n"
+    let lines = lines.iter().map(|line| one_line(line) + "\n");
+    lines.collect::<String>() + "\n"
 }
 
 /// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it.

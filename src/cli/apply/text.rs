@@ -82,7 +82,7 @@ pub fn steps(steps: &[&Step]) -> Text {
         } else {
             usize::MAX
         };
-        let subjects = one_line(&first(most, group.iter().map(|it| &it.subject)));
+        let subjects = one_line(&first(most, group.iter().map(|step| &step.subject)));
         let title = format!("{sign} {}", one_line(&step.title));
         text.paint(color.on_default(), &title)
             .push(format!(": {subjects}\n"));

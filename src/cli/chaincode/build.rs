@@ -27,7 +27,12 @@ impl Args {
             if images.is_empty() {
                 report::line("nothing to build: no chaincode has a `path` without an `image`");
             }
-            print(String::from_iter(images.iter().map(|it| format!("{it}\n"))))
+            print(
+                images
+                    .iter()
+                    .map(|image| format!("{image}\n"))
+                    .collect::<String>(),
+            )
         })
     }
 }

@@ -38,9 +38,11 @@ impl Blocks {
             ]))?;
 
             let show = |block: &Block| {
-                print(String::from_iter(
-                    block.transactions().iter().map(|it| row(block, it)),
-                ))
+                let transactions = block.transactions();
+                let rows = transactions
+                    .iter()
+                    .map(|transaction| row(block, transaction));
+                print(rows.collect::<String>())
             };
             caller
                 .follow(height.saturating_sub(self.tail)..end, show)

@@ -57,7 +57,7 @@ pub fn problem(finding: &Finding) -> Text {
         finding
             .details
             .iter()
-            .map(|it| format!("  | {:.400}\n", one_line(it))),
+            .map(|line| format!("  | {:.400}\n", one_line(line))),
     );
     let (headline, help) = (headline(finding), one_line(&finding.help));
     text.push(format!(": {headline}\n{details}  help: {help}\n"));

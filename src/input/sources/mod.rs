@@ -174,7 +174,7 @@ impl Context {
                 let kind = whole.symlink_metadata()?.file_type();
                 let is_project = kind.is_dir()
                     && (whole == project.real()
-                        || OF_PROJECTS.iter().any(|it| whole.join(it).exists()));
+                        || OF_PROJECTS.iter().any(|marker| whole.join(marker).exists()));
                 if always.contains(&path) || is_project {
                     continue;
                 }
