@@ -117,6 +117,7 @@ fn private_keys_in_manifests_cause_a_warning_with_git() {
         .current_dir(project.path())
         .output();
     git.expect("`git` is installed");
+    project.write("crypto-config/.gitignore", "*_sk\n*.key\n");
     let render = ["render", "--output-dir", "manifests"];
     assert!(project.run(&render).ok().stderr.contains("warning[FK0604]"));
     let redacted = project.run(&["render", "--output-dir", "review", "--secrets", "redact"]);
