@@ -298,9 +298,12 @@ impl Pod {
         env
     }
 
-    /// Rewrites the paths and addresses in ConfigMaps and in the `config` volume.
+    /// Rewrites the paths and addresses in ConfigMaps, in the `config` volume, and in the script
+    /// among the `roots` of a CLI pod.
     fn rewrite_config_files(&self, volumes: &Volumes) {
-        let is_config = |volume: &&Volume| volume.config_map.is_some() || volume.name == "config";
+        let is_config = |volume: &&Volume| {
+            volume.config_map.is_some() || ["config", "roots"].contains(&volume.name.as_str())
+        };
         for volume in volumes.template.volumes.iter().flatten().filter(is_config) {
             let folder = volumes.folder.join(&volume.name);
             for (path, bytes) in crate::support::files(&folder) {
