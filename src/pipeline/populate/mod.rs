@@ -4,7 +4,8 @@ mod files;
 
 use super::Generated;
 use crate::chaincode;
-use crate::diag::{Problems, Stop};
+use crate::diag::{Place, Problem, Problems, Stop};
+use crate::guard;
 use crate::network::Beginning;
 use crate::network::populate::chaincodes::{self, Packaged};
 use crate::network::populate::channels;
@@ -35,6 +36,13 @@ pub fn populate(
                 .entry(channels::files_of(network, channel))
                 .or_default();
             files.append(&mut of_channel(generated, channel, problems)?);
+        }
+    }
+    // Packages come afterwards: their files are checked when they are read, and can be test keys.
+    for (name, content) in known.values().flatten() {
+        if guard::holds_key(content.as_bytes()) {
+            let problem = Problem::private_key(&format!("the file `{name}` of the Jobs"));
+            return Err(problem.at(&Place::option(name)).into());
         }
     }
     let packages = packages(generated, &mut known, problems)?;

@@ -174,6 +174,19 @@ fn a_key_in_a_setting_does_not_reach_a_manifest() {
 }
 
 #[test]
+fn a_key_in_a_stored_block_does_not_reach_the_jobs() {
+    let project = Project::sample_with_stores();
+    let path = project.path().join("channel-artifacts/mychannel.block");
+    let (mut block, key) = (std::fs::read(&path).unwrap(), project.read(CA_KEY));
+    // As an unknown field, so that the block stays valid.
+    prost::encoding::string::encode(15, &key, &mut block);
+    std::fs::write(path, block).unwrap();
+    project.remove("fabkube.lock");
+    project.run(&["render"]).ok();
+    refused(&project, "render --populate --secrets redact", "FK0606");
+}
+
+#[test]
 fn configtx_yaml_cannot_choose_keys_outside_of_the_project() {
     let (project, other) = (Project::sample(), Project::sample_with_stores());
     let keys = other.path().join("crypto-config").display().to_string();
