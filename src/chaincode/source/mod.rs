@@ -5,7 +5,7 @@ mod index;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{Dir, slashed};
-use crate::input::sources::Folder;
+use crate::input::sources::{Folder, is_in_key_tree};
 use crate::network::{Language, Lifecycle};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};
@@ -143,7 +143,7 @@ pub fn read(
     };
     let mut files = indexes(folder, problems)?;
     let packed = walk(&root, Path::new(""), is_left_out, problems)?;
-    let excess = match packed.iter().find(|path| is_of_keys(path)) {
+    let excess = match packed.iter().find(|path| is_in_key_tree(path)) {
         Some(key) => Some(format!(
             "keys or certificates of a network: `{}`",
             key.display()
@@ -198,12 +198,6 @@ fn is_source(name: &str, language: Language, lifecycle: Lifecycle) -> bool {
             .any(|extension| name.ends_with(extension)),
         (Language::Golang, Lifecycle::Definition) | (Language::Node, _) => true,
     }
-}
-
-/// Whether a file is in a `crypto-config` folder, which must not go to other organizations.
-fn is_of_keys(path: &Path) -> bool {
-    path.iter()
-        .any(|part| part == "peerOrganizations" || part == "ordererOrganizations")
 }
 
 fn has_any(dir: &Dir, names: &[&str]) -> Result<bool, Stop> {

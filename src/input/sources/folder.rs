@@ -55,6 +55,7 @@ impl Folder {
         }
 
         let listed = Ignored::new(&self.test_keys.join("\n"));
+        // A pull request can give the project other keys, and then call the real ones test keys.
         let (whose, help) = if is_in_key_tree(dir.sub(file)?.real())
             || self.is_project_key(&bytes)?
         {
@@ -88,9 +89,8 @@ impl Folder {
     }
 }
 
-/// Whether a file is in a tree like cryptogen's. A pull request can give the project other keys,
-/// and then call the real ones test keys.
-fn is_in_key_tree(file: &Path) -> bool {
+/// Whether a file is in a tree like cryptogen's, which must not go to other organizations.
+pub fn is_in_key_tree(file: &Path) -> bool {
     let mut names = file.iter();
     names.any(|name| name == "ordererOrganizations" || name == "peerOrganizations")
 }

@@ -4,7 +4,7 @@
 mod folder;
 mod ignore;
 
-pub use folder::{Folder, misplaced};
+pub use folder::{Folder, is_in_key_tree, misplaced};
 
 use crate::diag::{Problem, Stop};
 use crate::fs::{self, Dir, slashed};

@@ -236,8 +236,7 @@ fn certificate(value: &Value) -> String {
     }
 }
 
-/// A short digest, for comparing by eye.
-/// Long enough that nobody can find other bytes with the same text.
+/// The first 128 bits of the SHA-256. With fewer, an attacker could forge a matching certificate.
 pub fn digest(bytes: &[u8]) -> String {
     format!("sha256:{}…", &hex::encode(Sha256::digest(bytes))[..32])
 }
