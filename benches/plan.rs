@@ -43,7 +43,7 @@ fn desired(orgs: u32) -> Desired {
     let mut init = Command::new(env!("CARGO_BIN_EXE_fabkube"));
     init.arg("init").arg(dir.path());
     init.args(["--peers", "10", "--chaincode", "assets=assets:1.0"]);
-    init.args((1..=orgs).map(|it| format!("--org=Org{it}")));
+    init.args((1..=orgs).map(|number| format!("--org=Org{number}")));
     assert!(init.output().unwrap().status.success());
 
     let problems = &mut Problems::new();
@@ -62,7 +62,9 @@ fn desired(orgs: u32) -> Desired {
 fn outdated(desired: &Desired) -> Observed {
     let mut observed = Observed::default();
     let objects = desired.objects.iter().flatten();
-    observed.inventory.objects = objects.map(|it| (it.clone(), Object::Same)).collect();
+    observed.inventory.objects = objects
+        .map(|object| (object.clone(), Object::Same))
+        .collect();
     for workload in &desired.workloads {
         let pod = Pod {
             is_outdated: true,

@@ -39,7 +39,7 @@ fn questions(status: &Value) -> Vec<Command> {
     let mut commands = Vec::new();
     for peer in list(&status["nodes"])
         .iter()
-        .filter(|it| it["role"] == "peer")
+        .filter(|node| node["role"] == "peer")
     {
         let mut ask = |question: &str| {
             let (namespace, name) = (text(&peer["namespace"]), text(&peer["name"]));
@@ -54,7 +54,7 @@ fn questions(status: &Value) -> Vec<Command> {
         for channel in list(&status["channels"]) {
             if list(&channel["nodes"])
                 .iter()
-                .any(|it| it["name"] == peer["name"])
+                .any(|node| node["name"] == peer["name"])
             {
                 ask(&format!("channel getinfo -c {}", text(&channel["name"])));
             }

@@ -135,7 +135,7 @@ pub fn gateway_address(network: &Network, org: &Org, public: &PublicMaterial) ->
         public,
         reached: Reached::Within,
     };
-    let gateway = view.gateway_address().map(|it| it.to_string());
+    let gateway = view.gateway_address().map(|address| address.to_string());
     gateway.or_else(|| view.address(org.nodes.first()?))
 }
 
@@ -209,8 +209,12 @@ impl<'a> View<'a> {
             Reached::Within => Some(node.address.clone()),
             Reached::Outside => Some(node.exposure.as_ref()?.address(Listener::Grpc)?.to_string()),
             Reached::Locally(forwards) => {
-                let is_its =
-                    |it: &&Forward| it.upstreams.iter().any(|it| it.hosts.contains(&node.host));
+                let is_its = |forward: &&Forward| {
+                    forward
+                        .upstreams
+                        .iter()
+                        .any(|upstream| upstream.hosts.contains(&node.host))
+                };
                 Some(format!(
                     "{LOCALHOST}:{}",
                     forwards.iter().find(is_its)?.port
@@ -290,7 +294,8 @@ impl<'a> View<'a> {
             Reached::Within => ca.address.clone(),
             Reached::Outside => return None,
             Reached::Locally(forwards) => {
-                let is_its = |it: &&Forward| it.org == self.org.id && it.role.is_none();
+                let is_its =
+                    |forward: &&Forward| forward.org == self.org.id && forward.role.is_none();
                 format!("{LOCALHOST}:{}", forwards.iter().find(is_its)?.port)
             }
         };

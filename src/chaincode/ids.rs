@@ -78,13 +78,15 @@ impl PackageIds {
 }
 
 fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
-    let is_its = |it: &&Chaincode| it.name == server.chaincode && it.version == server.version;
+    let is_its = |chaincode: &&Chaincode| {
+        chaincode.name == server.chaincode && chaincode.version == server.version
+    };
     let mut installs = network
         .chaincodes
         .iter()
         .filter(is_its)
-        .flat_map(|it| &it.installs);
-    installs.any(|it| it.content.indexes().is_some())
+        .flat_map(|chaincode| &chaincode.installs);
+    installs.any(|install| install.content.indexes().is_some())
 }
 
 /// Packs the chaincodes of all servers, only for their IDs. Servers with TLS need `public`.

@@ -105,7 +105,7 @@ impl Builder {
     pub fn find(output: Output) -> Result<Self, Error> {
         let runs = |program, arguments: &[&str]| {
             let ended = Command::new(program).args(arguments).output();
-            ended.is_ok_and(|it| it.status.success())
+            ended.is_ok_and(|ended| ended.status.success())
         };
         // Without its plug-in, Docker cannot keep the caches of the standard Dockerfiles.
         let works = |&program: &&'static str| {
@@ -172,7 +172,12 @@ impl Builder {
         }
         let mut command = Command::new(self.program);
         command.args(["build", "--tag", image]);
-        command.args(build.platform.iter().flat_map(|it| ["--platform", it]));
+        command.args(
+            build
+                .platform
+                .iter()
+                .flat_map(|platform| ["--platform", platform]),
+        );
         // The Dockerfiles of fabric-samples need this argument.
         let text = crate::fs::named::read(&copy.join(sources::DOCKERFILE));
         let text = text.ok().flatten().unwrap_or_default();

@@ -53,14 +53,14 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
     for node in &mut nodes {
         node.msp
             .crls
-            .retain(|own| found.msp.crls.iter().all(|it| it.bytes != own.bytes));
+            .retain(|own| found.msp.crls.iter().all(|list| list.bytes != own.bytes));
         node.msp.crls.extend_from_slice(&found.msp.crls);
     }
     let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
     let (fabric_ca, tls) = fabric_ca.unzip();
-    let names = org.nodes.iter().map(|it| &it.common_name);
-    let revoked = names.filter(|it| !found.revoked.of_holder(it).is_empty());
+    let names = org.nodes.iter().map(|node| &node.common_name);
+    let revoked = names.filter(|name| !found.revoked.of_holder(name).is_empty());
     let public = OrgPublic {
         revocations: Revocations::of(&found.msp),
         revoked_nodes: revoked.cloned().collect(),

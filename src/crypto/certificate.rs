@@ -229,10 +229,12 @@ impl Certificate {
                 _ if extension
                     .oid
                     .iter()
-                    .is_some_and(|it| it.eq(Attributes::OID)) =>
+                    .is_some_and(|arcs| arcs.eq(Attributes::OID)) =>
                 {
                     let read = serde_json::from_slice(extension.value);
-                    facts.attributes = read.map(|it: Attributes| it.attrs).unwrap_or_default();
+                    facts.attributes = read
+                        .map(|attributes: Attributes| attributes.attrs)
+                        .unwrap_or_default();
                 }
                 _ => {}
             }

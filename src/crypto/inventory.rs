@@ -94,7 +94,7 @@ pub(super) fn entries(org: &Org, found: &FoundOrg, store: &Store) -> Vec<Entry> 
             let is_revoked = found
                 .identity
                 .certificate()
-                .is_some_and(|it| revocations.has(it));
+                .is_some_and(|certificate| revocations.has(certificate));
             member.pairs().iter().map(move |&usage| Entry {
                 is_revoked,
                 ..entry(

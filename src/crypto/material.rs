@@ -158,20 +158,21 @@ impl OrgPublic {
     /// with the org's TLS CA, any leaked key could remove channels.
     pub fn administrators_for_tls(&self, org: &Org) -> Vec<u8> {
         let users = org.users.iter().zip(&self.users);
-        let admins = users.filter(|(user, it)| {
-            user.admin || user.administers() && !self.revocations.has(&it.certificate)
+        let admins = users.filter(|(user, identity)| {
+            user.admin || user.administers() && !self.revocations.has(&identity.certificate)
         });
-        let blocks = admins.flat_map(|(_, it)| {
+        let blocks = admins.flat_map(|(_, identity)| {
             // Servers announce the names of what they trust, and clients in Go present a certificate only if its issuer is among them.
-            let hint = with_name_of_issuer(&it.tls.certificate).map(|it| it.block());
-            [it.tls.certificate.block()].into_iter().chain(hint)
+            let hint = with_name_of_issuer(&identity.tls.certificate).map(|hint| hint.block());
+            [identity.tls.certificate.block()].into_iter().chain(hint)
         });
         String::from_iter(blocks).into_bytes()
     }
 
     /// The public material of its `Admin`.
     pub fn admin(&self, org: &Org) -> Option<&IdentityPublic> {
-        self.users.get(org.users.iter().position(|it| it.admin)?)
+        self.users
+            .get(org.users.iter().position(|user| user.admin)?)
     }
 
     /// The org's CA and the CAs above it.
@@ -299,8 +300,10 @@ impl Material {
 
 /// A CA and those of the CAs above it that are here, one PEM block each.
 fn chain(own: &Certificate, authorities: &[Certificate]) -> Vec<String> {
-    upwards(Some(own), authorities.iter().collect(), |it| it)
-        .into_iter()
-        .map(Certificate::block)
-        .collect()
+    upwards(Some(own), authorities.iter().collect(), |certificate| {
+        certificate
+    })
+    .into_iter()
+    .map(Certificate::block)
+    .collect()
 }

@@ -224,7 +224,9 @@ impl Profile {
             subject: subject(org, own),
             purpose,
             sans,
-            attributes: named.map(|it| it.attributes.clone()).unwrap_or_default(),
+            attributes: named
+                .map(|user| user.attributes.clone())
+                .unwrap_or_default(),
         }
     }
 }

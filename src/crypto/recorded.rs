@@ -148,7 +148,7 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
     }
     let mut members = Member::all(org).zip(&found.members);
     if let Some((admin, found)) =
-        members.find(|it| matches!(it.0, Member::User(user) if user.admin))
+        members.find(|(member, _)| matches!(member, Member::User(user) if user.admin))
         && !known.admin.is_empty()
         && !found.identity.is_broken()
         && found.identity.fingerprint().as_ref() != Some(&known.admin)
@@ -182,12 +182,12 @@ fn check_pinned(
     {
         return Ok(());
     }
-    let is_reported = problems.iter().any(|it| it.code == Code::FK0304);
+    let is_reported = problems.iter().any(|problem| problem.code == Code::FK0304);
     let replaced = request
         .lock
         .orgs
         .values()
-        .flat_map(|it| it.replaced.iter().cloned());
+        .flat_map(|org| org.replaced.iter().cloned());
     let here: BTreeSet<String> = orderers
         .flat_map(|(_, member)| [member.tls.fingerprint(), member.identity.fingerprint()])
         .flatten()

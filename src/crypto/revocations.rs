@@ -24,18 +24,18 @@ impl List {
         };
         let (_, list) = CertificateRevocationList::from_der(&der)
             .map_err(|_| "is damaged, or does not begin with `-----BEGIN X509 CRL-----`")?;
-        let id = list
-            .extensions()
-            .iter()
-            .find_map(|it| match it.parsed_extension() {
-                ParsedExtension::AuthorityKeyIdentifier(id) => id.key_identifier.as_ref(),
-                _ => None,
-            });
+        let id =
+            list.extensions()
+                .iter()
+                .find_map(|extension| match extension.parsed_extension() {
+                    ParsedExtension::AuthorityKeyIdentifier(id) => id.key_identifier.as_ref(),
+                    _ => None,
+                });
         let revoked = list.iter_revoked_certificates();
         Ok(Self {
             authority_key_id: id.ok_or("has no authority key identifier")?.0.to_vec(),
             serials: revoked
-                .map(|it| without_zeros(it.raw_serial()).to_vec())
+                .map(|entry| without_zeros(entry.raw_serial()).to_vec())
                 .collect(),
             signature: Signature::new(
                 list.tbs_cert_list.as_ref(),
@@ -71,7 +71,7 @@ impl Revocations {
             let verified = List::parse(&file.bytes).ok().and_then(|list| {
                 let mut authorities = msp.issuers(Usage::Identity);
                 Some((
-                    authorities.find(|it| list.is_from(it) == Signed::Yes)?,
+                    authorities.find(|authority| list.is_from(authority) == Signed::Yes)?,
                     list,
                 ))
             });
@@ -92,14 +92,15 @@ impl Revocations {
     /// Whether a certificate is revoked.
     pub fn has(&self, certificate: &Certificate) -> bool {
         let authorities = self.serials.get(&certificate.serial);
-        authorities.is_some_and(|it| certificate.is_issued_by_one_of(it))
+        authorities.is_some_and(|authorities| certificate.is_issued_by_one_of(authorities))
     }
 
     /// A text for each: `4f2a… of ca.org1.example.com`, with the whole serial number in hex.
     pub fn names(&self) -> impl Iterator<Item = String> {
         self.serials.iter().flat_map(|(serial, authorities)| {
-            let name =
-                move |it: &Certificate| format!("{} of {}", hex::encode(serial), it.common_name);
+            let name = move |authority: &Certificate| {
+                format!("{} of {}", hex::encode(serial), authority.common_name)
+            };
             authorities.iter().map(name)
         })
     }

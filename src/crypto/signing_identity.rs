@@ -148,7 +148,11 @@ pub fn administrators(
 /// The replaced keys of administrators whom channels know by their certificates. Only these can sign the update with the new ones.
 pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<SigningIdentity>, Stop> {
     let mut found = Vec::new();
-    for org in network.orgs.iter().filter(|it| it.node_ous.lists_admins()) {
+    for org in network
+        .orgs
+        .iter()
+        .filter(|org| org.node_ous.lists_admins())
+    {
         let Some(admin) = org.admin() else { continue };
         let dir = layout::member_dir(org, Member::User(admin));
         for name in store.list(&dir)?.into_iter().filter(|name| is_kept(name)) {

@@ -32,10 +32,10 @@ impl fmt::Display for Trusted {
 impl Trusted {
     /// All certificates in a file, because Go's TLS trusts all, even if an MSP reads only the first.
     pub fn all(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
-        let trusted = |it: Certificate| Self {
+        let trusted = |certificate: Certificate| Self {
             kind,
-            name: it.common_name.clone(),
-            fingerprint: it.key_fingerprint.clone(),
+            name: certificate.common_name.clone(),
+            fingerprint: certificate.key_fingerprint.clone(),
         };
         let mut all = Vec::from_iter(Certificate::parse_all(bytes).into_iter().map(trusted));
         // Go may be able to read the rest.
@@ -63,7 +63,7 @@ impl MspFolder {
     /// The certificates and revocation lists of an MSP in a channel.
     pub fn of_channel(msp: &FabricMspConfig) -> Self {
         let files = |all: &[Vec<u8>]| {
-            let file = |it: &Vec<u8>| PemFile::new(String::new(), it.clone());
+            let file = |bytes: &Vec<u8>| PemFile::new(String::new(), bytes.clone());
             all.iter().map(file).collect()
         };
         Self {
@@ -88,9 +88,9 @@ impl MspFolder {
         ];
         let files = kinds
             .into_iter()
-            .flat_map(|(kind, files)| files.iter().map(move |it| (kind, it)));
+            .flat_map(|(kind, files)| files.iter().map(move |file| (kind, file)));
         files
-            .flat_map(|(kind, it)| Trusted::all(kind, &it.bytes))
+            .flat_map(|(kind, file)| Trusted::all(kind, &file.bytes))
             .collect()
     }
 
@@ -100,7 +100,7 @@ impl MspFolder {
         all.retain(|new| {
             !known
                 .iter()
-                .any(|it| (it.kind, &it.fingerprint) == (new.kind, &new.fingerprint))
+                .any(|old| (old.kind, &old.fingerprint) == (new.kind, &new.fingerprint))
         });
         all
     }
@@ -117,14 +117,17 @@ pub fn is_administrator(msp: &FabricMspConfig, certificate: &Certificate) -> boo
     let mut listed = folder
         .admincerts
         .iter()
-        .filter_map(|it| it.certificate().ok());
-    let node_ous = msp.fabric_node_ous.iter().filter(|it| it.enable);
-    let mut units = node_ous.flat_map(|it| &it.admin_ou_identifier);
-    let has_role = listed.any(|it| it.is_same_as(certificate))
-        || units.any(|it| {
+        .filter_map(|file| file.certificate().ok());
+    let node_ous = msp
+        .fabric_node_ous
+        .iter()
+        .filter(|node_ous| node_ous.enable);
+    let mut units = node_ous.flat_map(|node_ous| &node_ous.admin_ou_identifier);
+    let has_role = listed.any(|admin| admin.is_same_as(certificate))
+        || units.any(|unit| {
             certificate
                 .units
-                .contains(&it.organizational_unit_identifier)
+                .contains(&unit.organizational_unit_identifier)
         });
     has_role
         && folder.has_issued(certificate, Usage::Identity)

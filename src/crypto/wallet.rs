@@ -62,9 +62,12 @@ pub fn wallets(
             authorities: signing
                 .iter()
                 .chain(&tls)
-                .map(|it| it.key_fingerprint.clone())
+                .map(|authority| authority.key_fingerprint.clone())
                 .collect(),
-            tls_roots: tls.iter().flat_map(|it| it.block().into_bytes()).collect(),
+            tls_roots: tls
+                .iter()
+                .flat_map(|authority| authority.block().into_bytes())
+                .collect(),
             certificates: inventory::entries(org, found, store),
             users: users.collect(),
         }
@@ -77,10 +80,12 @@ impl Wallet {
     pub fn public(org: &OrgPublic) -> Self {
         let authorities = org.authorities.iter().flatten();
         Self {
-            authorities: authorities.map(|it| it.key_fingerprint.clone()).collect(),
+            authorities: authorities
+                .map(|authority| authority.key_fingerprint.clone())
+                .collect(),
             tls_roots: org.authorities[1]
                 .iter()
-                .flat_map(|it| it.block().into_bytes())
+                .flat_map(|authority| authority.block().into_bytes())
                 .collect(),
             ..Self::default()
         }
@@ -94,7 +99,7 @@ impl Credentials {
         let certificate = tls.read(Path::new("tls.crt"))?.unwrap_or_default();
         let certificate = Certificate::parse(&certificate).ok();
         let key = tls.read_secret(Path::new("tls.key"))?;
-        let key = key.and_then(|it| PrivateKey::parse(it.expose()));
+        let key = key.and_then(|pem| PrivateKey::parse(pem.expose()));
         Ok(Self {
             certificate: identity.certificate().clone(),
             msp_id: identity.msp_id().to_owned(),

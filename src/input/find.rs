@@ -104,7 +104,7 @@ fn named_crypto_dir(project: &Project) -> Option<PathBuf> {
             && tree != plain(&project.dir)
             && own_files(project)
                 .iter()
-                .all(|it| plain(it).starts_with(&tree));
+                .all(|file| plain(file).starts_with(&tree));
         (is_own && (awaits_keys || tree.join(kind).join(domain).is_dir())).then_some(tree)
     })
 }

@@ -30,10 +30,13 @@ impl Watch {
         files.extend([project.network_file(), project.values_file()]);
         files.extend(project.values.iter().cloned());
 
-        if let Some(network) = load(project, ignored).ok().and_then(|it| it.network) {
+        if let Some(network) = load(project, ignored)
+            .ok()
+            .and_then(|inputs| inputs.network)
+        {
             let collections = network.content.network.chaincodes.iter();
-            let collections = collections.flat_map(|it| &it.collections);
-            files.extend(collections.map(|it| PathBuf::from(it.place.name())));
+            let collections = collections.flat_map(|chaincode| &chaincode.collections);
+            files.extend(collections.map(|collection| PathBuf::from(collection.place.name())));
             self.folders = network.built_folders().map(|(_, folder)| folder).collect();
         }
         self.stamps = self.stamps();
@@ -44,7 +47,7 @@ impl Watch {
         let now = self.stamps();
         let mut files = now.keys().chain(self.stamps.keys());
         files
-            .find(|it| now.get(*it) != self.stamps.get(*it))
+            .find(|file| now.get(*file) != self.stamps.get(*file))
             .cloned()
     }
 
@@ -58,7 +61,7 @@ impl Watch {
             let metadata = file.metadata().ok();
             (
                 file,
-                metadata.and_then(|it| Some((it.modified().ok()?, it.len()))),
+                metadata.and_then(|metadata| Some((metadata.modified().ok()?, metadata.len()))),
             )
         };
         self.files

@@ -34,7 +34,7 @@ pub struct Chaincode {
 impl Chaincode {
     /// Whether peers install it. Channels that only run chaincodes of Fabric 1.4 cannot define it yet.
     pub fn is_installed(&self, channels: &[Channel]) -> bool {
-        let is_its = |channel: &&Channel| self.channels.iter().any(|it| it.name == channel.name);
+        let is_its = |channel: &&Channel| self.channels.iter().any(|own| own.name == channel.name);
         self.lifecycle == Lifecycle::Instantiation
             || self.channels.is_empty()
             || channels

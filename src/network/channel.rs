@@ -275,7 +275,7 @@ impl AnchorPeer {
         let address = Address {
             written: inside.clone(),
             inside,
-            outside: exposure.and_then(|it| it.address(Listener::Grpc)),
+            outside: exposure.and_then(|exposure| exposure.address(Listener::Grpc)),
             node: Some(peer.id),
         };
         Some(Self { address })

@@ -35,21 +35,21 @@ impl Network {
     pub fn forwards(&self) -> Vec<Forward> {
         let port = |first, step, index| u16::try_from(first + step * index).unwrap_or(0);
         let mut orgs = Vec::from_iter(&self.orgs);
-        orgs.sort_by_key(|it| it.kind != OrgKind::Peer);
+        orgs.sort_by_key(|org| org.kind != OrgKind::Peer);
 
-        let gateways = orgs.iter().filter(|it| it.has_peers()).enumerate();
+        let gateways = orgs.iter().filter(|org| org.has_peers()).enumerate();
         let gateways = gateways.map(|(index, org)| Forward {
             name: org
                 .service
                 .as_ref()
-                .map_or(&org.name, |it| &it.name)
+                .map_or(&org.name, |service| &service.name)
                 .clone(),
             org: org.id,
             role: Some(Role::Peer),
             port: port(7051, 2000, index),
             upstreams: org.nodes.iter().filter_map(of_node).collect(),
         });
-        let orderers = self.nodes().filter(|it| it.role == Role::Orderer);
+        let orderers = self.nodes().filter(|node| node.role == Role::Orderer);
         let orderers = orderers.enumerate().map(|(index, node)| Forward {
             name: node.name.clone(),
             org: node.id.org(),
@@ -82,7 +82,7 @@ fn upstream(set: &Workload, ports: &[Port], listener: Listener) -> Option<Upstre
     Some(Upstream {
         namespace: set.namespace.clone(),
         pod: format!("{}-0", set.name),
-        port: ports.iter().find(|it| it.name == listener)?.port,
+        port: ports.iter().find(|port| port.name == listener)?.port,
         hosts: Vec::new(),
     })
 }

@@ -147,8 +147,8 @@ impl Network {
     /// The org that `--org` selects.
     pub fn select_org(&self, name: &str, problems: &mut Problems) -> Result<&Org, Stop> {
         let mut orgs = self.orgs.iter();
-        orgs.find(|it| it.is_selected_by(name)).ok_or_else(|| {
-            let known = Vec::from_iter(self.orgs.iter().map(|it| &*it.short_name));
+        orgs.find(|org| org.is_selected_by(name)).ok_or_else(|| {
+            let known = Vec::from_iter(self.orgs.iter().map(|org| &*org.short_name));
             let problem = Problem::new(Code::FK0601, format!("unknown organization `{name}`"));
             let help = names_or("use `--org` with one of", &known, "remove `--org`");
             problems.push(problem.at(&Place::option("--org")).help(help));
@@ -160,7 +160,7 @@ impl Network {
     pub fn installed_chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
         self.chaincodes
             .iter()
-            .filter(|it| it.is_installed(&self.channels))
+            .filter(|chaincode| chaincode.is_installed(&self.channels))
     }
 
     /// The MSP IDs of its orgs and of all members of its channels, with repetitions.
@@ -236,13 +236,19 @@ impl Network {
 
     /// Whether a channel's block contains the TLS certificate of this node as a consenter.
     pub fn is_consenter(&self, id: NodeId) -> bool {
-        let mut all = self.channels.iter().filter_map(|it| it.config.consensus());
+        let mut all = self
+            .channels
+            .iter()
+            .filter_map(|channel| channel.config.consensus());
         all.any(|consensus| consensus.has_consenter(id))
     }
 
     /// Whether a channel's block contains the signing certificate of this node, as with BFT.
     pub fn is_signing_consenter(&self, id: NodeId) -> bool {
-        let all = self.channels.iter().filter_map(|it| it.config.consensus());
+        let all = self
+            .channels
+            .iter()
+            .filter_map(|channel| channel.config.consensus());
         all.flat_map(Consensus::identities)
             .any(|of| *of == CertificateSource::NodeSigning(id))
     }
@@ -252,7 +258,7 @@ impl Network {
     pub fn add_anchor_peers(&mut self) {
         for channel in &mut self.channels {
             let members = channel.config.application.iter_mut();
-            for member in members.flat_map(|it| &mut it.orgs) {
+            for member in members.flat_map(|application| &mut application.orgs) {
                 let org = member.org().filter(|org| channel.members.contains(org));
                 let peer = org.and_then(|org| self.orgs[org.index()].nodes.first());
                 if member.anchor_peers.is_empty() {

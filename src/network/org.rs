@@ -110,7 +110,7 @@ impl Org {
 
     /// Whether fabkube can see the heights of its nodes without a key.
     pub fn has_public_metrics(&self) -> bool {
-        self.nodes.iter().all(|it| it.operations.is_public())
+        self.nodes.iter().all(|node| node.operations.is_public())
     }
 
     /// Its folder in cryptogen's tree: `peerOrganizations/<domain>`.
@@ -228,7 +228,7 @@ impl User {
     pub fn is_called(&self, name: &str) -> bool {
         [self.short_name(), &self.common_name]
             .iter()
-            .any(|it| it.eq_ignore_ascii_case(name))
+            .any(|own| own.eq_ignore_ascii_case(name))
     }
 
     /// See [`NamedUser::secret_namespace`].
@@ -242,7 +242,7 @@ impl User {
             || self
                 .named
                 .as_ref()
-                .is_some_and(|it| it.role == UserRole::Admin)
+                .is_some_and(|named| named.role == UserRole::Admin)
     }
 }
 

@@ -67,7 +67,7 @@ pub(super) fn check_roots(
     for org in &first.orgs {
         for kind in trust::known(&org.msp_id, local, imported)?
             .iter()
-            .flat_map(|it| org.others_than(it))
+            .flat_map(|known| org.others_than(known))
         {
             let message = format!(
                 "the genesis block of channel `{}` contains another {kind} for `{}` than your files",

@@ -205,18 +205,18 @@ pub fn read(
         problems.extend(warnings.into_iter().map(|found| found.at(place)));
 
         let mut found = first_blocks::check_roots(first, local, organizations)?;
-        if let Some(new) = import.begun.get(&first.channel).filter(|it| {
-            it.unchecked
+        if let Some(new) = import.begun.get(&first.channel).filter(|begun| {
+            begun.unchecked
                 && found.is_empty()
                 && local
                     .lock
                     .channels
                     .get(&first.channel)
-                    .is_none_or(|known| known.block != it.block)
+                    .is_none_or(|known| known.block != begun.block)
         }) {
             found.extend(trust::check_block(first, &new.block, local, organizations)?);
         }
-        problems.extend(found.into_iter().map(|it| it.at(place)));
+        problems.extend(found.into_iter().map(|problem| problem.at(place)));
     }
     problems.stop_on_errors()?;
     Ok(import)
@@ -242,7 +242,7 @@ impl Import {
                 && local
                     .keys
                     .read(&dir.join(path))?
-                    .is_some_and(|it| it != text.as_bytes());
+                    .is_some_and(|stored| stored != text.as_bytes());
             let renamed = is_other_list.then(|| {
                 path.replacen(
                     "crls/",
@@ -311,7 +311,7 @@ impl Import {
         self.messages.push(trust::describe_block(name, &hash));
         let block = ChannelLock {
             unchecked: !local.trusted.contains(&hash)
-                && locked.is_none_or(|it| it.unchecked || it.block != hash),
+                && locked.is_none_or(|locked| locked.unchecked || locked.block != hash),
             block: hash,
         };
         if locked.is_some_and(|locked| locked.block != block.block)

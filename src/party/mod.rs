@@ -119,7 +119,7 @@ pub fn export(
     let orgs = network
         .orgs
         .iter()
-        .filter(|known| org.is_none() || only.is_some_and(|it| it.id == known.id));
+        .filter(|known| org.is_none() || only.is_some_and(|selected| selected.id == known.id));
     let organizations: Vec<Organization> = orgs
         .map(|org| organization(network, public, org, readers, problems))
         .collect();

@@ -19,10 +19,10 @@ pub(super) fn known(
     let mut all = Vec::from_iter(
         imported
             .iter()
-            .filter(|it| it.msp_id == msp_id)
-            .map(|it| it.msp()),
+            .filter(|org| org.msp_id == msp_id)
+            .map(|org| org.msp()),
     );
-    for org in local.network.orgs.iter().filter(|it| it.msp_id == msp_id) {
+    for org in local.network.orgs.iter().filter(|org| org.msp_id == msp_id) {
         all.push(MspFolder::read_unchecked(
             local.keys,
             &org.dir().join("msp"),
@@ -30,11 +30,11 @@ pub(super) fn known(
     }
     let members = [OrgKind::Orderer, OrgKind::Peer]
         .into_iter()
-        .flat_map(|it| elsewhere::orgs(local.network, it));
-    for (_, dir) in members.filter(|it| it.0.msp_id == msp_id) {
+        .flat_map(|kind| elsewhere::orgs(local.network, kind));
+    for (_, dir) in members.filter(|(member, _)| member.msp_id == msp_id) {
         all.push(MspFolder::elsewhere(dir, &mut Problems::new())?);
     }
-    all.retain(|it| !it.cacerts.is_empty());
+    all.retain(|folder| !folder.cacerts.is_empty());
     Ok(all)
 }
 
@@ -51,16 +51,16 @@ pub(super) fn check_organization(
     folders.extend(
         earlier
             .iter()
-            .filter(|it| it.dir() == dir)
-            .map(|it| it.msp()),
+            .filter(|other| other.dir() == dir)
+            .map(|other| other.msp()),
     );
     let locked = local.lock.external_nodes.get(&lock::key(&dir));
     let new_addresses =
         addresses(organization).filter(|_| locked != Some(&organization.addresses()));
-    for known in folders.iter().filter(|it| !it.cacerts.is_empty()) {
+    for known in folders.iter().filter(|folder| !folder.cacerts.is_empty()) {
         // It decides who is an administrator.
         let roles = new.config.as_ref().filter(|_| known.config.is_none());
-        let roles = roles.map(|it| Trusted::file("NodeOUs in", "msp/config.yaml", it));
+        let roles = roles.map(|config| Trusted::file("NodeOUs in", "msp/config.yaml", config));
         let others = roles.into_iter().chain(new_addresses.clone());
         for added in new.trusted_beyond(known).into_iter().chain(others) {
             if !local.trusted.contains(&added.fingerprint) {
@@ -105,7 +105,7 @@ pub(super) fn check_block(
 ) -> Result<Option<Problem>, Stop> {
     let mut lines = Vec::new();
     for (id, msp) in block.msps() {
-        let is_own = local.network.orgs.iter().any(|it| it.msp_id == id);
+        let is_own = local.network.orgs.iter().any(|org| org.msp_id == id);
         let mut folders = known(&id, local, imported)?;
         if is_own && folders.is_empty() {
             folders.push(MspFolder::default());
@@ -113,13 +113,13 @@ pub(super) fn check_block(
         let added = folders
             .first()
             .into_iter()
-            .flat_map(|it| msp.trusted_beyond(it));
-        lines.extend(added.map(|it| format!("\n`{id}` has the {it}")));
+            .flat_map(|folder| msp.trusted_beyond(folder));
+        lines.extend(added.map(|trusted| format!("\n`{id}` has the {trusted}")));
         let policies = block.foreign_policies(&id).into_iter().filter(|_| is_own);
-        lines.extend(policies.map(|it| {
+        lines.extend(policies.map(|policy| {
             format!(
                 "\nothers can satisfy the policy `{}` of `{id}`",
-                it.escape_debug()
+                policy.escape_debug()
             )
         }));
     }
@@ -140,13 +140,13 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
     let roles = msp
         .config
         .iter()
-        .map(|it| Trusted::file("NodeOUs in", "msp/config.yaml", it));
+        .map(|config| Trusted::file("NodeOUs in", "msp/config.yaml", config));
     let lines = msp
         .trusted()
         .into_iter()
         .chain(roles)
         .chain(addresses(organization))
-        .map(|it| format!("  {it}"));
+        .map(|trusted| format!("  {trusted}"));
     [format!("{}:", organization.msp_id)]
         .into_iter()
         .chain(lines)

@@ -241,7 +241,7 @@ pub fn scopes(
     let objects = Vec::from_iter(
         scopes
             .into_iter()
-            .flat_map(|it| engine.render(&it, problems)),
+            .flat_map(|scope| engine.render(&scope, problems)),
     );
     // Their ConfigMaps contain packages, which can have test keys. Each file in them was checked.
     let others = objects.iter().filter(|object| object.kind != "ConfigMap");

@@ -126,7 +126,9 @@ impl Block {
     /// The hash of its transactions. That of a genesis block identifies its channel.
     pub fn data_hash(&self) -> Vec<u8> {
         let header = self.header.as_ref();
-        header.map(|it| it.data_hash.clone()).unwrap_or_default()
+        header
+            .map(|header| header.data_hash.clone())
+            .unwrap_or_default()
     }
 
     /// The content of a block file.

@@ -84,7 +84,7 @@ impl Blocks {
             loop {
                 let block = required(next(&mut answers).await?.filtered_block, "block")?;
                 let mut all = block.filtered_transactions.iter();
-                if let Some(found) = all.find(|it| it.txid == transaction_id) {
+                if let Some(found) = all.find(|transaction| transaction.txid == transaction_id) {
                     return Ok(Commit {
                         block: block.number,
                         code: ValidationCode(found.tx_validation_code),

@@ -168,7 +168,7 @@ impl Error {
 
             // `source` of an I/O error skips the error that it wraps.
             let wrapped = error.downcast_ref().and_then(std::io::Error::get_ref);
-            match wrapped.map(|it| it as _).or(error.source()) {
+            match wrapped.map(|inner| inner as _).or(error.source()) {
                 Some(cause) => error = cause,
                 None => return Self::Connection(error.to_string()),
             }

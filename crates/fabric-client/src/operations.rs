@@ -46,7 +46,7 @@ impl Operations {
         }
         let checks = answer.json::<Health>()?.failed_checks.into_iter();
         Ok(checks
-            .map(|it| format!("{}: {}", it.component, it.reason))
+            .map(|check| format!("{}: {}", check.component, check.reason))
             .collect())
     }
 

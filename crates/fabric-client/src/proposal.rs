@@ -37,7 +37,7 @@ impl Invocation {
         Self {
             channel: channel.to_owned(),
             chaincode: chaincode.to_owned(),
-            arguments: arguments.iter().map(|it| it.to_vec()).collect(),
+            arguments: arguments.iter().map(|argument| argument.to_vec()).collect(),
             ..Self::default()
         }
     }
@@ -133,7 +133,7 @@ impl Proposal {
         let Some(first) = answers.first() else {
             return Err(Error::NoEndorsers("no peer has endorsed it".to_owned()));
         };
-        if answers.iter().any(|it| it.payload != first.payload) {
+        if answers.iter().any(|answer| answer.payload != first.payload) {
             return Err(Error::Refused(
                 "the endorsing peers computed different results".to_owned(),
             ));
@@ -145,7 +145,7 @@ impl Proposal {
                 proposal_response_payload: first.payload.clone(),
                 endorsements: answers
                     .iter()
-                    .filter_map(|it| it.endorsement.clone())
+                    .filter_map(|answer| answer.endorsement.clone())
                     .collect(),
             }),
         };

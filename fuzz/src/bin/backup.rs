@@ -14,5 +14,10 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     };
     assert!(Index::from_bytes("backup", &index.to_bytes()).is_ok());
     let _ = Vec::from_iter(index.volumes.iter().map(Volume::size));
-    SAMPLE.with(|it| drop((index.check_network(&it.desired), backup::targets(&it.desired, &index))));
+    SAMPLE.with(|sample| {
+        drop((
+            index.check_network(&sample.desired),
+            backup::targets(&sample.desired, &index),
+        ))
+    });
 });

@@ -8,13 +8,14 @@ use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
-    if let Ok(it) = Inspection::from_bytes(bytes, Place::default(), None, None, problems) {
-        let _ = (it.json(), it.summary());
+    if let Ok(inspection) = Inspection::from_bytes(bytes, Place::default(), None, None, problems) {
+        let _ = (inspection.json(), inspection.summary());
     }
     if let Ok(block) = channel::first_block(bytes) {
         let _ = (block.msps(), block.foreign_policies("Org1MSP"));
     }
     if let Ok(current) = Current::from_bytes(bytes, Place::default(), problems) {
-        SAMPLE.with(|it| drop(current.compare(&it.deployment.payload.configs["mychannel"])));
+        SAMPLE
+            .with(|sample| drop(current.compare(&sample.deployment.payload.configs["mychannel"])));
     }
 });

@@ -14,12 +14,19 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let text = String::from_utf8_lossy(bytes).into_owned();
     for (certificate, list) in [(pem("CERTIFICATE"), pem("X509 CRL")), (text.clone(), text)] {
         let folders = ["cacerts", "tlsintermediatecerts", "admincerts"];
-        let mut files = BTreeMap::from(folders.map(|it| (format!("msp/{it}/a.pem"), certificate.clone())));
+        let mut files = BTreeMap::from(
+            folders.map(|folder| (format!("msp/{folder}/a.pem"), certificate.clone())),
+        );
         files.insert("msp/crls/a.pem".to_owned(), list);
         let _ = crypto::check_of_others(&files, FabricVersion::new(2, 5, 16));
 
-        let msp = MspFolder::among(files.iter().map(|(path, it)| (Path::new(path), it.as_bytes())));
+        let msp = MspFolder::among(
+            files
+                .iter()
+                .map(|(path, text)| (Path::new(path), text.as_bytes())),
+        );
         let _ = (msp.trusted(), Revocations::of(&msp).names().count());
-        let _ = Certificate::parse(certificate.as_bytes()).map(|it| it.has_signed(b"", bytes));
+        let _ =
+            Certificate::parse(certificate.as_bytes()).map(|parsed| parsed.has_signed(b"", bytes));
     }
 });

@@ -28,11 +28,11 @@ impl Membership {
     pub(in crate::channel) fn of_group(group: &ConfigGroup) -> Self {
         let keys = consenters(group)
             .into_iter()
-            .map(|it| key_fingerprint(&it.server_tls_cert));
+            .map(|consenter| key_fingerprint(&consenter.server_tls_cert));
         let orgs = group
             .at(&["Application"])
             .into_iter()
-            .flat_map(|it| it.groups.iter());
+            .flat_map(|application| application.groups.iter());
         let anchor_peers = orgs.map(|(name, org)| {
             let found: AnchorPeers = org.value("AnchorPeers").unwrap_or_default();
             (name.clone(), found.anchor_peers.len())

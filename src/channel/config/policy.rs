@@ -207,8 +207,8 @@ pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
 pub fn msp_ids(policy: &SignaturePolicyEnvelope) -> impl Iterator<Item = String> {
     let roles = policy.identities.iter();
     roles
-        .filter(|it| it.principal_classification == PRINCIPAL_ROLE)
-        .filter_map(|it| Some(MspRole::decode(&*it.principal).ok()?.msp_identifier))
+        .filter(|principal| principal.principal_classification == PRINCIPAL_ROLE)
+        .filter_map(|principal| Some(MspRole::decode(&*principal.principal).ok()?.msp_identifier))
 }
 
 fn read_rule(rule: &SignaturePolicy, identities: &[MspPrincipal]) -> Option<Rule> {

@@ -68,7 +68,9 @@ pub fn instantiation(
         policy: policy.unwrap_or_default(),
         endorsement_plugin: definition.endorsement_plugin,
         validation_plugin: definition.validation_plugin,
-        collections: definition.collections.filter(|it| !it.config.is_empty()),
+        collections: definition
+            .collections
+            .filter(|package| !package.config.is_empty()),
     }
 }
 
@@ -91,7 +93,7 @@ fn collection(collection: &Collection) -> CollectionConfig {
         endorsement_policy: collection
             .endorsement
             .as_ref()
-            .map(|it| application_policy(Some(it))),
+            .map(|policy| application_policy(Some(policy))),
     };
     CollectionConfig {
         static_collection_config: Some(config),

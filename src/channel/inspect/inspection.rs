@@ -49,7 +49,11 @@ impl Inspection {
             None => json::recognize(bytes).ok_or_else(|| unrecognized(bytes)),
         };
         let read = read.and_then(|message| {
-            match json::decode_as_needed(bytes, message, version.map(|it| Major::of(it.major))) {
+            match json::decode_as_needed(
+                bytes,
+                message,
+                version.map(|version| Major::of(version.major)),
+            ) {
                 Ok(decoded) => Ok(Self {
                     message,
                     decoded,

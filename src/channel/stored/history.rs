@@ -153,7 +153,10 @@ fn stored(
 ) -> Option<Stored> {
     let at = Place::file(&path);
     let hash = sha256(&bytes);
-    if let Some(known) = known.map(|it| &it.block).filter(|known| **known != hash) {
+    if let Some(known) = known
+        .map(|locked| &locked.block)
+        .filter(|known| **known != hash)
+    {
         let message = format!(
             "the genesis block of channel `{}` has changed: its hash is not the one in `fabkube.lock`",
             channel.name
@@ -172,7 +175,7 @@ fn stored(
             path,
             bytes,
             group: block.group,
-            is_unchecked: known.is_some_and(|it| it.unchecked),
+            is_unchecked: known.is_some_and(|locked| locked.unchecked),
         }),
         Ok(other) => {
             let message = format!(

@@ -16,8 +16,8 @@ use fabric_client::proto::configtx::ConfigGroup;
 impl FirstBlock {
     /// The ID and the certificates of each MSP.
     pub fn msps(&self) -> Vec<(String, MspFolder)> {
-        let msps = orgs(&self.group).filter_map(|(_, it)| msp_of(it));
-        msps.map(|it| (it.name.clone(), MspFolder::of_channel(&it)))
+        let msps = orgs(&self.group).filter_map(|(_, org)| msp_of(org));
+        msps.map(|msp| (msp.name.clone(), MspFolder::of_channel(&msp)))
             .collect()
     }
 
@@ -25,15 +25,15 @@ impl FirstBlock {
     pub fn foreign_policies(&self, msp_id: &str) -> Vec<String> {
         let mut found = Vec::new();
         for (path, org) in
-            orgs(&self.group).filter(|it| msp_of(it.1).is_some_and(|it| it.name == msp_id))
+            orgs(&self.group).filter(|(_, org)| msp_of(org).is_some_and(|msp| msp.name == msp_id))
         {
             let path = Vec::from_iter(path.iter().map(String::as_str));
-            let of_values = org.values.values().map(|it| &it.mod_policy);
+            let of_values = org.values.values().map(|value| &value.mod_policy);
             let guards = of_values
-                .chain(org.policies.values().map(|it| &it.mod_policy))
+                .chain(org.policies.values().map(|policy| &policy.mod_policy))
                 .chain([&org.mod_policy]);
             let is_open = |name: &&String| {
-                required(&self.group, &path, name).holds(&|it| it.msp_id != msp_id)
+                required(&self.group, &path, name).holds(&|principal| principal.msp_id != msp_id)
             };
             found.extend(org.policies.keys().chain(guards).filter(is_open).cloned());
         }
@@ -46,7 +46,10 @@ impl FirstBlock {
 /// All orgs with their paths.
 fn orgs(root: &ConfigGroup) -> impl Iterator<Item = (Vec<String>, &ConfigGroup)> {
     sections(root).into_iter().flat_map(|section| {
-        let orgs = root.at(&section).into_iter().flat_map(|it| &it.groups);
+        let orgs = root
+            .at(&section)
+            .into_iter()
+            .flat_map(|group| &group.groups);
         orgs.map(move |(name, org)| ([&section[..], std::slice::from_ref(name)].concat(), org))
     })
 }
@@ -64,18 +67,18 @@ pub(super) fn check(
     }
     use_names_of_channel(&stored.group, &mut files);
     let mut found = changes::between(&files, &stored.group);
-    found.retain(|it| matches!(it.kind, ChangeKind::ModPolicy { .. }));
+    found.retain(|change| matches!(change.kind, ChangeKind::ModPolicy { .. }));
     normalize(&stored.group, &mut files, &[]);
     use_addresses_of_block(&stored.group, &mut files);
     // The files of a later member describe the channel as it is now.
     let is_own = |org: &ConfigGroup| {
-        msp_of(org).is_some_and(|msp| network.orgs.iter().any(|it| it.msp_id == msp.name))
+        msp_of(org).is_some_and(|msp| network.orgs.iter().any(|own| own.msp_id == msp.name))
     };
-    let is_founder = orgs(&stored.group).any(|it| is_own(it.1));
+    let is_founder = orgs(&stored.group).any(|(_, org)| is_own(org));
     found.extend(
         changes::between(&files, &stored.group)
             .into_iter()
-            .filter(|it| gives_rights(it, &files) || is_founder && shifts_control(it)),
+            .filter(|change| gives_rights(change, &files) || is_founder && shifts_control(change)),
     );
     found.first()?;
 
@@ -121,7 +124,7 @@ fn shifts_control(change: &Change) -> bool {
         Element::Group => true,
         Element::Value { key, part } if key == "ConsensusType" => part
             .as_deref()
-            .is_none_or(|it| it == "type" || it.starts_with("consenter ")),
+            .is_none_or(|part| part == "type" || part.starts_with("consenter ")),
         Element::Value { key, .. } => key == "Orderers",
         Element::Policy(_) => false,
     }
@@ -133,7 +136,7 @@ fn use_addresses_of_block(block: &ConfigGroup, files: &mut ConfigGroup) {
     for consenter in &mut list {
         if let Some(same) = known
             .iter()
-            .find(|it| it.server_tls_cert == consenter.server_tls_cert)
+            .find(|other| other.server_tls_cert == consenter.server_tls_cert)
         {
             (consenter.host, consenter.port) = (same.host.clone(), same.port);
         }

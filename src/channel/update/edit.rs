@@ -37,7 +37,7 @@ impl Current {
                 let replaced =
                     replaced_keys(&self.group, &wanted.clone().target(self, problems)?.group);
                 let (mut group, mut list) = (self.group.clone(), consenters(&self.group));
-                list.retain(|it| tls_key(it) != *replaced.get(key).unwrap_or(key));
+                list.retain(|consenter| tls_key(consenter) != *replaced.get(key).unwrap_or(key));
                 replace_consenters(&mut group, list);
                 group
             }
@@ -48,7 +48,7 @@ impl Current {
             ),
         };
         let update = delta::config_update(&self.channel, &self.group, &group);
-        Ok(update.map(|it| it.encode_to_vec()))
+        Ok(update.map(|update| update.encode_to_vec()))
     }
 
     /// The MSP ID of the member whose administrator has signed the update of an edit, if one has.
@@ -87,13 +87,13 @@ fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> C
             Part::Value(name) => copy(name, &from.values, &mut to.values),
             Part::Policy(name) => copy(name, &from.policies, &mut to.policies),
             Part::Consenter(key) => {
-                let is_it = |it: &Consenter| tls_key(it) == *key;
+                let has_key = |consenter: &Consenter| tls_key(consenter) == *key;
                 let old = replaced_keys(current, target).remove(key);
                 let place = list
                     .iter()
-                    .position(|it| tls_key(it) == *old.as_ref().unwrap_or(key));
+                    .position(|consenter| tls_key(consenter) == *old.as_ref().unwrap_or(key));
                 let place = place.map_or(list.len()..list.len(), |index| index..index + 1);
-                list.splice(place, consenters(target).into_iter().filter(is_it));
+                list.splice(place, consenters(target).into_iter().filter(has_key));
                 has_new_list = true;
             }
         }
@@ -123,7 +123,7 @@ mod tests {
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {
         let (one, other) = (settings(one), settings(other));
         let keys = BTreeSet::from_iter(one.keys().chain(other.keys())).into_iter();
-        let digest = |of: &Settings, key| of.get(key).map(|it| it.digest.clone());
+        let digest = |of: &Settings, key| of.get(key).map(|setting| setting.digest.clone());
         keys.filter(|key| digest(&one, key) != digest(&other, key))
             .cloned()
             .collect()
@@ -135,8 +135,8 @@ mod tests {
         let mut target = current.clone();
         replace_consenters(&mut target, consenters(&current)[..1].to_vec());
         let orderer = target.at_mut(&["Orderer"]).unwrap();
-        change(orderer, "BatchTimeout", |it: &mut BatchTimeout| {
-            it.timeout = "7s".into();
+        change(orderer, "BatchTimeout", |batch: &mut BatchTimeout| {
+            batch.timeout = "7s".into();
         });
 
         let all = differences(&current, &target);

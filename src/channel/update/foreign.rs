@@ -106,7 +106,7 @@ impl Elsewhere {
 
     /// Adds the ordering orgs and the consenters of another channel.
     pub(super) fn add_orderers(&mut self, other: &Self) {
-        let orgs = other.orgs.iter().filter(|it| it.section == ["Orderer"]);
+        let orgs = other.orgs.iter().filter(|org| org.section == ["Orderer"]);
         self.orgs.extend(orgs.cloned());
         self.consenters.clone_from(&other.consenters);
     }

@@ -45,10 +45,14 @@ impl Review {
         let unmet = Vec::from_iter(
             self.guards
                 .iter()
-                .filter(|rule| !rule.is_signed_by(|it| self.signers.contains(it))),
+                .filter(|rule| !rule.is_signed_by(|msp_id| self.signers.contains(msp_id))),
         );
-        let named = unmet.iter().flat_map(|it| it.msp_ids());
-        (!unmet.is_empty()).then(|| named.filter(|it| !self.signers.contains(*it)).collect())
+        let named = unmet.iter().flat_map(|rule| rule.msp_ids());
+        (!unmet.is_empty()).then(|| {
+            named
+                .filter(|msp_id| !self.signers.contains(*msp_id))
+                .collect()
+        })
     }
 }
 
@@ -75,20 +79,20 @@ impl Current {
         }
 
         let (old, new) = (settings(&self.group), settings(&after));
-        let changed = old.iter().filter(|(key, it)| {
+        let changed = old.iter().filter(|(key, setting)| {
             new.get(key)
-                .is_none_or(|new| new.digest != it.digest || new.roots != it.roots)
+                .is_none_or(|new| new.digest != setting.digest || new.roots != setting.roots)
         });
         // A consenter with a new key stays.
         let has_moved = |old: &Setting| {
             !old.fact("address").is_empty()
                 && new
                     .values()
-                    .any(|it| it.fact("address") == old.fact("address"))
+                    .any(|setting| setting.fact("address") == old.fact("address"))
         };
         let hazards = changed
-            .filter(|it| !has_moved(it.1))
-            .filter_map(|(key, it)| Setting::hazard(key, Some(it), new.get(key)));
+            .filter(|(_, setting)| !has_moved(setting))
+            .filter_map(|(key, setting)| Setting::hazard(key, Some(setting), new.get(key)));
         let mut hazards = BTreeSet::from_iter(hazards);
 
         let (known, all) = (named_msp_ids(&self.group), named_msp_ids(&after));
@@ -99,18 +103,21 @@ impl Current {
         hazards.extend(alike.into_iter().map(|problem| problem.message));
 
         let files = wanted
-            .map(|it| it.clone().with_new_keys(&self.group, &after))
-            .and_then(|it| it.target(self, &mut Problems::new()).ok());
-        let mut deviations =
-            changes::between(files.as_ref().map_or(&self.group, |it| &it.group), &after);
-        deviations.retain(|it| {
-            it.kind != ChangeKind::Reencoded && changes.iter().any(|change| overlaps(change, it))
+            .map(|wanted| wanted.clone().with_new_keys(&self.group, &after))
+            .and_then(|wanted| wanted.target(self, &mut Problems::new()).ok());
+        let mut deviations = changes::between(
+            files.as_ref().map_or(&self.group, |target| &target.group),
+            &after,
+        );
+        deviations.retain(|deviation| {
+            deviation.kind != ChangeKind::Reencoded
+                && changes.iter().any(|change| overlaps(change, deviation))
         });
         if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
         }
         Standing::Open(Review {
-            signers: proposal.valid_signers(|id, it| self.accepts(id, it)),
+            signers: proposal.valid_signers(|id, certificate| self.accepts(id, certificate)),
             guards: walk.guards,
             changes,
             deviations,
@@ -123,17 +130,17 @@ impl Current {
         let sections = sections(&self.group);
         let orgs = sections
             .iter()
-            .filter_map(|it| self.group.at(it))
-            .flat_map(|it| it.groups.values());
+            .filter_map(|path| self.group.at(path))
+            .flat_map(|section| section.groups.values());
         orgs.filter_map(msp_of)
-            .any(|it| it.name == msp_id && is_administrator(&it, certificate))
+            .any(|msp| msp.name == msp_id && is_administrator(&msp, certificate))
     }
 }
 
 /// Whether two changes concern the same element, or one a group that contains the other.
 fn overlaps(one: &Change, other: &Change) -> bool {
-    let contains = |group: &Change, it: &Change| {
-        group.element == Element::Group && it.group.starts_with(&group.group)
+    let contains = |group: &Change, change: &Change| {
+        group.element == Element::Group && change.group.starts_with(&group.group)
     };
     let is_same = match (&one.element, &other.element) {
         (Element::Value { key, .. }, Element::Value { key: other, .. }) => key == other,
@@ -166,17 +173,20 @@ impl Walk<'_> {
         current: Option<&ConfigGroup>,
     ) {
         let Some(read) = read else { return };
-        let Some(current) = current.filter(|it| it.version == read.version) else {
+        let Some(current) = current.filter(|group| group.version == read.version) else {
             return self.note_outdated(path, "");
         };
-        let values = read
-            .values
-            .iter()
-            .filter(|(key, it)| current.values.get(*key).map(|it| it.version) != Some(it.version));
-        let policies = read.policies.iter().filter(|(key, it)| {
-            current.policies.get(*key).map(|it| it.version) != Some(it.version)
+        let values = read.values.iter().filter(|(key, value)| {
+            current.values.get(*key).map(|known| known.version) != Some(value.version)
         });
-        if let Some(key) = values.map(|it| it.0).chain(policies.map(|it| it.0)).next() {
+        let policies = read.policies.iter().filter(|(key, policy)| {
+            current.policies.get(*key).map(|known| known.version) != Some(policy.version)
+        });
+        if let Some(key) = values
+            .map(|(key, _)| key)
+            .chain(policies.map(|(key, _)| key))
+            .next()
+        {
             self.note_outdated(path, key);
         }
         for (name, group) in &read.groups {
@@ -190,11 +200,11 @@ impl Walk<'_> {
 
     /// A new element has version 0, and the signatures for its group cover it.
     fn write(&mut self, path: &[&str], key: &str, old: Option<Stamp<'_>>, version: u64) {
-        if old.map_or(0, |it| it.0.wrapping_add(1)) != version {
+        if old.map_or(0, |(old_version, _)| old_version.wrapping_add(1)) != version {
             self.note_outdated(path, key);
         }
         self.guards
-            .extend(old.map(|it| required(self.root, path, it.1)));
+            .extend(old.map(|(_, mod_policy)| required(self.root, path, mod_policy)));
     }
 
     fn group(
@@ -204,16 +214,18 @@ impl Walk<'_> {
         written: &ConfigGroup,
     ) -> ConfigGroup {
         let (current, empty) = (self.root.at(path), ConfigGroup::default());
-        let is_written = read.map(|it| it.version) != Some(written.version);
+        let is_written = read.map(|group| group.version) != Some(written.version);
         let (known, read) = (current.unwrap_or(&empty), read.unwrap_or(&empty));
         let mut after = ConfigGroup {
-            values: self.elements(path, [&known.values, &read.values, &written.values], |it| {
-                (it.version, &it.mod_policy)
-            }),
+            values: self.elements(
+                path,
+                [&known.values, &read.values, &written.values],
+                |value| (value.version, &value.mod_policy),
+            ),
             policies: self.elements(
                 path,
                 [&known.policies, &read.policies, &written.policies],
-                |it| (it.version, &it.mod_policy),
+                |policy| (policy.version, &policy.mod_policy),
             ),
             ..known.clone()
         };
@@ -242,7 +254,7 @@ impl Walk<'_> {
             self.write(
                 path,
                 "",
-                current.map(|it| (it.version, &*it.mod_policy)),
+                current.map(|group| (group.version, &*group.mod_policy)),
                 written.version,
             );
         }
@@ -260,7 +272,12 @@ impl Walk<'_> {
         let mut after = known.clone();
         for (key, element) in written {
             let version = stamp(element).0;
-            if read.get(key).map(|it| stamp(it).0) != Some(version) {
+            if read
+                .get(key)
+                .map(stamp)
+                .map(|(read_version, _)| read_version)
+                != Some(version)
+            {
                 self.write(path, key, known.get(key).map(stamp), version);
                 after.insert(key.clone(), element.clone());
             }
@@ -287,7 +304,7 @@ mod tests {
         change(
             new.at_mut(&["Orderer"]).unwrap(),
             "BatchTimeout",
-            |it: &mut BatchTimeout| it.timeout = timeout.into(),
+            |batch: &mut BatchTimeout| batch.timeout = timeout.into(),
         );
         delta::after(base, &new)
     }
@@ -315,7 +332,7 @@ mod tests {
         let base = group(&raft_two_orgs(), Hosts::AsWritten);
         let update = delta::config_update("mychannel", &base, &with_timeout(&base, "7s")).unwrap();
         assert!(
-            matches!(standing(&without_org2(&base), &update), Standing::Open(it) if it.changes.len() == 1)
+            matches!(standing(&without_org2(&base), &update), Standing::Open(review) if review.changes.len() == 1)
         );
         assert!(matches!(
             standing(&with_timeout(&base, "7s"), &update),
@@ -323,7 +340,7 @@ mod tests {
         ));
         let outdated = standing(&with_timeout(&base, "8s"), &update);
         assert!(
-            matches!(outdated, Standing::Outdated(it) if it == "/Channel/Orderer BatchTimeout")
+            matches!(outdated, Standing::Outdated(element) if element == "/Channel/Orderer BatchTimeout")
         );
     }
 
@@ -371,7 +388,7 @@ mod tests {
         assert!(
             deviations
                 .iter()
-                .any(|it| matches!(it.kind, ChangeKind::Added(_)))
+                .any(|deviation| matches!(deviation.kind, ChangeKind::Added(_)))
         );
     }
 

@@ -107,7 +107,7 @@ impl Wanted {
         let orderers = encoding
             .network
             .nodes()
-            .filter(|it| it.role == Role::Orderer);
+            .filter(|node| node.role == Role::Orderer);
         let key = |node: &Node| key_of(&encoding.public.node(node.id).tls.certificate.pem);
         let content = Content {
             kind: KIND.to_owned(),
@@ -166,14 +166,18 @@ impl Wanted {
     /// Uses the files for other companies' consenters that get a new key in `proposed`. An older certificate does not count: with an old
     /// export, a proposal that brings back a leaked key would match the files.
     pub(super) fn with_new_keys(mut self, current: &ConfigGroup, proposed: &ConfigGroup) -> Self {
-        let start = |it: &[u8]| Certificate::parse(it).ok().map(|it| it.not_before);
+        let start = |pem: &[u8]| {
+            Certificate::parse(pem)
+                .ok()
+                .map(|certificate| certificate.not_before)
+        };
         let known = consenters(current);
         for new in consenters(proposed) {
             let key = key_of(&new.server_tls_cert);
             let old = known
                 .iter()
-                .find(|it| (&it.host, it.port) == (&new.host, new.port));
-            let old = old.map(|it| &it.server_tls_cert);
+                .find(|consenter| (&consenter.host, consenter.port) == (&new.host, new.port));
+            let old = old.map(|consenter| &consenter.server_tls_cert);
             if old
                 .is_some_and(|old| key_of(old) != key && start(old) <= start(&new.server_tls_cert))
             {
@@ -245,7 +249,7 @@ fn keep_other_companies(
         }
     }
 
-    let consensus = |group| of_channel(group).map(|it| it.r#type);
+    let consensus = |group| of_channel(group).map(|consensus| consensus.r#type);
     if others.is_empty() || consensus(current) != consensus(fresh) {
         return;
     }
@@ -256,10 +260,10 @@ fn keep_other_companies(
         if certificate.is_ok_and(|certificate| {
             others
                 .iter()
-                .any(|it| it.has_issued(&certificate, Usage::Tls))
+                .any(|msp| msp.has_issued(&certificate, Usage::Tls))
         }) && let Some(same) = list
             .iter_mut()
-            .find(|it| (&it.host, it.port) == (&known.host, known.port))
+            .find(|consenter| (&consenter.host, consenter.port) == (&known.host, known.port))
             // Another company can add any TLS CA to its MSP.
             && !consenter_keys.contains(&key_of(&same.server_tls_cert))
         {
@@ -274,9 +278,9 @@ fn keep_other_companies(
 /// Orgs without anchor peers in the files keep those that `fabkube apply` has given them.
 fn keep_anchor_peers(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     let orgs = fresh.at_mut(&["Application"]).into_iter();
-    for (name, org) in orgs.flat_map(|it| &mut it.groups) {
+    for (name, org) in orgs.flat_map(|application| &mut application.groups) {
         let known = current.at(&["Application", name]);
-        if let Some(known) = known.and_then(|it| it.values.get("AnchorPeers")) {
+        if let Some(known) = known.and_then(|group| group.values.get("AnchorPeers")) {
             org.values
                 .entry("AnchorPeers".to_owned())
                 .or_insert_with(|| known.clone());

@@ -68,15 +68,17 @@ impl Folder<'_> {
             self.msp
                 .crls
                 .iter()
-                .filter_map(|it| self.revocation_list(it)),
+                .filter_map(|file| self.revocation_list(file)),
         );
         findings
     }
 
     fn revocation_list(&self, file: &PemFile) -> Option<Finding> {
-        let mut issuers = Usage::BOTH.into_iter().flat_map(|it| self.msp.issuers(it));
+        let mut issuers = Usage::BOTH
+            .into_iter()
+            .flat_map(|usage| self.msp.issuers(usage));
         let (code, what) = match List::parse(&file.bytes) {
-            Ok(list) if issuers.any(|it| list.is_from(it) != Signed::No) => return None,
+            Ok(list) if issuers.any(|issuer| list.is_from(issuer) != Signed::No) => return None,
             Ok(_) => (
                 Code::FK0316,
                 "was not issued by a CA of the MSP, so Fabric ignores it".to_owned(),

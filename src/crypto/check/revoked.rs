@@ -43,20 +43,21 @@ impl Check<'_> {
             return None;
         }
         let members = || Member::all(self.org).zip(&self.found.members);
-        let of_nodes = members().filter(|it| it.0.is_server());
+        let of_nodes = members().filter(|(member, _)| member.is_server());
         let of_nodes =
             of_nodes.map(|(member, found)| (layout::member_msp(self.org, member), &found.msp));
         let mut folders = [(layout::org_msp(self.org), &self.found.msp)]
             .into_iter()
             .chain(of_nodes);
         // The certificate of `Admin` is reported with it.
-        let essential = members().filter(|it| it.0.is_essential());
-        let own = Vec::from_iter(essential.filter_map(|it| it.1.identity.certificate()));
+        let essential = members().filter(|(member, _)| member.is_essential());
+        let own = Vec::from_iter(essential.filter_map(|(_, found)| found.identity.certificate()));
         folders.find_map(|(dir, msp)| {
             let (file, listed) = msp.admincerts.iter().find_map(|file| {
                 let listed = file.certificate().ok()?;
-                (self.revocations.has(listed) && !own.iter().any(|it| it.is_same_as(listed)))
-                    .then_some((file, listed))
+                (self.revocations.has(listed)
+                    && !own.iter().any(|certificate| certificate.is_same_as(listed)))
+                .then_some((file, listed))
             })?;
             let path = self.store.path(&dir.join("admincerts").join(&file.name));
             let message = format!(
@@ -86,7 +87,7 @@ impl Check<'_> {
             "other attributes"
         } else if certificate
             .role()
-            .is_some_and(|it| it != named.role.as_str())
+            .is_some_and(|role| role != named.role.as_str())
         {
             "another role"
         } else {

@@ -17,10 +17,9 @@ impl Issued {
     pub fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
         let (dir, mut all) = (store.dir(), Vec::new());
         for path in dir.walk(&org.dir())? {
-            if path
-                .parent()
-                .is_some_and(|it| it.ends_with("signcerts") || it.ends_with("admincerts"))
-            {
+            if path.parent().is_some_and(|folder| {
+                folder.ends_with("signcerts") || folder.ends_with("admincerts")
+            }) {
                 let certificate = Certificate::parse(&dir.read(&path)?.unwrap_or_default());
                 let path = path.strip_prefix(org.dir()).unwrap_or(&path).to_owned();
                 all.extend(certificate.map(|certificate| (path, certificate)));
@@ -35,36 +34,49 @@ impl Issued {
             return Ok(Self::default());
         }
         let (revocations, mut all) = (Revocations::of(msp), Self::read(store, org)?);
-        all.0.retain(|it| revocations.has(&it.1));
+        all.0
+            .retain(|(_, certificate)| revocations.has(certificate));
         Ok(all)
     }
 
     /// Whether one is for the key with this fingerprint.
     pub fn has_key(&self, key: &str) -> bool {
-        self.0.iter().any(|it| it.1.key_fingerprint == key)
+        self.0
+            .iter()
+            .any(|(_, certificate)| certificate.key_fingerprint == key)
     }
 
     /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not name it any more.
     pub fn of_holder(&self, name: &str) -> Vec<Certificate> {
         let is_in_folder = |path: &Path| {
-            path.iter().nth(1).is_some_and(|it| it == name)
-                && path.parent().is_some_and(|it| it.ends_with("signcerts"))
+            path.iter().nth(1).is_some_and(|holder| holder == name)
+                && path
+                    .parent()
+                    .is_some_and(|folder| folder.ends_with("signcerts"))
         };
         let own = self
             .0
             .iter()
-            .filter(|(path, it)| is_in_folder(path) || it.common_name == name);
-        own.map(|it| it.1.clone()).collect()
+            .filter(|(path, certificate)| is_in_folder(path) || certificate.common_name == name);
+        own.map(|(_, certificate)| certificate.clone()).collect()
     }
 
     /// These certificates, and all others for their keys, each once.
     pub fn with_same_keys(&self, certificates: Vec<Certificate>) -> Vec<Certificate> {
-        let keys = BTreeSet::from_iter(certificates.iter().map(|it| it.key_fingerprint.clone()));
+        let keys = BTreeSet::from_iter(
+            certificates
+                .iter()
+                .map(|certificate| certificate.key_fingerprint.clone()),
+        );
         let others = self
             .0
             .iter()
-            .filter(|it| keys.contains(&it.1.key_fingerprint));
-        let mut all = Vec::from_iter(others.map(|it| it.1.clone()).chain(certificates));
+            .filter(|(_, certificate)| keys.contains(&certificate.key_fingerprint));
+        let mut all = Vec::from_iter(
+            others
+                .map(|(_, certificate)| certificate.clone())
+                .chain(certificates),
+        );
         all.sort_by(|a, b| a.serial.cmp(&b.serial));
         all.dedup_by(|a, b| a.is_same_as(b));
         all

@@ -103,8 +103,8 @@ impl Issuer {
         now: OffsetDateTime,
     ) -> Result<String, Stop> {
         let ca = &self.certificate;
-        let revoked = |it: &&Certificate| RevokedCertParams {
-            serial_number: SerialNumber::from_slice(&it.serial),
+        let revoked = |certificate: &&Certificate| RevokedCertParams {
+            serial_number: SerialNumber::from_slice(&certificate.serial),
             revocation_time: now,
             reason_code: None,
             invalidity_date: None,
@@ -221,7 +221,7 @@ fn params(
     }
     if !profile.attributes.is_empty() {
         let attrs = profile.attributes.clone();
-        let json = serde_json::to_vec(&Attributes { attrs }).map_err(|it| it.to_string())?;
+        let json = serde_json::to_vec(&Attributes { attrs }).map_err(|error| error.to_string())?;
         let extension = CustomExtension::from_oid_content(&Attributes::OID, json);
         params.custom_extensions.push(extension);
     }

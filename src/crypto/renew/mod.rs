@@ -174,19 +174,20 @@ impl<'a> Renewal<'a> {
         authorities: &'a [Option<Certificate>; 2],
         problems: &mut Problems,
     ) -> Vec<Job<'a>> {
-        let is_revoked = |it: &FoundMember| {
-            it.identity
+        let is_revoked = |member: &FoundMember| {
+            member
+                .identity
                 .fingerprint()
-                .is_some_and(|it| found.revoked.has_key(&it))
+                .is_some_and(|key| found.revoked.has_key(&key))
         };
         for (member, of_member) in Member::all(org)
             .zip(&found.members)
-            .filter(|it| is_revoked(it.1))
+            .filter(|(_, of_member)| is_revoked(of_member))
         {
             let is_chosen = || {
                 Usage::BOTH
                     .iter()
-                    .any(|it| self.is_chosen(member, of_member, *it))
+                    .any(|usage| self.is_chosen(member, of_member, *usage))
             };
             if self.is_named(member) || member.is_essential() && is_chosen() {
                 let name = member.common_name();
@@ -293,7 +294,7 @@ impl<'a> Renewal<'a> {
     }
 
     fn is_named(&self, member: Member<'_>) -> bool {
-        self.choice.names.iter().any(|it| member.is_called(it))
+        self.choice.names.iter().any(|name| member.is_called(name))
     }
 
     fn issue(&self, job: &Job<'_>) -> Result<Replacement, Stop> {

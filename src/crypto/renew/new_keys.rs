@@ -50,13 +50,13 @@ impl NewKeys<'_> {
         let found = found::read(network, store, problems)?;
         recorded::check(request, &found, problems)?;
         // These ask for this command.
-        problems.retain(|it| it.code != Code::FK0304);
+        problems.retain(|problem| problem.code != Code::FK0304);
         for name in self.names {
             if !network
                 .orgs
                 .iter()
                 .flat_map(Member::all)
-                .any(|it| it.is_called(name))
+                .any(|member| member.is_called(name))
             {
                 problems.push(unknown(name).at(&Place::option(&format!("--node {name}"))));
             }
@@ -64,20 +64,20 @@ impl NewKeys<'_> {
         let orgs = self
             .orgs
             .iter()
-            .filter_map(|it| Some(network.select_org(it, problems).ok()?.id));
+            .filter_map(|name| Some(network.select_org(name, problems).ok()?.id));
         let orgs = Vec::from_iter(orgs);
         problems.stop_on_errors()?;
 
         let mut all = Vec::new();
         for (org, found) in network.orgs.iter().zip(&found) {
             let is_chosen = |member: Member<'_>| {
-                self.names.iter().any(|it| member.is_called(it))
+                self.names.iter().any(|name| member.is_called(name))
                     || orgs.contains(&org.id) && member.is_essential()
             };
             let chosen = Vec::from_iter(
                 Member::all(org)
                     .zip(&found.members)
-                    .filter(|it| is_chosen(it.0)),
+                    .filter(|(member, _)| is_chosen(*member)),
             );
             if chosen.is_empty() {
                 continue;
@@ -85,8 +85,9 @@ impl NewKeys<'_> {
             if orgs.contains(&org.id) {
                 problems.extend(keys_of_fabric_ca(org));
             }
-            let issuers = Usage::BOTH
-                .map(|usage| open(request, org, found, usage).map_err(|it| problems.push(it)));
+            let issuers = Usage::BOTH.map(|usage| {
+                open(request, org, found, usage).map_err(|problem| problems.push(problem))
+            });
             let [Ok(signing), Ok(tls)] = issuers else {
                 continue;
             };
@@ -106,9 +107,13 @@ impl NewKeys<'_> {
         problems.stop_on_errors()?;
 
         let mut lock = request.lock.clone();
-        all.iter().for_each(|it| it.remember(&mut lock));
+        all.iter()
+            .for_each(|replacement| replacement.remember(&mut lock));
         save(&lock)?;
-        let revoked = all.iter().map(|it| it.write(store)).collect();
+        let revoked = all
+            .iter()
+            .map(|replacement| replacement.write(store))
+            .collect();
         store.keep()?;
         revoked
     }
@@ -141,7 +146,10 @@ fn check(network: &Network, member: Member<'_>) -> Option<Problem> {
     }
     let channel = network.channels.iter().find(|channel| {
         let consenters = channel.config.consenters();
-        consenters.len() < 3 && consenters.iter().any(|it| it.node() == Some(node.id))
+        consenters.len() < 3
+            && consenters
+                .iter()
+                .any(|consenter| consenter.node() == Some(node.id))
     })?;
     let message = format!(
         "`{}` has too few consenters to replace the key of `{name}`",
@@ -185,14 +193,14 @@ impl<'a> Issuing<'a> {
             );
         }
         let revocation = Revocation::new(self.org, self.found, name, old, &self.signing);
-        let Ok(revocation) = revocation.map_err(|it| problems.push(it)) else {
+        let Ok(revocation) = revocation.map_err(|problem| problems.push(problem)) else {
             return Ok(None);
         };
         let pairs = member
             .pairs()
             .iter()
             .rev()
-            .map(|it| self.pair(member, found, *it));
+            .map(|usage| self.pair(member, found, *usage));
         Ok(Some(Replacement {
             org: self.org,
             member,
@@ -224,7 +232,7 @@ impl<'a> Issuing<'a> {
             .pair(usage)
             .certificate()
             .filter(|_| member.named().is_none());
-        if let Some(old) = old.and_then(|it| with_key_of(it, &new)) {
+        if let Some(old) = old.and_then(|old| with_key_of(old, &new)) {
             new = issuer.reissue(&old, &profile, None, self.old_names, now)?;
         }
         Ok((usage, key, new))
@@ -244,7 +252,7 @@ impl Replacement<'_> {
                     };
                     let recorded = keys
                         .get_mut(&node.common_name)
-                        .map(|it| std::mem::replace(it, new.clone()));
+                        .map(|key| std::mem::replace(key, new.clone()));
                     known
                         .replaced
                         .extend(recorded.or(self.found.pair(*usage).fingerprint()));
@@ -258,7 +266,9 @@ impl Replacement<'_> {
     fn write(&self, store: &Store) -> Result<Revoked, Stop> {
         self.keep(store)?;
         let mut pairs = self.pairs.iter();
-        let identity = pairs.find(|it| it.0 == Usage::Identity).map(|it| &it.2);
+        let identity = pairs
+            .find(|(usage, ..)| *usage == Usage::Identity)
+            .map(|(.., certificate)| certificate);
         let revoked = self.revocation.write(store, identity)?;
         store.keep()?;
         for (usage, key, certificate) in &self.pairs {
@@ -282,11 +292,20 @@ impl Replacement<'_> {
     fn keep(&self, store: &Store) -> Result<(), Stop> {
         let dir = layout::member_dir(self.org, self.member);
         let below = |path: PathBuf| path.strip_prefix(&dir).map_or(path.clone(), PathBuf::from);
-        let pairs = || self.pairs.iter().map(|it| (it.0, self.found.pair(it.0)));
-        let certificates =
-            pairs().filter_map(|(_, it)| Some((below(it.path.clone()), &it.certificate()?.pem)));
+        let pairs = || {
+            self.pairs
+                .iter()
+                .map(|&(usage, ..)| (usage, self.found.pair(usage)))
+        };
+        let certificates = pairs()
+            .filter_map(|(_, pair)| Some((below(pair.path.clone()), &pair.certificate()?.pem)));
         let listed = self.found.msp.admincerts.iter();
-        let listed = listed.map(|it| (PathBuf::from("msp/admincerts").join(&it.name), &it.bytes));
+        let listed = listed.map(|file| {
+            (
+                PathBuf::from("msp/admincerts").join(&file.name),
+                &file.bytes,
+            )
+        });
         let files = Vec::from_iter(certificates.chain(listed));
         if files.is_empty() {
             return Ok(());

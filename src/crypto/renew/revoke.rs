@@ -46,11 +46,9 @@ impl<'a> Revocation<'a> {
         issuer: &Issuer,
     ) -> Result<Self, Problem> {
         let known = Revocations::of(&found.msp);
-        let new = Vec::from_iter(
-            certificates
-                .iter()
-                .filter(|it| !known.has(it) && found.msp.has_issued(it, Usage::Identity)),
-        );
+        let new = Vec::from_iter(certificates.iter().filter(|certificate| {
+            !known.has(certificate) && found.msp.has_issued(certificate, Usage::Identity)
+        }));
         let refusal = |reason: &str| {
             Problem::new(
                 Code::FK0374,
@@ -58,13 +56,18 @@ impl<'a> Revocation<'a> {
             )
             .at(&org.place)
         };
-        if new.iter().any(|it| !it.is_issued_by(&issuer.certificate)) {
+        if new
+            .iter()
+            .any(|certificate| !certificate.is_issued_by(&issuer.certificate))
+        {
             return Err(refusal("another CA has issued it").help("let that CA revoke it, and copy its revocation list into the organization's `msp/crls`"));
         }
         let list = (!new.is_empty()).then(|| issuer.revoke(&new, issue::now()));
-        let list = list.transpose().map_err(|it| refusal(&it.to_string()))?;
+        let list = list
+            .transpose()
+            .map_err(|error| refusal(&error.to_string()))?;
         Ok(Self {
-            list: list.map(|it| (new.len(), it)),
+            list: list.map(|list| (new.len(), list)),
             org,
             found,
             holder: holder.to_owned(),
@@ -85,20 +88,23 @@ impl<'a> Revocation<'a> {
             (revoked.certificates, revoked.list) = (*number, Some(store.path(&path)));
         }
 
-        let is_revoked =
-            |listed: &Certificate| self.certificates.iter().any(|it| it.is_same_as(listed));
+        let is_revoked = |listed: &Certificate| {
+            self.certificates
+                .iter()
+                .any(|revoked| revoked.is_same_as(listed))
+        };
         for (dir, msp) in self.found.msps(self.org) {
             let mut successor = successor;
             // Users list themselves, as in cryptogen, and their folders need one entry.
             let is_of_user = dir
                 .parent()
                 .and_then(Path::parent)
-                .is_some_and(|it| it.ends_with(layout::USERS));
+                .is_some_and(|folder| folder.ends_with(layout::USERS));
             let is_kept = is_of_user && successor.is_none();
             for file in msp
                 .admincerts
                 .iter()
-                .filter(|it| !is_kept && it.certificate().is_ok_and(is_revoked))
+                .filter(|file| !is_kept && file.certificate().is_ok_and(is_revoked))
             {
                 let path = dir.join("admincerts").join(&file.name);
                 match successor.take() {
@@ -112,8 +118,9 @@ impl<'a> Revocation<'a> {
 
     fn free_path(&self, store: &Store) -> Result<PathBuf, Stop> {
         // The name in a certificate can be any text.
-        let is_usual = |it: char| it.is_ascii_alphanumeric() || "@-_.".contains(it);
-        let name = self.holder.replace(|it| !is_usual(it), "_");
+        let is_usual =
+            |character: char| character.is_ascii_alphanumeric() || "@-_.".contains(character);
+        let name = self.holder.replace(|character| !is_usual(character), "_");
         let (stem, today) = (
             format!("{}-revoked", name.trim_start_matches('.')),
             issue::now().date(),
@@ -166,15 +173,14 @@ pub fn revoke(
     let mut revocations = Vec::new();
     for name in BTreeSet::from_iter(names) {
         let file = fs::named::read(Path::new(name)).ok().flatten();
-        let given = file.and_then(|it| Certificate::parse(&it).ok());
+        let given = file.and_then(|bytes| Certificate::parse(&bytes).ok());
         let mut is_known = false;
         for (org, found, issued) in &orgs {
-            let member = Member::all(org).find(|it| it.is_called(name));
-            let holder = given
-                .as_ref()
-                .map_or(member.map_or(name.as_str(), Member::common_name), |it| {
-                    &it.common_name
-                });
+            let member = Member::all(org).find(|member| member.is_called(name));
+            let holder = given.as_ref().map_or(
+                member.map_or(name.as_str(), Member::common_name),
+                |certificate| &certificate.common_name,
+            );
             let certificates = match &given {
                 Some(given) => Vec::from_iter(
                     found
@@ -192,7 +198,7 @@ pub fn revoke(
             let revocation = check(org, found, &certificates)
                 .and_then(|()| open(request, org, found, Usage::Identity))
                 .and_then(|issuer| Revocation::new(org, found, holder, certificates, &issuer));
-            revocations.extend(revocation.map_err(|it| problems.push(it)));
+            revocations.extend(revocation.map_err(|problem| problems.push(problem)));
         }
         if !is_known {
             problems.push(match given {
@@ -204,7 +210,10 @@ pub fn revoke(
         }
     }
     problems.stop_on_errors()?;
-    let revoked = revocations.iter().map(|it| it.write(store, None)).collect();
+    let revoked = revocations
+        .iter()
+        .map(|revocation| revocation.write(store, None))
+        .collect();
     store.keep()?;
     revoked
 }
@@ -216,7 +225,7 @@ fn check(org: &Org, found: &FoundOrg, certificates: &[Certificate]) -> Result<()
             .at(&org.place)
             .help(help))
     };
-    if let Some(ca) = certificates.iter().find(|it| it.is_ca) {
+    if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {
         let help = "see `fabkube explain leak`".to_owned();
         return refusal(
             format!("`{}` is a CA, not a node or a user", ca.common_name),
@@ -225,12 +234,12 @@ fn check(org: &Org, found: &FoundOrg, certificates: &[Certificate]) -> Result<()
     }
     for (member, found) in Member::all(org)
         .zip(&found.members)
-        .filter(|it| it.0.is_essential())
+        .filter(|(member, _)| member.is_essential())
     {
         let key = found.identity.fingerprint();
         if certificates
             .iter()
-            .any(|it| key.as_ref() == Some(&it.key_fingerprint))
+            .any(|certificate| key.as_ref() == Some(&certificate.key_fingerprint))
         {
             let name = member.common_name();
             let help = format!(

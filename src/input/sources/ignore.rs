@@ -18,15 +18,17 @@ impl Ignored {
 
     /// The same for a `.gitignore`, in which a pattern without a folder matches at every level.
     pub fn of_git(text: &str) -> Result<Self, String> {
-        Self::read(text, |it| match it.trim_end_matches('/').contains('/') {
-            true => it.to_owned(),
-            false => format!("**/{it}"),
+        Self::read(text, |pattern| {
+            match pattern.trim_end_matches('/').contains('/') {
+                true => pattern.to_owned(),
+                false => format!("**/{pattern}"),
+            }
         })
     }
 
     fn read(text: &str, anchored: fn(&str) -> String) -> Result<Self, String> {
         let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
-        let lines = lines.filter(|it| !it.is_empty() && !it.starts_with('#'));
+        let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
         let rules = lines.map(|line| {
             let pattern = anchored(line.trim_start_matches('!')).replace("**.", "**/*.");
             let pattern = Pattern::new(pattern.trim_start_matches("./").trim_matches('/'));
@@ -45,18 +47,20 @@ impl Ignored {
             ..MatchOptions::new()
         };
         let matches = |rule: &&Rule| {
-            let mut paths = path.ancestors().filter(|it| !it.as_os_str().is_empty());
-            paths.any(|it| rule.pattern.matches_path_with(it, options))
+            let mut paths = path
+                .ancestors()
+                .filter(|ancestor| !ancestor.as_os_str().is_empty());
+            paths.any(|ancestor| rule.pattern.matches_path_with(ancestor, options))
         };
         self.0
             .iter()
             .rfind(matches)
-            .is_some_and(|it| !it.is_exception)
+            .is_some_and(|rule| !rule.is_exception)
     }
 
     /// Whether an ignored folder can contain files that are not ignored.
     pub fn has_exceptions(&self) -> bool {
-        self.0.iter().any(|it| it.is_exception)
+        self.0.iter().any(|rule| rule.is_exception)
     }
 }
 

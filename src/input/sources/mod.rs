@@ -157,7 +157,7 @@ impl Context {
         let always = always.map_err(Error::Pattern)?;
         let text = |name: &str| -> Result<_, Error> {
             let bytes = dir.read(Path::new(name))?;
-            Ok(bytes.map(|it| String::from_utf8_lossy(&it).into_owned()))
+            Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
         };
         // What git ignores is often secret, and other machines lack it. A Dockerfile may need it.
         let own = match (text(".dockerignore")?, recipe.dockerfile) {

@@ -109,12 +109,15 @@ pub fn needs_admin_for_backups(org: &Org) -> bool {
 impl Network {
     /// The namespaces of orgs, in their order.
     fn org_namespaces(&self) -> Vec<&str> {
-        let all = self.namespaces.iter().map(|it| &*it.name);
-        all.filter(|it| self.orgs_in(it).next().is_some()).collect()
+        let all = self.namespaces.iter().map(|namespace| &*namespace.name);
+        all.filter(|namespace| self.orgs_in(namespace).next().is_some())
+            .collect()
     }
 
     fn orgs_in(&self, namespace: &str) -> impl Iterator<Item = &Org> {
-        self.orgs.iter().filter(move |it| it.namespace == namespace)
+        self.orgs
+            .iter()
+            .filter(move |org| org.namespace == namespace)
     }
 
     /// One for each namespace with orgs, if the operator is enabled.
@@ -127,7 +130,8 @@ impl Network {
             service_monitor: operator.service_monitor.clone().map(Box::new),
             rule_labels: self.monitoring.rule.as_ref().map(|rule| {
                 let all = rule.labels.iter().chain(&operator.workload.labels);
-                all.map(|(key, it)| (key.clone(), it.clone())).collect()
+                all.map(|(key, value)| (key.clone(), value.clone()))
+                    .collect()
             }),
         };
         self.in_each_namespace(&Agent {
@@ -152,7 +156,11 @@ impl Network {
                 what = "channels";
                 arguments.push("--no-chaincodes".to_owned());
             }
-            all => arguments.extend(all.iter().flatten().map(|it| format!("--chaincode={it}"))),
+            all => arguments.extend(
+                all.iter()
+                    .flatten()
+                    .map(|name| format!("--chaincode={name}")),
+            ),
         }
         self.in_each_namespace(&Agent {
             kind: flow.kind.clone(),
@@ -168,7 +176,7 @@ impl Network {
         let in_namespace = |namespace: &str| {
             let mut agent = agent.clone();
             namespace.clone_into(&mut agent.workload.namespace);
-            agent.admins = self.orgs_in(namespace).map(|it| it.id).collect();
+            agent.admins = self.orgs_in(namespace).map(|org| org.id).collect();
             agent.grants = rights::of_engine(self, &agent);
             agent
         };
@@ -196,7 +204,7 @@ impl Network {
         workload.namespace.clone_from(&self.orgs.first()?.namespace);
         let admins = self
             .orgs_in(&workload.namespace)
-            .filter(|it| needs_admin_for_backups(it));
+            .filter(|org| needs_admin_for_backups(org));
         Some(Agent {
             kind: Kind::Backup {
                 schedule: schedule.cron.clone(),
@@ -208,7 +216,7 @@ impl Network {
                 format!("--keep={}", schedule.keep),
                 format!("--store={}", serde_json::json!(store)),
             ],
-            admins: admins.map(|it| it.id).collect(),
+            admins: admins.map(|org| org.id).collect(),
             grants: rights::of_backup(self, &name),
             account: name,
             workload,

@@ -9,7 +9,8 @@ use crate::network::{
 /// The steps that create and join channels.
 pub fn steps(network: &Network) -> Vec<Step> {
     let channels = network.channels.iter();
-    let channels = Vec::from_iter(channels.filter(|it| it.begins_with != Beginning::SystemBlock));
+    let channels =
+        Vec::from_iter(channels.filter(|channel| channel.begins_with != Beginning::SystemBlock));
     let step = |org: &Org| match org.kind {
         OrgKind::Orderer => of_orderers(network, org, &channels),
         OrgKind::Peer => of_peers(network, org, &channels),
@@ -108,7 +109,7 @@ fn admin(node: &Node) -> Option<String> {
 fn metrics(network: &Network) -> String {
     let nodes = network.orgs.iter().filter_map(Org::bootstrap);
     let urls = nodes
-        .filter(|it| it.operations.is_public())
+        .filter(|node| node.operations.is_public())
         .filter_map(|node| {
             let port = ServicePort::to(Listener::Operations, &node.service_ports)?;
             Some(format!(
@@ -123,13 +124,13 @@ fn metrics(network: &Network) -> String {
 fn consenters(network: &Network, channels: &[&&Channel]) -> String {
     let channels = channels
         .iter()
-        .filter(|it| it.begins_with == Beginning::Block);
+        .filter(|channel| channel.begins_with == Beginning::Block);
     let lines = channels.flat_map(|channel| {
         let all = channel
             .config
             .consenters()
             .into_iter()
-            .filter_map(|it| it.node());
+            .filter_map(|consenter| consenter.node());
         all.map(move |id| {
             let root = OrgRoot::of(network.org(id.org())).file;
             format!("{} {} {root}", channel.name, network.node(id).address)

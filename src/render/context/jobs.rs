@@ -17,14 +17,14 @@ impl View<'_> {
     pub fn agent(&self, agent: &Agent, bundle: &str, checksum: &str) -> Scope {
         let (mut rest, mut parts) = (bundle, Vec::new());
         while !rest.is_empty() {
-            let end = (0..=PART.min(rest.len())).rfind(|it| rest.is_char_boundary(*it));
+            let end = (0..=PART.min(rest.len())).rfind(|index| rest.is_char_boundary(*index));
             let (text, after) = rest.split_at(end.unwrap_or(rest.len()));
             parts.push(
                 json!({"name": names::bundle_part(&agent.account, parts.len()), "text": text}),
             );
             rest = after;
         }
-        let admins = Vec::from_iter(agent.admins.iter().map(|it| self.mounted_admin(*it)));
+        let admins = Vec::from_iter(agent.admins.iter().map(|org| self.mounted_admin(*org)));
         let own = vec![
             ("agent", variable(agent)),
             ("admins", variable(admins)),
@@ -45,7 +45,7 @@ impl View<'_> {
             described
         });
         let account = format!("{}-populate", self.network.name);
-        let namespaces = BTreeSet::from_iter(steps.iter().map(|it| &*it.namespace));
+        let namespaces = BTreeSet::from_iter(steps.iter().map(|step| &*step.namespace));
         let own = vec![
             ("flow", variable(&self.network.flow)),
             ("account", variable(&account)),
@@ -69,7 +69,7 @@ impl View<'_> {
         admin["secrets"] = json!(org.secrets);
         admin["path"] = json!(format!(
             "{KEYS}/{}",
-            org.admin().map_or("", |it| &it.common_name)
+            org.admin().map_or("", |user| &user.common_name)
         ));
         admin
     }

@@ -9,7 +9,10 @@ impl Peer {
     pub async fn channels(&self) -> Result<Vec<String>> {
         let call = Invocation::new("", "cscc", &[b"GetChannels"]);
         let ChannelQueryResponse { channels } = self.query(call).await?;
-        Ok(channels.into_iter().map(|it| it.channel_id).collect())
+        Ok(channels
+            .into_iter()
+            .map(|channel| channel.channel_id)
+            .collect())
     }
 
     /// Joins the channel of an encoded genesis block, or fails with [`Error::AlreadyExists`]. Needs

@@ -50,17 +50,22 @@ impl Peer {
             return Err(Error::from_text(error.content));
         }
         let found = required(
-            result.cc_query_res.and_then(|mut it| it.content.pop()),
+            result
+                .cc_query_res
+                .and_then(|mut answer| answer.content.pop()),
             "endorsers",
         )?;
         let group = |(name, &needed): (&String, &u32)| {
             let peers = &required(found.endorsers_by_groups.get(name), "group")?.peers;
-            let peers = peers.iter().filter_map(|it| it.identity.clone()).collect();
+            let peers = peers
+                .iter()
+                .filter_map(|peer| peer.identity.clone())
+                .collect();
             Ok(EndorserGroup { needed, peers })
         };
         let layouts = found.layouts.iter();
         layouts
-            .map(|it| it.quantities_by_group.iter().map(group).collect())
+            .map(|layout| layout.quantities_by_group.iter().map(group).collect())
             .collect()
     }
 }

@@ -124,11 +124,11 @@ fn msp(value: &Value) -> Facts {
         ..FabricMspConfig::default()
     }));
     facts.extend(items(
-        revocations.names().map(|it| format!("{REVOKED}{it}")),
+        revocations.names().map(|name| format!("{REVOKED}{name}")),
     ));
     let unverified = revocations.unverified.iter();
     facts.extend(items(
-        unverified.map(|it| format!("{UNVERIFIED}{}", digest(it))),
+        unverified.map(|list| format!("{UNVERIFIED}{}", digest(list))),
     ));
     let units = list(&config["organizational_unit_identifiers"]).iter();
     facts.extend(items(units.map(|unit| format!("OU {}", self::unit(unit)))));
@@ -178,14 +178,14 @@ fn roles(node_ous: &Value) -> String {
         }
     }
     if let Some(first) = authorities.first()
-        && authorities.iter().all(|it| it == first)
+        && authorities.iter().all(|authority| authority == first)
     {
         return names.join(", ") + first;
     }
     let each = names
         .into_iter()
         .zip(&authorities)
-        .map(|(name, it)| name + it);
+        .map(|(name, authority)| name + authority);
     Vec::from_iter(each).join("; ")
 }
 

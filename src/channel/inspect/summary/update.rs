@@ -116,7 +116,7 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
             if key == "MSP" && !change.starts_with(NEW) {
                 let number = facts(key, &value["value"])
                     .keys()
-                    .filter(|it| is_revocation(it))
+                    .filter(|fact| is_revocation(fact))
                     .count();
                 let kept = count(number, "revocation");
                 page.line(2, &format!("keeps {kept}, and undoes all others; `fabkube plan --proposal FILE` shows which"));

@@ -104,8 +104,9 @@ impl Rule {
 
     /// Whether the administrators of the MSPs for which `signs` is true satisfy the rule.
     pub fn is_signed_by(&self, signs: impl Fn(&String) -> bool) -> bool {
-        self.holds(&|it| {
-            matches!(it.role, PrincipalRole::Admin | PrincipalRole::Member) && signs(&it.msp_id)
+        self.holds(&|principal| {
+            matches!(principal.role, PrincipalRole::Admin | PrincipalRole::Member)
+                && signs(&principal.msp_id)
         })
     }
 

@@ -108,7 +108,7 @@ fn collection(
     ];
     let endorsement = endorsement_policy
         .as_ref()
-        .and_then(|it| endorsement_of(cx, it, members));
+        .and_then(|policy| endorsement_of(cx, policy, members));
     let (endorsement, written) = endorsement.unzip();
     definition.extend(written.map(|policy| ("endorsementPolicy", policy)));
     let definition = definition

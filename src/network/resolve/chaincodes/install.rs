@@ -130,7 +130,12 @@ impl Reading<'_> {
 
     /// With an image, `path` has no other purpose. Sources may have indexes.
     fn needs_indexes(&self) -> bool {
-        let all = self.cx.inputs.network.as_ref().map(|it| &it.sources);
+        let all = self
+            .cx
+            .inputs
+            .network
+            .as_ref()
+            .map(|network| &network.sources);
         let path = given_text(&self.entry.path).filter(|_| given_text(&self.entry.image).is_none());
         match all.zip(path).and_then(|(all, path)| all.get(&path.value)) {
             Some(Ok(sources)) => sources.has_indexes,

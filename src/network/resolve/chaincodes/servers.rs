@@ -131,9 +131,18 @@ impl Reading<'_> {
     fn report_unused_settings(&self) {
         let entry = self.entry;
         let places = [
-            ("extraEnv", entry.extra_env.first().map(|it| &it.place)),
-            ("resources", entry.resources.as_ref().map(|it| &it.place)),
-            ("replicas", entry.replicas.as_ref().map(|it| &it.place)),
+            (
+                "extraEnv",
+                entry.extra_env.first().map(|variable| &variable.place),
+            ),
+            (
+                "resources",
+                entry.resources.as_ref().map(|resources| &resources.place),
+            ),
+            (
+                "replicas",
+                entry.replicas.as_ref().map(|replicas| &replicas.place),
+            ),
         ];
         for (key, place) in places {
             let Some(place) = place else { continue };
@@ -244,9 +253,11 @@ impl Servers<'_> {
         settings::check_registry(self.cx, given, &own.registry.place);
         let registry = if given.is_empty() { LOCAL } else { given };
         let name = self.chaincode.name.to_lowercase();
-        let platform = Some(own.platform.value.clone()).filter(|it| !it.is_empty());
+        let platform = Some(own.platform.value.clone()).filter(|platform| !platform.is_empty());
         // Machines keep an image, so another platform needs another tag.
-        let suffix = platform.as_ref().map(|it| format!("-{}", names::slug(it)));
+        let suffix = platform
+            .as_ref()
+            .map(|platform| format!("-{}", names::slug(platform)));
         let reference = format!(
             "{registry}/{name}:{}{}",
             sources.tag,

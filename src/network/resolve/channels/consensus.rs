@@ -71,7 +71,9 @@ impl Reader<'_> {
     fn own_brokers(&self, brokers: &[Spanned<String>]) -> Vec<Spanned<String>> {
         let org_of = |broker: &Spanned<String>| {
             let host = broker.split(':').next().unwrap_or_default();
-            let (_, domain) = host.split_once('.').filter(|(_, it)| it.contains('.'))?;
+            let (_, domain) = host
+                .split_once('.')
+                .filter(|(_, domain)| domain.contains('.'))?;
             self.orgs.iter().find(|org| *org.domain == *domain)
         };
         let is_kept = self.cx.purpose == Purpose::ChannelsAsWritten

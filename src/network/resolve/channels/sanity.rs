@@ -117,7 +117,10 @@ fn warn_of_unknown_msps(
         let Policy::Signature(rule) = policy else {
             return true;
         };
-        let mut acls = config.application.iter().flat_map(|it| &it.acls);
+        let mut acls = config
+            .application
+            .iter()
+            .flat_map(|application| &application.acls);
         let is_used = name.ends_with("Endorsement")
             || USED.contains(&name)
             || acls.any(|acl| acl.policy_ref.ends_with(name));

@@ -9,10 +9,15 @@ use std::collections::BTreeMap;
 pub fn check(cx: &Context<'_>, network: &Network) {
     let mut channels = network.channels.iter();
     let warnings = [
-        channels.clone().find_map(|it| shut_out(cx, network, it)),
+        channels
+            .clone()
+            .find_map(|channel| shut_out(cx, network, channel)),
         channels.find_map(halts_alone),
     ];
-    warnings.into_iter().flatten().for_each(|it| cx.report(it));
+    warnings
+        .into_iter()
+        .flatten()
+        .for_each(|warning| cx.report(warning));
 }
 
 /// Labels and addresses are only known in the cluster, so this finds a partner that no source can mean.
@@ -27,13 +32,13 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
         .iter()
         .filter(|_| channel.members.is_empty());
     let sources = settings.clients.iter().chain(for_orderers);
-    let sources = Vec::from_iter(sources.map(|it| yaml::to_text(&it.data())));
-    let has = |word: &str| sources.iter().any(|it| it.contains(word));
+    let sources = Vec::from_iter(sources.map(|source| yaml::to_text(&source.data())));
+    let has = |word: &str| sources.iter().any(|source| source.contains(word));
     // An ingress controller or a Gateway hides the client's address.
-    let is_proxied = |it: &Node| {
-        it.exposure.iter().any(|it| {
+    let is_proxied = |node: &Node| {
+        node.exposure.iter().any(|exposure| {
             matches!(
-                it.by,
+                exposure.by,
                 ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. }
             )
         })
@@ -43,16 +48,21 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
     }
 
     let may_select = |namespace: &str| {
-        let mut selectors = sources.iter().filter(|it| it.contains("namespaceSelector"));
-        selectors.any(|it| it.contains(namespace) || !it.contains("kubernetes.io/metadata.name"))
+        let mut selectors = sources
+            .iter()
+            .filter(|source| source.contains("namespaceSelector"));
+        selectors.any(|selector| {
+            selector.contains(namespace) || !selector.contains("kubernetes.io/metadata.name")
+        })
     };
     let partners = channel
         .config
         .orgs()
-        .map(|it| it.1)
-        .filter(|it| it.org().is_none());
-    let mut partners = partners.map(|it| (it, namespace(network, it)));
-    let (partner, namespace) = partners.find(|it| !it.1.is_some_and(may_select))?;
+        .map(|(_, member)| member)
+        .filter(|member| member.org().is_none());
+    let mut partners = partners.map(|partner| (partner, namespace(network, partner)));
+    let (partner, namespace) =
+        partners.find(|(_, namespace)| !namespace.is_some_and(may_select))?;
     let source = match namespace {
         Some(name) => format!(
             "{{namespaceSelector: {{matchLabels: {{kubernetes.io/metadata.name: {name}}}}}}}"
@@ -73,12 +83,12 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
 
 /// The namespace of a partner whose nodes run in this cluster.
 fn namespace<'a>(network: &Network, partner: &'a MemberOrg) -> Option<&'a str> {
-    let anchors = partner.anchor_peers.iter().map(|it| &it.address);
+    let anchors = partner.anchor_peers.iter().map(|anchor| &anchor.address);
     let address = anchors.chain(&partner.orderer_endpoints).next()?.deployed();
     let is_redirected = network
         .external_nodes
         .iter()
-        .any(|it| it.address == *address);
+        .any(|node| node.address == *address);
     let is_here = is_inner(&address.host, &network.cluster_domain) && !is_redirected;
     address.host.split('.').nth(1).filter(|_| is_here)
 }
@@ -89,22 +99,22 @@ fn halts_alone(channel: &Channel) -> Option<Problem> {
         return None;
     };
     let mut companies = BTreeMap::<Option<&str>, usize>::new();
-    for it in consenters {
+    for consenter in consenters {
         let is_own = channel
             .config
             .orgs()
-            .any(|(_, org)| org.msp_id == it.msp_id && org.org().is_some());
+            .any(|(_, org)| org.msp_id == consenter.msp_id && org.org().is_some());
         *companies
-            .entry((!is_own).then_some(&it.msp_id))
+            .entry((!is_own).then_some(&consenter.msp_id))
             .or_default() += 1;
     }
     let (all, tolerated) = (consenters.len(), consenters.len().saturating_sub(1) / 3);
     let spare = all - (all + tolerated + 1).div_ceil(2);
     let (company, number) = companies
         .iter()
-        .max_by_key(|it| it.1)
-        .filter(|it| *it.1 > spare && companies.len() > 1)?;
-    let company = company.map_or("your company".to_owned(), |it| format!("`{it}`"));
+        .max_by_key(|&(_, number)| number)
+        .filter(|&(_, &number)| number > spare && companies.len() > 1)?;
+    let company = company.map_or("your company".to_owned(), |msp_id| format!("`{msp_id}`"));
     let message = format!(
         "{company} can halt `{}` alone, because it has {number} of its {all} consenters",
         channel.name

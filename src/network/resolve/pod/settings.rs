@@ -251,10 +251,13 @@ pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
         settings
             .requests
             .iter()
-            .map(|(name, it)| (name.as_str(), it)),
+            .map(|(name, request)| (name.as_str(), request)),
     );
     for (name, request) in requests {
-        if let Some((_, limit)) = settings.limits.iter().rfind(|it| it.0.value == name)
+        if let Some((_, limit)) = settings
+            .limits
+            .iter()
+            .rfind(|(resource, _)| resource.value == name)
             && quantity(request)
                 .zip(quantity(limit))
                 .is_some_and(|(request, limit)| request > limit)

@@ -64,7 +64,7 @@ impl Endpoints {
             }
             endpoint
         };
-        let of_org = |org: &OrgDraft| org.nodes.iter().map(|it| endpoint(org, it)).collect();
+        let of_org = |org: &OrgDraft| org.nodes.iter().map(|node| endpoint(org, node)).collect();
         Self(roster.orgs.iter().map(of_org).collect())
     }
 
@@ -103,7 +103,7 @@ fn discovery_port(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Option<
     let values = &cx.inputs.values;
     let setting = values.discovery_port(node.role.as_str(), &org.domain, &node.hostname)?;
     let port = u16::try_from(setting.value).ok();
-    let port = port.filter(|it| *it > 0 && node.role == Role::Peer);
+    let port = port.filter(|port| *port > 0 && node.role == Role::Peer);
     if port.is_none() {
         let problem = Problem::new(Code::FK0216, format!("invalid `discoveryPort` `{setting}`"));
         let help = "write a number from 1 to 65535, and only for peers";

@@ -39,14 +39,14 @@ impl Expansion<'_> {
         };
 
         let settings = self.cx.inputs.values.settings.orgs.get(domain);
-        for (name, settings) in settings.iter().flat_map(|it| it.users.iter()) {
+        for (name, settings) in settings.iter().flat_map(|org| org.users.iter()) {
             check_file_name(self.cx, name, "user name", &name.place);
             let new = User {
                 named: Some(self.named_user(name, settings, node_ous)),
                 ..user(name, algorithm)
             };
             // Some file systems ignore case.
-            let is_same = |it: &&User| it.common_name.eq_ignore_ascii_case(&new.common_name);
+            let is_same = |known: &&User| known.common_name.eq_ignore_ascii_case(&new.common_name);
             if let Some(known) = all.iter().chain([&admin]).find(is_same) {
                 let message = format!("the user `{}` already exists", known.common_name);
                 let problem = Problem::new(Code::FK0209, message).at(&name.place);
@@ -64,8 +64,8 @@ impl Expansion<'_> {
         settings: &UserSettings,
         node_ous: NodeOus,
     ) -> NamedUser {
-        let role = Some(&settings.role).filter(|it| it.is_set());
-        let role = role.and_then(|it| choice(self.cx, it, "role"));
+        let role = Some(&settings.role).filter(|role| role.is_set());
+        let role = role.and_then(|role| choice(self.cx, role, "role"));
         if role == Some(UserRole::Admin) && node_ous.lists_admins() {
             let message = format!(
                 "`{name}` cannot be an administrator, because its organization has no NodeOUs"
@@ -76,7 +76,7 @@ impl Expansion<'_> {
         }
         let namespace = &settings.secret_namespace;
         let checked = [&namespace.value, &name.to_lowercase()]
-            .map(|it| names::check_label(it, names::LABEL_LIMIT));
+            .map(|label| names::check_label(label, names::LABEL_LIMIT));
         if let (true, Some(Err(reason))) =
             (given(namespace), checked.into_iter().find(Result::is_err))
         {
@@ -91,7 +91,7 @@ impl Expansion<'_> {
         NamedUser {
             role: role.unwrap_or(UserRole::Client),
             attributes: attributes
-                .map(|(key, it)| (key.value.clone(), it.value.clone()))
+                .map(|(key, value)| (key.value.clone(), value.value.clone()))
                 .collect(),
             secret_namespace: given(namespace).then(|| namespace.value.clone()),
             place: name.place.clone(),

@@ -45,12 +45,12 @@ pub fn settings(cx: &Context<'_>) -> Settings {
     }
 
     Settings {
-        operator: (image.clone().filter(|_| enabled.value)).map(|it| operator(cx, it)),
+        operator: (image.clone().filter(|_| enabled.value)).map(|image| operator(cx, image)),
         allowed: all
             .operator
             .allow
             .iter()
-            .map(|it| it.value.clone())
+            .map(|allowed| allowed.value.clone())
             .collect(),
         backups: backups(cx, &all.backup),
         image,
@@ -122,11 +122,11 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
 fn is_cron(schedule: &str) -> bool {
     let fields = Vec::from_iter(schedule.split_whitespace());
     let fits = |(field, limit): (&&str, u32)| {
-        let values = field.split(',').flat_map(|it| it.split('/').take(1));
+        let values = field.split(',').flat_map(|item| item.split('/').take(1));
         let mut numbers = values
-            .flat_map(|it| it.split('-'))
+            .flat_map(|range| range.split('-'))
             .flat_map(str::parse::<u32>);
-        numbers.all(|it| it <= limit)
+        numbers.all(|number| number <= limit)
     };
     fields.len() == 5 && fields.iter().zip([59, 23, 31, 12, 6]).all(fits)
 }
@@ -143,8 +143,9 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
     let url = |url: &Spanned<String>| {
         let below = url.strip_prefix("https://").or(url.strip_prefix("http://"));
         if input::given(url)
-            && below
-                .is_none_or(|it| !it.trim_end_matches('/').contains('/') || it.contains(['@', '?']))
+            && below.is_none_or(|rest| {
+                !rest.trim_end_matches('/').contains('/') || rest.contains(['@', '?'])
+            })
         {
             let shown = addresses::without_user(url.split('?').next().unwrap_or_default());
             let problem = Problem::new(Code::FK0224, format!("invalid URL `{shown}`"));
@@ -193,14 +194,14 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
         (&s3.url, of_s3),
         (&azure.url, of_azure),
     ];
-    stores.retain(|it| input::given(it.0));
+    stores.retain(|(setting, _)| input::given(setting));
     if stores.len() > 1 {
         let problem = Problem::new(
             Code::FK0763,
             "`backup` names several stores, but backups go to only one",
         );
-        let problem = problem.at_all(stores.iter().map(|it| it.0.place.clone()));
+        let problem = problem.at_all(stores.iter().map(|(setting, _)| setting.place.clone()));
         cx.report(problem.help("keep one of `folder`, `claim`, `s3` and `azure`"));
     }
-    stores.pop().map_or(of_folder, |it| it.1)
+    stores.pop().map_or(of_folder, |(_, store)| store)
 }

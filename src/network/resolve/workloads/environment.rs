@@ -247,7 +247,7 @@ pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> 
             format!("[{ca}]"),
         ),
     };
-    let key = |variable: &'static str| variable.split_once('_').map_or(variable, |it| it.1);
+    let key = |variable: &'static str| variable.split_once('_').map_or(variable, |(_, key)| key);
     let mut all = Vec::new();
     if cx.has_mutual_tls() && own.get(key(required)).is_none() {
         all.push(EnvVar::plain(required, "true"));

@@ -116,7 +116,7 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
         dialled: vec![host],
         secrets: names::fabric_ca_secrets(&name),
         user,
-        password: Some(own.initial_password.value.clone()).filter(|it| !it.is_empty()),
+        password: Some(own.initial_password.value.clone()).filter(|password| !password.is_empty()),
         affiliation: org.name.clone(),
         log_level: log_level.unwrap_or(CaLogLevel::Info),
         config: own.config.data(),

@@ -81,13 +81,14 @@ fn org(
 
 fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
     let settings = &cx.inputs.values.settings;
-    let is_scraped_by_tls = (org.monitoring.service_monitor.iter()).any(|it| it.tls.is_some());
+    let is_scraped_by_tls =
+        (org.monitoring.service_monitor.iter()).any(|monitor| monitor.tls.is_some());
     let has_backups = given(&settings.backup.schedule)
         && plan
             .roster
             .orgs
             .first()
-            .is_some_and(|it| it.namespace == org.namespace);
+            .is_some_and(|first| first.namespace == org.namespace);
     if settings.administrators.secrets
         || settings.operator.enabled.value
         || org.cli.is_some()
