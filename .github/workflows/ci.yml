@@ -9,7 +9,8 @@ permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  # Each merge has its own group, because a group keeps only its newest waiting run.
+  group: ci-${{ github.event.pull_request.number || github.sha }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 defaults:
@@ -83,36 +84,13 @@ jobs:
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: just conformance "$RUNNER_TEMP/fabric/bin"
 
-  cluster:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
+  rows:
     strategy:
       fail-fast: false
       matrix:
-        sample: [raft, bft]
-    env:
-      # Without this variable, the test is skipped.
-      KUBECONFIG: ${{ github.workspace }}/kubeconfig
-    steps:
-      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
-        with: {persist-credentials: false}
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version: "1.26", cache: false}
-      - name: Build fabkube's image, and install the binary from it
-        run: |
-          docker build -t fabkube:dev .
-          sudo docker cp "$(docker create fabkube:dev):/usr/local/bin/fabkube" /usr/local/bin/
-      - name: Build the image of the sample chaincode
-        run: |
-          CGO_ENABLED=0 go build -C samples/app/chaincode -o "$RUNNER_TEMP/assets/chaincode" .
-          docker build -t assets:1.0 -f - "$RUNNER_TEMP/assets" <<'END'
-          FROM scratch
-          COPY chaincode /
-          USER 65532
-          ENTRYPOINT ["/chaincode"]
-          END
-      - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
-        with:
-          cluster_name: kind
-      - run: kind load docker-image fabkube:dev assets:1.0
-      - run: tests/cluster/run ${{ matrix.sample }}
+        command:
+          - tests/cluster/apply rows
+          - OPERATOR=yes tests/cluster/apply rows
+    uses: ./.github/workflows/cluster.yml
+    with:
+      command: ${{ matrix.command }}

@@ -1,0 +1,35 @@
+# The cluster tests that ci.yml does not run for each merge.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  cluster:
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - tests/cluster/run raft bft
+          - PER_ORG=yes tests/cluster/apply rows
+          - tests/cluster/apply kills
+          - tests/cluster/apply adoption
+          - tests/cluster/journeys upgrade takeover parties snapshot
+          - tests/cluster/keys revoke new_keys
+          - BFT=yes tests/cluster/keys revoke new_keys
+          - KILLS=yes tests/cluster/keys revoke new_keys
+          - NODE_OUS=false tests/cluster/keys revoke new_keys
+          - tests/cluster/consortium found chaincode upgrade stale admit revoke expel
+          - MUTUAL_TLS=yes tests/cluster/consortium found chaincode upgrade stale admit revoke expel
+          - tests/cluster/develop watch connect debug logs invoke
+          - tests/cluster/chaos 30
+          - tests/cluster/backup folder refusals interruption large schedule
+          - tests/cluster/speed small large
+    uses: ./.github/workflows/cluster.yml
+    with:
+      command: ${{ matrix.command }}
