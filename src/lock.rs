@@ -37,9 +37,8 @@ pub struct Lock {
     /// Chaincode servers, by namespace and name: `fabric/org1-cc-basic-1-0`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub chaincodes: BTreeMap<String, ServerLock>,
-    /// Digests of what kubectl cannot change, by namespace and subject: `fabric/node org1-peer0`,
-    /// `fabric/channel trade`, `fabric/chaincode basic in trade`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    /// Only lets older lock files load. It is neither used nor written.
+    #[serde(skip_serializing)]
     pub revisions: BTreeMap<String, String>,
     /// `domain` if nodes are dialled by the host names in the user's files; empty if by their Services.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -169,11 +168,6 @@ const PROMISE: &str = "# The last line says that the file is whole.";
 const END: &str = "# The end.";
 
 impl Lock {
-    /// The namespace and name of each chaincode server.
-    pub fn servers(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.chaincodes.keys().filter_map(|key| key.split_once('/'))
-    }
-
     /// The first server of an org for one version of a chaincode, with its key. `org` is the org's
     /// folder. All these servers have the same package.
     pub fn server(

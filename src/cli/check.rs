@@ -3,7 +3,7 @@
 use super::formats::{self, Format};
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{deploy, pending, print};
+use super::{deploy, print};
 use crate::diag::{Problems, Stop};
 use crate::pipeline::{self, Checked};
 use crate::project::Project;
@@ -32,7 +32,6 @@ impl Args {
                 ))?;
             }
             print(of_nodes(&checked, &project.repeated()))?;
-            pending::say(&checked.pending, &project.repeated());
         }
         // The program ends here, and freeing a large network takes time.
         std::mem::forget(checked);

@@ -27,7 +27,6 @@ mod logs;
 mod man;
 mod message_args;
 mod output;
-mod pending;
 mod profile;
 mod progress;
 mod project_args;

@@ -3,14 +3,14 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{pending, print, report, terminal};
+use super::{deploy, print, report, terminal};
 use crate::crypto::Names;
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::fs::Dir;
 use crate::lock::{LockFile, LockPolicy};
 use crate::network::{AdminSecrets, Beginning, Purpose};
 use crate::output;
-use crate::pipeline::{self, Founding, RunOptions};
+use crate::pipeline::{self, Founding, Generated, RunOptions};
 use crate::project::Project;
 use crate::render::{self, Object, Secrets};
 use crate::store::{Generate, Policy};
@@ -225,14 +225,6 @@ impl Args {
             generated.network.render_admin_secrets();
         }
         let mut objects = pipeline::objects(&generated, &templates, secrets, problems)?;
-        if secrets != Secrets::Only {
-            let revisions = pipeline::revisions(&generated, &objects);
-            pending::say(&pipeline::pending(&generated, &revisions), again);
-            let is_complete = self.show_only.is_empty() && self.secrets != SecretsArg::Redact;
-            if options.policy.generate.writes() && is_complete {
-                pipeline::remember_revisions(project, &generated, revisions)?;
-            }
-        }
         if populates && secrets != Secrets::Only {
             let mut jobs = pipeline::populate(&generated, &templates, problems)?;
             if self.output_dir.is_some() {
@@ -285,6 +277,13 @@ impl Args {
                 "join the channels: `fabkube render --populate{again} | kubectl apply -f -` (`fabkube explain populate`)"
             ));
         }
+        if secrets != Secrets::Only && was_rendered_before(&generated) {
+            next.push(format!(
+                "if the network is running, use {}: kubectl cannot restart nodes in order, \
+                 update channels or chaincodes, or remove anything",
+                deploy::command(again)
+            ));
+        }
         let of_store = |secret| render::entry(secret, &generated.network.external_secrets);
         let entries = match self.secrets {
             SecretsArg::Store => objects.iter().map(of_store).collect(),
@@ -298,6 +297,12 @@ impl Args {
             next,
         })
     }
+}
+
+/// Whether an earlier run recorded nodes of this deployment, which may now be running.
+fn was_rendered_before(generated: &Generated) -> bool {
+    let mut orgs = generated.previous.deployed.keys();
+    orgs.any(|key| generated.network.has_key(key))
 }
 
 /// Warns before private keys are written where `git add` would take them.

@@ -1,6 +1,6 @@
-//! Compares the network with the lock file: new nodes, removed nodes, and changed volumes.
+//! Compares the network with the lock file: new nodes, renamed nodes, and changed volumes.
 
-use super::{ChaincodeServer, Network, Node, Org, Storage, names};
+use super::{Network, Node, Org, Storage, names};
 use crate::diag::{Code, Problem, Problems};
 use crate::lock::{self, DeployedOrg, Lock};
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,8 +11,6 @@ pub struct NodeChanges {
     /// How many were rendered before.
     pub kept: usize,
     pub new: Vec<String>,
-    /// The nodes and chaincode servers that were removed from the files, by name.
-    pub removed: BTreeSet<String>,
 }
 
 /// The namespace and the name of a node, which identify its volumes.
@@ -81,25 +79,7 @@ impl Network {
         NodeChanges {
             kept: known.len(),
             new: new.iter().map(|(_, node)| node.name.clone()).collect(),
-            removed: self.removed(lock),
         }
-    }
-
-    fn removed(&self, lock: &Lock) -> BTreeSet<String> {
-        let places: BTreeSet<_> = self.nodes().map(place_of).collect();
-        let nodes = self.previous_nodes(lock).into_iter();
-        let nodes = nodes.filter(|it| !places.contains(&it.place()));
-        let mut removed = BTreeSet::from_iter(nodes.map(|it| it.name));
-
-        let servers = || self.orgs.iter().flat_map(|org| &org.chaincodes);
-        for (namespace, name) in lock.servers() {
-            let is_it =
-                |server: &ChaincodeServer| (&*server.namespace, &*server.name) == (namespace, name);
-            if self.is_in(namespace) && !servers().any(is_it) {
-                removed.insert(name.to_owned());
-            }
-        }
-        removed
     }
 
     /// Whether a namespace belongs to this deployment: with `-n`, one project may have several deployments.

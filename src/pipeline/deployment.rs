@@ -1,8 +1,6 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
-use super::{
-    Founding, Generated, RunOptions, bundle, generate, objects, remember_revisions, revisions,
-};
+use super::{Founding, Generated, RunOptions, bundle, generate, objects};
 use crate::cluster::Manifests;
 use crate::crypto::{self, Wallet};
 use crate::diag::{Code, Problem, Problems, Progress, Stop};
@@ -135,9 +133,6 @@ fn prepare(
         AppliedBy::Others => bundle::add_checksums(&manifests, &mut desired),
     }
     desired.checksum = Manifests::bundle_checksum(&all);
-    if options.generate.writes() && only.is_none() {
-        remember_revisions(options.project, &generated, revisions(&generated, &all))?;
-    }
 
     let mut administrators = crypto::administrators(network, store.dir(), problems)?;
     administrators.extend(crypto::former_administrators(network, store.dir())?);

@@ -13,7 +13,6 @@ mod packages;
 mod parties;
 mod populate;
 mod rehearsal;
-mod revisions;
 mod transactions;
 
 pub use agents::flow;
@@ -31,7 +30,6 @@ pub use packages::{OrgPackage, WantedPackages, packages};
 pub use parties::{Imported, export, import};
 pub use populate::populate;
 pub use rehearsal::{Checked, check, images, rehearse};
-pub use revisions::{Pending, pending, remember_revisions, revisions};
 pub use transactions::{
     anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };

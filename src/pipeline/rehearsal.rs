@@ -1,8 +1,6 @@
 //! Does everything that `render` does, but in memory. So all problems are found before anything is written.
 
-use super::{
-    Founding, Generated, Pending, RunOptions, generate, note_unnamed, objects, pending, revisions,
-};
+use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
 use crate::chaincode;
 use crate::diag::{Problems, Stop};
 use crate::lock::LockPolicy;
@@ -32,7 +30,6 @@ pub struct Checked {
     pub objects: usize,
     /// Nodes that would be new in a network that already runs.
     pub node_changes: NodeChanges,
-    pub pending: Pending,
     pub network: Network,
 }
 
@@ -48,7 +45,6 @@ pub fn check(
     note_unnamed(project, &generated.network, problems)?;
     Ok(Checked {
         objects: objects.len(),
-        pending: pending(&generated, &revisions(&generated, &objects)),
         node_changes: generated.node_changes,
         network: generated.network,
     })

@@ -53,17 +53,6 @@ impl Object {
         matches!(&*self.kind, "StatefulSet" | "Deployment")
     }
 
-    /// The text of a workload's `spec.template`, without parsing it.
-    pub fn pod_template(&self) -> &str {
-        let below = self
-            .text
-            .split_once("\n  template:\n")
-            .map_or("", |it| it.1);
-        let lines = below.split_inclusive('\n');
-        let own = lines.take_while(|it| it.starts_with("    ") || *it == "\n");
-        &below[..own.map(str::len).sum()]
-    }
-
     /// Keeps a Job when it is done. Otherwise, Kubernetes deletes it after a time.
     pub fn keep(&mut self) {
         self.edit("ttlSecondsAfterFinished", |value| {
@@ -78,9 +67,14 @@ impl Object {
         self.edit("metadata", |value| {
             let metadata = value.get_mut("metadata").and_then(Value::as_mapping_mut);
             let new = || Value::Mapping(Default::default());
-            let all = metadata.map(|it| it.entry("annotations".into()).or_insert_with(new));
+            let all =
+                metadata.map(|metadata| metadata.entry("annotations".into()).or_insert_with(new));
             if let Some(all) = all.and_then(Value::as_mapping_mut) {
-                all.extend(annotations.iter().map(|it| (it.0.into(), it.1.into())));
+                all.extend(
+                    annotations
+                        .iter()
+                        .map(|&(key, text)| (key.into(), text.into())),
+                );
             }
         });
     }

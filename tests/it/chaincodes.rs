@@ -65,7 +65,7 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
 }
 
 #[test]
-fn removed_version_is_reported_once() {
+fn removed_version_is_left_to_apply() {
     let project = with(BASIC, "");
     let render = || {
         let ran = project.run(&["render", "--secrets", "omit"]).ok();
@@ -78,11 +78,7 @@ fn removed_version_is_reported_once() {
     project.replace("network.yaml", BASIC, NEXT);
     let (names, said) = render();
     assert_eq!(names, "org1-cc-basic-2-0 org2-cc-basic-2-0");
-    assert!(
-        said.contains("kubectl cannot remove org1-cc-basic-1-0, org2-cc-basic-1-0"),
-        "{said}"
-    );
-    assert!(!render().1.contains("kubectl cannot"));
+    assert!(said.contains("use `fabkube apply`"), "{said}");
 }
 
 #[test]

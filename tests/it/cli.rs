@@ -169,7 +169,21 @@ fn manifests_go_to_stdout_and_messages_to_stderr() {
         "{}",
         ran.stderr
     );
-    assert_eq!(project.run(&["render"]).ok().stderr, "");
+}
+
+#[test]
+fn render_points_to_apply_after_the_first_run() {
+    let project = Project::sample();
+    let stderr = |args: &[&str]| project.run(args).ok().stderr;
+    let first = stderr(&["render"]);
+    assert!(!first.contains("kubectl cannot"), "{first}");
+
+    let hint = "next: if the network is running, use `fabkube apply`: kubectl cannot restart \
+        nodes in order, update channels or chaincodes, or remove anything\n";
+    assert_eq!(stderr(&["render"]), hint);
+    assert_eq!(stderr(&["render", "--frozen"]), hint);
+    assert_eq!(stderr(&["render", "--quiet"]), "");
+    assert_eq!(stderr(&["render", "--secrets", "only"]), "");
 }
 
 #[test]
@@ -354,20 +368,13 @@ fn only_the_missing_peer_key_pair_is_regenerated() {
     let project = Project::sample_with_stores();
     project.write("crypto-config/.gitignore", "# The user's own rules.\n");
     let before = project.tree(".");
-    // The lock file records the revision of the peer's pod.
-    let lock = "fabkube.lock".to_owned();
     let tls = "crypto-config/peerOrganizations/org2.example.com/peers/peer1.org2.example.com/tls";
     project.remove(&format!("{tls}/server.crt"));
     project.remove(&format!("{tls}/server.key"));
     let ran = project.run(&["render"]).ok();
     assert_eq!(
         changed(&before, &project.tree(".")),
-        [
-            format!("{tls}/server.crt"),
-            format!("{tls}/server.key"),
-            lock
-        ]
-        .into()
+        [format!("{tls}/server.crt"), format!("{tls}/server.key")].into()
     );
     assert_eq!(
         ran.stderr

@@ -134,7 +134,7 @@ fn adding_a_channel_and_a_chaincode_restarts_no_node() {
 }
 
 #[test]
-fn removed_nodes_are_reported_once() {
+fn removed_nodes_are_no_longer_rendered() {
     let project = Project::sample();
     let rendered = || {
         let ran = project.run(&["render", "--secrets", "omit"]).ok();
@@ -151,15 +151,8 @@ fn removed_nodes_are_reported_once() {
     );
     project.replace("network.yaml", "[Org1, Org2]", "[Org1]");
 
-    // `check` writes nothing, so `render` repeats the note.
-    let checked = project.run(&["check"]).ok().stderr;
     let (after, said) = rendered();
-    for said in [checked, said] {
-        assert!(
-            said.contains("kubectl cannot remove org1-peer1, org2-peer0, org2-peer1"),
-            "{said}"
-        );
-    }
+    assert!(said.contains("use `fabkube apply`"), "{said}");
     expect(
         &changes(&before, &after),
         "
@@ -167,8 +160,7 @@ fn removed_nodes_are_reported_once() {
         (gone)
         ",
     );
-    let (again, said) = rendered();
-    assert!(!said.contains("kubectl cannot"), "{said}");
+    let again = rendered().0;
     assert_eq!((again, project.tree("crypto-config")), (after, keys));
 
     // A node that is added back counts as new.
@@ -186,17 +178,6 @@ fn removed_nodes_are_reported_once() {
     );
 }
 
-/// A different namespace is a separate deployment of the same files.
-#[test]
-fn a_deployment_in_another_namespace_removes_nothing() {
-    let project = Project::sample();
-    project.run(&["render"]).ok();
-    let said = project
-        .run(&["check", "-n", "trial", "--set", "addressing=domain"])
-        .stderr;
-    assert!(!said.contains("kubectl cannot"), "{said}");
-}
-
 #[test]
 fn removed_orderers_are_left_to_apply() {
     let project = Project::sample_with_stores();
@@ -207,10 +188,7 @@ fn removed_orderers_are_left_to_apply() {
         .unwrap();
     project.write("crypto-config.yaml", &format!("PeerOrgs:{peers}"));
     let said = project.run(&["render", "--secrets", "omit"]).ok().stderr;
-    assert!(
-        said.contains("kubectl cannot remove orderer-orderer0, orderer-orderer1, orderer-orderer2"),
-        "{said}"
-    );
+    assert!(said.contains("use `fabkube apply`"), "{said}");
 }
 
 /// The user has to delete the old nodes and their volumes.
@@ -222,8 +200,7 @@ fn renaming_an_org_causes_a_warning() {
     let said = project.run(&["render"]).ok().stderr;
     assert!(
         said.contains("warning[FK0903]")
-            && said.contains("`orgs: {org2.example.com: {name: org2}}`")
-            && said.contains("kubectl cannot remove org2-peer0, org2-peer1"),
+            && said.contains("`orgs: {org2.example.com: {name: org2}}`"),
         "{said}"
     );
 }
