@@ -6,15 +6,12 @@ use crate::crypto::{self, Wallet};
 use crate::diag::{Code, Problem, Problems, Progress, Stop};
 use crate::fs::Mode;
 use crate::live::Deployment;
-use crate::network::{Beginning, Network, Org};
+use crate::network::{Beginning, Network, Org, Purpose};
 use crate::project::Project;
 use crate::reconcile::{Bundle, Desired};
 use crate::render::{Secrets, Templates};
 use crate::store::{Generate, Policy, Store};
 use std::path::Path;
-
-/// Warnings about what kubectl cannot do, and `apply` does.
-const OF_KUBECTL: [Code; 2] = [Code::FK0244, Code::FK0905];
 
 /// Who applies the manifests.
 #[derive(Clone, Copy, Debug)]
@@ -67,14 +64,14 @@ pub fn deployment(
             generate: options.generate,
             keys,
         },
+        purpose: Purpose::Apply,
         founding: options.founding,
         progress: options.progress,
         ..RunOptions::new(project, options.generate)
     };
-    // With `--deny-warnings`, these would stop the run.
+    // With `--deny-warnings`, warnings stop the run only after all stages have reported theirs.
     let mut found = Problems::new();
     let prepared = generate(run, &mut found).and_then(|it| prepare(it, options, &mut found));
-    found.retain(|it| !OF_KUBECTL.contains(&it.code));
     problems.append(found);
     problems.stop_on_errors()?;
     prepared

@@ -224,8 +224,10 @@ pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Gene
         .map(|port| port.to_string())
         .collect();
     let node_changes = network.node_changes(&lock);
-    network.check_volumes(&lock, problems);
-    if options.purpose == Purpose::Deployment {
+    if options.purpose != Purpose::Apply {
+        network.check_volumes(&lock, problems);
+    }
+    if options.purpose.is_deployment() {
         network.check_renamed(&lock, problems);
     }
     let previous = lock;
@@ -234,7 +236,7 @@ pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Gene
         remember_choices(&network, lock);
         artifacts.remember(lock);
         network.remember(lock);
-        if options.purpose == Purpose::Deployment {
+        if options.purpose.is_deployment() {
             network.remember_nodes(lock);
             package_ids.remember(&network, lock);
         }

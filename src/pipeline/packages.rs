@@ -41,7 +41,7 @@ pub fn packages(
     wanted: WantedPackages<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<OrgPackage>, Stop> {
-    let network = network(project, Purpose::Deployment, problems)?;
+    let network = network(project, Purpose::Packages, problems)?;
     let chaincode = the_one(&network, wanted.chaincode, problems)?.clone();
     let installs = installs(&network, &chaincode, wanted.org, problems)?;
     let material = roots(
@@ -172,10 +172,6 @@ fn installs<'c>(
         .iter()
         .map(|install| network.org(install.org).short_name.as_str())
         .collect();
-    // The same as a warning.
-    problems.retain(|problem| {
-        problem.code != Code::FK0814 || !problem.places.contains(&chaincode.place)
-    });
     let help = names_or(
         "use `--org` with one of",
         &names,

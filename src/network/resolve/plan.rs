@@ -35,20 +35,24 @@ impl<'a> Plan<'a> {
         let build_channels = || channels::build(cx, &roster, &exposures);
         let channels = match cx.purpose {
             Purpose::Keys => cx.attempt(build_channels).unwrap_or_default(),
-            Purpose::Deployment | Purpose::Channels | Purpose::ChannelsAsWritten => {
-                build_channels()
-            }
+            Purpose::Deployment
+            | Purpose::Apply
+            | Purpose::Packages
+            | Purpose::Channels
+            | Purpose::ChannelsAsWritten => build_channels(),
         };
         let endpoints = Endpoints::new(cx, &roster, &ordering, &exposures, &channels);
         let kafka = match cx.purpose {
-            Purpose::Deployment => kafka::kafka(cx, &channels, &roster.orgs),
+            Purpose::Deployment | Purpose::Apply | Purpose::Packages => {
+                kafka::kafka(cx, &channels, &roster.orgs)
+            }
             Purpose::Keys | Purpose::Channels | Purpose::ChannelsAsWritten => None,
         };
 
         let runtimes = Runtimes::new(cx, &roster.orgs);
         let build_chaincodes = || chaincodes::build(cx, &roster.orgs, &runtimes, &channels);
         let chaincodes = match cx.purpose {
-            Purpose::Deployment => build_chaincodes(),
+            Purpose::Deployment | Purpose::Apply | Purpose::Packages => build_chaincodes(),
             // Chaincode servers need certificates, but problems with chaincodes must not prevent other keys.
             Purpose::Keys => cx.attempt(build_chaincodes).unwrap_or_default(),
             Purpose::Channels | Purpose::ChannelsAsWritten => Chaincodes::default(),

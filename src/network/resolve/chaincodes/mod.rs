@@ -16,6 +16,7 @@ use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
 use crate::lock;
 use crate::network::resolve::context::Context;
+use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
     Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content, Install,
@@ -150,7 +151,7 @@ impl Reading<'_> {
                 .collect()
         };
         let installing: Vec<OrgId> = listed.unwrap_or_else(of_channels);
-        if installing.is_empty() {
+        if installing.is_empty() && self.cx.purpose != Purpose::Packages {
             let problem = Problem::new(
                 Code::FK0814,
                 format!("no org installs the chaincode `{}`", name.value),

@@ -10,7 +10,6 @@ use crate::input::values::{ChaincodeSettings, NodeSettings};
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
     Build, Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image, OrgId, Reach, names,
@@ -118,7 +117,7 @@ impl Reading<'_> {
             .help(help),
         };
         // Commands about keys and channels work without the sources.
-        if self.cx.purpose == Purpose::Deployment {
+        if self.cx.purpose.is_deployment() {
             self.cx.report(problem);
         }
         Some(Origin::Given(Image {

@@ -151,8 +151,7 @@ impl Reader<'_> {
         let Some(section) = &channel.profile.orderer else {
             return;
         };
-        let is_solo =
-            self.cx.purpose == Purpose::Deployment && channel.orderer_type() == Some("solo");
+        let is_solo = self.cx.purpose.is_deployment() && channel.orderer_type() == Some("solo");
         if self.cx.purpose == Purpose::ChannelsAsWritten || self.known == Known::Some {
             return;
         }

@@ -193,7 +193,11 @@ impl Reader<'_> {
                 severity: Severity::Warning,
                 ..problem
             },
-            Purpose::Deployment | Purpose::Keys | Purpose::Channels => problem,
+            Purpose::Deployment
+            | Purpose::Apply
+            | Purpose::Packages
+            | Purpose::Keys
+            | Purpose::Channels => problem,
         }
     }
 

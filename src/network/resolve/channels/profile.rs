@@ -3,7 +3,7 @@
 
 use super::members::{self, Section};
 use super::policies::Group;
-use super::{Purpose, Reader, keys};
+use super::{Reader, keys};
 use crate::diag::{Code, Place, Problem, names_or};
 use crate::input::configtx::{self, Profile};
 use crate::input::given_text;
@@ -105,8 +105,7 @@ impl Reader<'_> {
             ..
         } = &profile.value;
         // Only orderers with a system channel create a channel from a transaction.
-        let needs_block =
-            self.cx.purpose == Purpose::Deployment && !self.cx.wanted.has_system_channel;
+        let needs_block = self.cx.purpose.is_deployment() && !self.cx.wanted.has_system_channel;
         let begins_with = if needs_block {
             Beginning::Block
         } else {

@@ -5,6 +5,7 @@ use super::Reader;
 use crate::diag::{Code, Place, Problem, count};
 use crate::input::configtx::{PolicySpec, Profile};
 use crate::network::resolve::context::Context;
+use crate::network::resolve::purpose::Purpose;
 use crate::network::{
     BftConsenter, ChannelConfig, Consensus, MemberOrg, OrdererConfig, OrgKind, Policy,
     take_definitions,
@@ -25,6 +26,16 @@ impl Reader<'_> {
             warn_of_unknown_msps(self.cx, config, ordering, &profile.place);
         }
         warn_of_missing_sub_policies(self.cx, config, profile);
+        if self.cx.purpose != Purpose::Apply {
+            self.warn_of_missing_anchor_peers(config);
+        }
+        if let (Some(orderer), Some(section)) = (&config.orderer, &profile.orderer) {
+            note_counts(self.cx, orderer, &section.place);
+            self.check_consenters_msps(orderer);
+        }
+    }
+
+    fn warn_of_missing_anchor_peers(&self, config: &ChannelConfig) {
         let members = config.application_orgs();
         // Anchor peers are only needed between several orgs, and only by those with peers.
         let has_peers = |org: &&MemberOrg| {
@@ -50,10 +61,6 @@ impl Reader<'_> {
                     org.name
                 ));
             self.cx.report_listed(problem, &format!("`{}`", org.name));
-        }
-        if let (Some(orderer), Some(section)) = (&config.orderer, &profile.orderer) {
-            note_counts(self.cx, orderer, &section.place);
-            self.check_consenters_msps(orderer);
         }
     }
 

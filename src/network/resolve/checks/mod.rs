@@ -13,7 +13,6 @@ mod unique_names;
 use super::chaincodes::k8s_builder;
 use super::cluster::{namespaces, network_policies};
 use super::context::Context;
-use super::purpose::Purpose;
 use super::roster::Roster;
 use super::roster::orgs::Known;
 use crate::diag::Stop;
@@ -27,7 +26,7 @@ pub fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(
         namespaces,
         ..
     } = network;
-    let is_deployed = cx.purpose == Purpose::Deployment;
+    let is_deployed = cx.purpose.is_deployment();
     orgs::check_msp_ids(cx, orgs, channels);
     unique_names::check(cx, orgs, namespaces);
     hosts::check_aliases(cx, orgs);
