@@ -52,7 +52,7 @@ pub fn timeout(text: &str) -> Result<std::time::Duration, &'static str> {
                 .checked_mul(seconds)
         });
     let seconds = seconds
-        .filter(|it| *it > 0)
+        .filter(|seconds| *seconds > 0)
         .ok_or("expected a duration such as `30s`, `10m` or `1h`")?;
     Ok(std::time::Duration::from_secs(seconds.into()))
 }

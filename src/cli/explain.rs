@@ -59,7 +59,11 @@ fn without_comments(text: &str) -> String {
 fn guides() -> impl Iterator<Item = &'static str> {
     let names = DOCS
         .files()
-        .filter(|file| file.path().extension().is_some_and(|it| it == "md"))
+        .filter(|file| {
+            file.path()
+                .extension()
+                .is_some_and(|extension| extension == "md")
+        })
         .filter_map(|file| file.path().file_stem()?.to_str());
     names.filter(|name| !GENERATED.contains(name))
 }

@@ -58,7 +58,7 @@ impl Command {
             Self::Channels(options) => (options, Some(BTreeSet::new())),
             Self::Chaincodes { chaincode, options } => {
                 let chosen = BTreeSet::from_iter(chaincode.iter().cloned());
-                (options, Some(chosen).filter(|it| !it.is_empty()))
+                (options, Some(chosen).filter(|names| !names.is_empty()))
             }
         };
         let flow = Flow {

@@ -53,8 +53,10 @@ mod tests {
     fn every_command_is_in_a_group() {
         let mut command = crate::cli::Cli::command();
         command.build();
-        let shown = command.get_subcommands().filter(|it| !it.is_hide_set());
-        let grouped = GROUPS.iter().flat_map(|it| it.1.split(' '));
+        let shown = command
+            .get_subcommands()
+            .filter(|subcommand| !subcommand.is_hide_set());
+        let grouped = GROUPS.iter().flat_map(|(_, names)| names.split(' '));
         assert_eq!(
             BTreeSet::from_iter(shown.map(Command::get_name)),
             BTreeSet::from_iter(grouped)

@@ -93,7 +93,11 @@ impl Args {
             (Some(dir), at) => at.join(dir),
             (None, at) => at.to_path_buf(),
         };
-        if let Some(Origin::Folder(path)) = choices.chaincode.as_mut().map(|it| &mut it.origin) {
+        if let Some(Origin::Folder(path)) = choices
+            .chaincode
+            .as_mut()
+            .map(|chaincode| &mut chaincode.origin)
+        {
             *path = relative(Path::new(path), &dir)?;
         }
         let files = project.reported(|problems| write(&choices, &dir, problems))?;

@@ -64,7 +64,11 @@ impl Args {
             .iter()
             .filter(|org| org.kind == OrgKind::Peer)
             .collect();
-        let is_wanted = |org: &&&Org| self.org.as_ref().is_none_or(|it| org.is_selected_by(it));
+        let is_wanted = |org: &&&Org| {
+            self.org
+                .as_ref()
+                .is_none_or(|name| org.is_selected_by(name))
+        };
         let found: Vec<&Org> = of_peers.iter().filter(is_wanted).copied().collect();
         if let [org] = found.as_slice() {
             return Ok(org);

@@ -218,7 +218,7 @@ impl Args {
         if populates {
             let mut orgs = generated.network.orgs.iter();
             if matches!(secrets, Secrets::Omit | Secrets::External)
-                && orgs.any(|it| it.admin_secrets != AdminSecrets::All)
+                && orgs.any(|org| org.admin_secrets != AdminSecrets::All)
             {
                 next.push("the Jobs need the administrators' keys, so also use `--populate` when you render the Secrets".to_owned());
             }

@@ -46,7 +46,12 @@ fn render(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let workloads = Vec::from_iter(objects.iter().filter(|it| it.is_workload()).cloned());
+    let workloads = Vec::from_iter(
+        objects
+            .iter()
+            .filter(|object| object.is_workload())
+            .cloned(),
+    );
     let bundle = bundle::text(
         generated,
         &Manifests::new(&workloads, |_, _| true),
@@ -54,7 +59,9 @@ fn render(
     )?;
     let checksum = digest(bundle.as_bytes());
     let view = View::new(&generated.network, &generated.material, Shown::Digests);
-    let scopes = agents.iter().map(|it| view.agent(it, &bundle, &checksum));
+    let scopes = agents
+        .iter()
+        .map(|agent| view.agent(agent, &bundle, &checksum));
     render::scopes(scopes, templates, problems)
 }
 
@@ -80,9 +87,9 @@ pub fn flow(
     let lacking = network
         .orgs
         .iter()
-        .filter(|it| it.admin_secrets != AdminSecrets::All);
+        .filter(|org| org.admin_secrets != AdminSecrets::All);
     let lacking =
-        Vec::from_iter(lacking.flat_map(|it| [&it.secrets.admin_msp, &it.secrets.admin_tls]));
+        Vec::from_iter(lacking.flat_map(|org| [&org.secrets.admin_msp, &org.secrets.admin_tls]));
     let secrets = if lacking.is_empty() {
         Secrets::Omit
     } else {
@@ -107,19 +114,19 @@ pub fn flow(
         templates,
         problems,
     )?;
-    all.retain(|it| it.is_secret() && lacking.contains(&&it.name));
+    all.retain(|object| object.is_secret() && lacking.contains(&&object.name));
     all.extend(own);
     Ok(all)
 }
 
 fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {
-    let mut known = Vec::from_iter(network.chaincodes.iter().map(|it| &*it.name));
+    let mut known = Vec::from_iter(network.chaincodes.iter().map(|chaincode| &*chaincode.name));
     known.dedup();
     for name in flow
         .chaincodes
         .iter()
         .flatten()
-        .filter(|it| !known.contains(&it.as_str()))
+        .filter(|name| !known.contains(&name.as_str()))
     {
         let problem = Problem::new(Code::FK0601, format!("unknown chaincode `{name}`"));
         let help = names_or(

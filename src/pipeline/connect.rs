@@ -36,43 +36,46 @@ impl WantedUser<'_> {
         let public = material.public();
         let package_ids = chaincode::ids(&network, Some(public), problems)?;
 
-        let orgs = || network.orgs.iter().filter(|it| it.has_peers());
-        let Some(org) = orgs().find(|it| self.org.is_none_or(|name| it.is_selected_by(name)))
+        let orgs = || network.orgs.iter().filter(|org| org.has_peers());
+        let Some(org) = orgs().find(|org| self.org.is_none_or(|name| org.is_selected_by(name)))
         else {
-            let name = self.org.map(|it| format!(" `{it}`")).unwrap_or_default();
+            let name = self
+                .org
+                .map(|name| format!(" `{name}`"))
+                .unwrap_or_default();
             let message = format!("no organization{name} has peers");
             problems.push(*wrong_option(
                 "--org",
                 message,
-                orgs().map(|it| &it.short_name),
+                orgs().map(|org| &org.short_name),
             ));
             return Err(Stop::Reported);
         };
         let of_org = public.org(org.id);
         let mut users = Vec::from_iter(org.users.iter().zip(&of_org.users));
-        users.retain(|it| self.user.is_none_or(|name| it.0.is_called(name)));
-        users.sort_by_key(|it| of_org.revocations.has(&it.1.certificate));
+        users.retain(|(user, _)| self.user.is_none_or(|name| user.is_called(name)));
+        users.sort_by_key(|(_, identity)| of_org.revocations.has(&identity.certificate));
         let Some((user, _)) = users.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
             problems.push(*wrong_option(
                 "--user",
                 message,
-                org.users.iter().map(|it| &it.common_name),
+                org.users.iter().map(|user| &user.common_name),
             ));
             return Err(Stop::Reported);
         };
 
-        let is_local = (of_org.nodes.iter()).all(|it| it.tls.certificate.names(LOCALHOST));
+        let is_local = (of_org.nodes.iter()).all(|node| node.tls.certificate.names(LOCALHOST));
         let first = org.nodes.first().filter(|_| !is_local);
-        let orderer = network.nodes().find(|it| it.role == Role::Orderer);
+        let orderer = network.nodes().find(|node| node.role == Role::Orderer);
         let store = project.crypto_store();
         Ok(LocalUser {
             package_ids,
             org: org.id,
             dir: store.join(crypto::user_dir(org, user)),
-            host: first.map_or(LOCALHOST, |it| &it.host).to_owned(),
+            host: first.map_or(LOCALHOST, |node| &node.host).to_owned(),
             orderer_roots: orderer
-                .map(|it| store.join(crypto::tls_root(network.org(it.id.org()), it))),
+                .map(|node| store.join(crypto::tls_root(network.org(node.id.org()), node))),
             network,
         })
     }

@@ -55,11 +55,11 @@ impl WantedCaller<'_> {
         let mut users = Vec::from_iter(all().filter(|(_, user)| is_meant(user)));
         let is_revoked = |org: OrgId, user: &User| {
             let mut entries = wallets[org.index()].certificates.iter();
-            entries.any(|it| it.is_revoked && it.name == user.common_name)
+            entries.any(|entry| entry.is_revoked && entry.name == user.common_name)
         };
-        let revoked = users.first().filter(|it| is_revoked(it.0, it.1));
-        let revoked = revoked.map(|it| it.1.common_name.clone());
-        users.sort_by_cached_key(|it| is_revoked(it.0, it.1));
+        let revoked = users.first().filter(|(org, user)| is_revoked(*org, user));
+        let revoked = revoked.map(|(_, user)| user.common_name.clone());
+        users.sort_by_cached_key(|(org, user)| is_revoked(*org, user));
         let Some((_, first)) = users.first() else {
             let name = self.user.unwrap_or_default();
             let known = all().map(|(_, user)| &user.common_name);
@@ -97,14 +97,14 @@ impl WantedCaller<'_> {
                 wrong_option(
                     "--channel",
                     format!("unknown channel `{name}`"),
-                    all.map(|it| &it.name),
+                    all.map(|channel| &channel.name),
                 )
             };
             return network.channel(name).ok_or_else(unknown);
         }
 
         let mut possible =
-            Vec::from_iter(all.filter(|it| it.begins_with != Beginning::SystemBlock));
+            Vec::from_iter(all.filter(|channel| channel.begins_with != Beginning::SystemBlock));
         let has_chaincode = |channel: &&Channel| !self.running(network, channel).is_empty();
         if possible.iter().any(has_chaincode) {
             possible.retain(has_chaincode);
@@ -114,7 +114,7 @@ impl WantedCaller<'_> {
             _ => Err(wrong_option(
                 "--channel",
                 "no channel is selected".to_owned(),
-                possible.iter().map(|it| &it.name),
+                possible.iter().map(|channel| &channel.name),
             )),
         }
     }
@@ -144,7 +144,7 @@ impl WantedCaller<'_> {
             return Err(wrong_option(
                 "--org",
                 message,
-                members.iter().map(|it| &it.short_name),
+                members.iter().map(|org| &org.short_name),
             ));
         }
         Ok(meant)
@@ -155,11 +155,11 @@ impl WantedCaller<'_> {
         let versions = network
             .chaincodes
             .iter()
-            .filter(|it| Some(&*it.name) == self.chaincode);
+            .filter(|chaincode| Some(&*chaincode.name) == self.chaincode);
         let uses = versions
-            .flat_map(|it| &it.channels)
-            .filter(|it| it.name == channel.name);
-        uses.flat_map(|it| it.orgs.clone()).collect()
+            .flat_map(|chaincode| &chaincode.channels)
+            .filter(|usage| usage.name == channel.name);
+        uses.flat_map(|usage| usage.orgs.clone()).collect()
     }
 }
 

@@ -74,7 +74,10 @@ pub(super) fn revise(project: &Project, network: &Network, lock: &mut Lock) -> R
 
     // Later stages report the same problems, if they matter for the command.
     let problems = &mut Problems::new();
-    let installs = network.chaincodes.iter().flat_map(|it| &it.installs);
+    let installs = network
+        .chaincodes
+        .iter()
+        .flat_map(|chaincode| &chaincode.installs);
     // New orgs have no CA yet.
     let options = RunOptions {
         names: Names::Unchecked,
@@ -97,9 +100,9 @@ fn roots<'a>(
     mut installs: impl Iterator<Item = &'a Install>,
     problems: &mut Problems,
 ) -> Result<Option<Material>, Stop> {
-    if !installs.any(|it| {
+    if !installs.any(|install| {
         matches!(
-            it.content,
+            install.content,
             Content::Service {
                 tls: ServerTls::On,
                 ..

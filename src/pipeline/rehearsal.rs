@@ -90,6 +90,6 @@ pub fn images(
         }
     }
     images.insert(network.flow.image.reference);
-    images.extend(network.agents.image.map(|it| it.reference));
+    images.extend(network.agents.image.map(|image| image.reference));
     Ok(images)
 }

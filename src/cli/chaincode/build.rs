@@ -18,8 +18,8 @@ impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (network, _) = live_args::load(project)?;
         self.cluster.run_optional(project, async |cluster| {
-            let mut builds = built_servers(&network).filter_map(|it| it.build.as_ref());
-            let context = match builds.all(|it| it.is_pushed) {
+            let mut builds = built_servers(&network).filter_map(|server| server.build.as_ref());
+            let context = match builds.all(|build| build.is_pushed) {
                 true => String::new(),
                 false => cluster?.context,
             };
@@ -39,8 +39,8 @@ impl Args {
 
 /// The servers whose images fabkube builds.
 pub fn built_servers(network: &Network) -> impl Iterator<Item = &ChaincodeServer> {
-    let servers = network.orgs.iter().flat_map(|it| &it.chaincodes);
-    servers.filter(|it| it.build.is_some())
+    let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
+    servers.filter(|server| server.build.is_some())
 }
 
 /// Builds the images of these servers for the cluster of a context, and returns their names.
@@ -49,7 +49,8 @@ pub fn images<'a>(
     context: &str,
     output: Output,
 ) -> Result<Vec<&'a str>, Stop> {
-    let builds = servers.filter_map(|it| Some((&*it.image.reference, (it, it.build.as_ref()?))));
+    let builds = servers
+        .filter_map(|server| Some((&*server.image.reference, (server, server.build.as_ref()?))));
     let builds = BTreeMap::from_iter(builds);
     if builds.is_empty() {
         return Ok(Vec::new());

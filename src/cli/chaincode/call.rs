@@ -128,7 +128,7 @@ impl Call {
             let failure = result
                 .as_ref()
                 .err()
-                .and_then(|it| it.downcast_ref::<Failure>());
+                .and_then(|error| error.downcast_ref::<Failure>());
             let Some(failure) = failure else {
                 return result;
             };
@@ -142,7 +142,7 @@ impl Call {
                         .live
                         .desired
                         .chaincodes()
-                        .any(|it| it.name == self.name) =>
+                        .any(|chaincode| chaincode.name == self.name) =>
                 {
                     let commands = self.caller.cluster.commands(project);
                     bail!(
@@ -160,7 +160,13 @@ impl Call {
 
     /// Runs only after a failed call, because a channel can have chaincodes that the files lack.
     fn check_name(&self, caller: &Caller, problems: &mut Problems) -> Result<(), Stop> {
-        let mut known = Vec::from_iter(caller.live.desired.chaincodes().map(|it| &*it.name));
+        let mut known = Vec::from_iter(
+            caller
+                .live
+                .desired
+                .chaincodes()
+                .map(|chaincode| &*chaincode.name),
+        );
         known.sort();
         known.dedup();
         if !known.contains(&&*self.name) {

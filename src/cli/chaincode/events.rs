@@ -28,7 +28,7 @@ impl Events {
                 .live
                 .desired
                 .chaincodes()
-                .any(|it| it.name == self.name)
+                .any(|chaincode| chaincode.name == self.name)
             {
                 report::line(format!("note: `{}` is not in network.yaml", self.name));
             }

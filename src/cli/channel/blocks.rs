@@ -54,7 +54,7 @@ impl Blocks {
 fn row(block: &Block, transaction: &BlockTransaction) -> String {
     let time = OffsetDateTime::from_unix_timestamp(transaction.time).ok();
     let time = time
-        .and_then(|it| it.format(&Rfc3339).ok())
+        .and_then(|time| time.format(&Rfc3339).ok())
         .unwrap_or_default();
     // Any CA can issue any name, so only the MSP ID identifies the organization.
     let creator = &transaction.creator;
@@ -64,7 +64,7 @@ fn row(block: &Block, transaction: &BlockTransaction) -> String {
     };
     let function = match transaction.arguments.first() {
         _ if transaction.is_config => "(configuration)".into(),
-        function => String::from_utf8_lossy(function.map_or(&[], |it| it)),
+        function => String::from_utf8_lossy(function.map_or(&[], |name| name)),
     };
     let (number, code) = (block.number().to_string(), transaction.code.to_string());
     line([

@@ -48,19 +48,21 @@ impl<'a> Debugged<'a> {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let (org, name) = (local.network.org(local.org), &wanted.chaincode);
-        let label = |it: &ChaincodeServer| names::package_label(&it.chaincode, &it.version);
-        let is_meant = |it: &&ChaincodeServer| it.chaincode == *name || label(it) == *name;
+        let label =
+            |server: &ChaincodeServer| names::package_label(&server.chaincode, &server.version);
+        let is_meant =
+            |server: &&ChaincodeServer| server.chaincode == *name || label(server) == *name;
         let servers = Vec::from_iter(org.chaincodes.iter().filter(is_meant));
         let (message, help) = match servers[..] {
             [first, ..] if first.tls.is_some() => (
                 "chaincodes with TLS cannot be debugged".to_owned(),
                 "write `chaincode: {tls: {enabled: false}}` in values.yaml, and run `fabkube apply`".to_owned(),
             ),
-            [first, ..] if servers.iter().all(|it| it.version == first.version) => {
-                let relays = servers.iter().map(|it| Relay {
-                    server: Key::from(&it.workload),
-                    port: it.port,
-                    image: &it.relay_image,
+            [first, ..] if servers.iter().all(|server| server.version == first.version) => {
+                let relays = servers.iter().map(|server| Relay {
+                    server: Key::from(&server.workload),
+                    port: server.port,
+                    image: &server.relay_image,
                     local_port: wanted.port,
                 });
                 return Ok(Self {
@@ -86,7 +88,7 @@ impl<'a> Debugged<'a> {
     }
 
     pub fn servers(&self) -> impl Iterator<Item = &Key> {
-        self.relays.iter().map(|it| &it.server)
+        self.relays.iter().map(|relay| &relay.server)
     }
 
     /// Those that the chaincode has in its pod, except for values from Secrets.
@@ -141,7 +143,12 @@ impl<'a> Debugged<'a> {
                 diverted.push((relay, cluster.divert(relay).await?));
             }
             let relayed = async {
-                join_all(self.relays.iter().map(|it| cluster.relay(it, &report))).await;
+                join_all(
+                    self.relays
+                        .iter()
+                        .map(|relay| cluster.relay(relay, &report)),
+                )
+                .await;
                 report::line(format!(
                     "`{name}` was deployed again, so its pod answers the calls"
                 ));

@@ -53,17 +53,20 @@ impl Args {
         let local = live_args::quietly(args, |problems| wanted.select(project, problems))?;
         let network = &local.network;
         let debugged = self.debug.as_ref();
-        let debugged =
-            debugged.map(|it| args.reported(|problems| Debugged::new(&local, it, problems)));
+        let debugged = debugged
+            .map(|wanted| args.reported(|problems| Debugged::new(&local, wanted, problems)));
         let debugged = debugged.transpose()?;
 
         self.cluster.run(args, async |cluster| {
             let found = cluster.workloads(&network.org(local.org).namespace).await?;
             let mut servers = debugged.iter().flat_map(Debugged::servers);
-            let missing = match found.values().any(|it| it.network == network.name) {
+            let missing = match found
+                .values()
+                .any(|workload| workload.network == network.name)
+            {
                 true => servers
-                    .find(|it| !found.contains_key(it))
-                    .map(|it| &it.name),
+                    .find(|server| !found.contains_key(server))
+                    .map(|server| &server.name),
                 false => Some(&network.name),
             };
             if let Some(name) = missing {
@@ -133,7 +136,9 @@ impl Args {
         };
         match status.code() {
             Some(0) => Ok(()),
-            code => bail!(Exit(code.and_then(|it| it.try_into().ok()).unwrap_or(1))),
+            code => bail!(Exit(
+                code.and_then(|code| code.try_into().ok()).unwrap_or(1)
+            )),
         }
     }
 }
@@ -169,17 +174,17 @@ async fn serve(
     forwards: &[Forward],
     messages: &Messages,
 ) {
-    let named = &Vec::from_iter(forwards.iter().flat_map(|it| &it.upstreams));
+    let named = &Vec::from_iter(forwards.iter().flat_map(|forward| &forward.upstreams));
     let report = |reason| messages.say(format!("warning: {reason}"));
     let tunnels = listeners
         .into_iter()
         .zip(forwards)
-        .map(|(listener, it)| Tunnel {
+        .map(|(listener, forward)| Tunnel {
             listener,
-            usual: &it.upstreams,
+            usual: &forward.upstreams,
             named,
         });
-    join_all(tunnels.map(|it| cluster.serve(it, &report))).await;
+    join_all(tunnels.map(|tunnel| cluster.serve(tunnel, &report))).await;
 }
 
 /// When each message was last printed.
@@ -189,7 +194,7 @@ struct Messages(RefCell<BTreeMap<String, Instant>>);
 impl Messages {
     fn say(&self, text: String) {
         let mut said = self.0.borrow_mut();
-        said.retain(|_, it| it.elapsed() < SILENCE);
+        said.retain(|_, last_said| last_said.elapsed() < SILENCE);
         if let Entry::Vacant(new) = said.entry(text) {
             report::error(one_line(new.key()));
             new.insert(Instant::now());

@@ -18,11 +18,11 @@ impl Variables {
     /// Paths are absolute, because applications run in their own folders.
     pub fn new(local: &LocalUser, forwards: &[Forward]) -> Self {
         let (network, org) = (&local.network, local.network.org(local.org));
-        let address = |it: &Forward| format!("{LOCALHOST}:{}", it.port);
+        let address = |forward: &Forward| format!("{LOCALHOST}:{}", forward.port);
         let own = |role| {
             forwards
                 .iter()
-                .find(|it| it.org == org.id && it.role == role)
+                .find(|forward| forward.org == org.id && forward.role == role)
         };
         let file = |below: &str| text(&local.dir.join(below));
         let (gateway, roots) = (own(Some(Role::Peer)).map(address), file("tls/ca.crt"));
@@ -45,7 +45,9 @@ impl Variables {
             all.set("CORE_PEER_TLS_CLIENTCERT_FILE", &file("tls/client.crt"));
             all.set("CORE_PEER_TLS_CLIENTKEY_FILE", &file("tls/client.key"));
         }
-        let orderer = forwards.iter().find(|it| it.role == Some(Role::Orderer));
+        let orderer = forwards
+            .iter()
+            .find(|forward| forward.role == Some(Role::Orderer));
         if let Some((orderer, roots)) = orderer.zip(local.orderer_roots.as_ref()) {
             all.set("ORDERER_ADDRESS", &address(orderer));
             all.set("ORDERER_CA", &text(roots));
@@ -83,7 +85,7 @@ impl Variables {
     }
 
     pub fn all(&self) -> impl Iterator<Item = (&String, &String)> {
-        let all = self.0.iter().flat_map(|it| &it.variables);
+        let all = self.0.iter().flat_map(|group| &group.variables);
         all.map(|(name, value)| (name, value))
     }
 

@@ -109,9 +109,9 @@ fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()
     let all = project.reported(|problems| {
         pipeline::replace_keys(&project.project(None), choice, problems, &Bar::new())
     })?;
-    for it in &all {
-        report::line(format!("generated new keys for `{}`", it.holder));
-        revoke::line(it).iter().for_each(report::line);
+    for revoked in &all {
+        report::line(format!("generated new keys for `{}`", revoked.holder));
+        revoke::line(revoked).iter().for_each(report::line);
     }
     revoke::next(project);
     Ok(())

@@ -20,9 +20,9 @@ impl Args {
         let all = project.reported(|problems| {
             pipeline::revoke(&project.project(None), &self.names, problems, &Bar::new())
         })?;
-        for it in &all {
-            let known = || format!("`{}` is already revoked", one_line(&it.holder));
-            report::line(line(it).unwrap_or_else(known));
+        for revoked in &all {
+            let known = || format!("`{}` is already revoked", one_line(&revoked.holder));
+            report::line(line(revoked).unwrap_or_else(known));
         }
         next(project);
         Ok(())

@@ -42,7 +42,7 @@ pub(super) fn public_files(
 ) -> Vec<PublicFiles> {
     let mut all = Vec::new();
     for namespace in &network.namespaces {
-        let own = || steps.iter().filter(|it| it.namespace == namespace.name);
+        let own = || steps.iter().filter(|step| step.namespace == namespace.name);
         let wanted = |name: &String| own().any(|step| step.files.contains(name));
         all.extend(
             known

@@ -53,13 +53,13 @@ pub fn populate(
         step.with_env(vec![("CHECKSUMS", checksums)])
     };
     let steps: Vec<Step> = steps.into_iter().map(with_checksums).collect();
-    steps.iter().for_each(|it| it.check(problems));
+    steps.iter().for_each(|step| step.check(problems));
     problems.stop_on_errors()?;
 
     let files = public_files(network, &steps, &known);
     let view = View::new(network, &generated.material, Shown::Digests);
     let render = |mark: &str, problems: &mut Problems| {
-        let steps = Vec::from_iter(steps.iter().map(|it| it.mark(network, mark)));
+        let steps = Vec::from_iter(steps.iter().map(|step| step.mark(network, mark)));
         render::scopes([view.populate(&steps, &files)], templates, problems)
     };
     // The second call reports the same problems.
