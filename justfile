@@ -6,7 +6,20 @@ check:
 bless:
     BLESS=1 cargo test --test it
 
-# Fabric's own programs judge; `bin` is a folder that has orderer, osnadmin and peer.
+# Run the conformance tests that apply to a Fabric release; `bin` is its folder with orderer, osnadmin and peer.
 conformance bin:
-    FABKUBE_FABRIC_BIN={{bin}} cargo test --test it conformance -- --ignored --nocapture \
+    #!/usr/bin/env bash
+    set -euo pipefail
+    export FABKUBE_FABRIC_BIN={{quote(bin)}}
+    version=$("$FABKUBE_FABRIC_BIN/peer" version | sed -n 's/^ Version: v\{0,1\}//p')
+    # tests/it/conformance/mod.rs explains these names.
+    case $version in
+    1.4.*) tests=(conformance::calls:: system_channel fabric_1_4) ;;
+    2.[012].*) tests=(system_channel) ;;
+    2.[34].*) tests=(system_channel fabric_2_3) ;;
+    2.5.*) tests=(conformance:: --skip fabric_1_4 --skip fabric_2_3_and_2_4 --skip fabric_3) ;;
+    3.*) tests=(conformance:: --skip fabric_1_4 --skip fabric_2_3_and_2_4 --skip system_channel) ;;
+    *) echo "unknown Fabric version \`$version\`" >&2; exit 2 ;;
+    esac
+    cargo test --test it -- --ignored --nocapture "${tests[@]}" \
         --skip fabric_ca:: --skip hsm:: --skip k8s_builder:: --skip keys_of_cryptogen

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 set -Eeuo pipefail
 
-[ -n "${KUBECONFIG:-}" ] || { echo "skipped: KUBECONFIG does not name a cluster"; exit 0; }
+[ -n "${KUBECONFIG:-}" ] || { echo "KUBECONFIG is not set; set it to the kubeconfig of a test cluster" >&2; exit 2; }
 [ $# -gt 0 ] || { sed -n '2,/^[^#]/s/^# \?//p' "$0"; exit 2; }
 
 # The options of `peer` for an orderer, in a CLI pod.

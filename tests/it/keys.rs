@@ -1,8 +1,11 @@
 //! `crypto list`, `crypto verify` and `crypto renew`, as a user sees them.
 
-use crate::support::{Project, root};
+use crate::support::{Project, Ran, root};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
+use std::os::unix::process::CommandExt;
+use std::process::Command;
 
 #[test]
 fn list_prints_every_expected_certificate() {
@@ -458,7 +461,7 @@ fn renewing_a_ca_extends_validity_and_keeps_lock_and_blocks_valid() {
             == 2,
         "{longer:?}"
     );
-    let said = project.run(&["render", "--frozen"]).ok().stderr;
+    let said = project.run(&["render", "--frozen", "--quiet"]).ok().stderr;
     assert_eq!(said, "");
     project.run(&["crypto", "verify"]).ok();
 }
@@ -473,21 +476,44 @@ fn not_after(project: &Project) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// Skipped for users who bypass file permissions, such as root.
+/// Runs fabkube as a user to whom file permissions apply. If the tests run as root, that is
+/// `nobody`, who becomes the owner of the project.
+fn run_unprivileged(project: &Project, args: &[&str]) -> Ran {
+    const NOBODY: u32 = 65534;
+    let folder = tempfile::tempdir().unwrap();
+    let is_root = folder.path().metadata().unwrap().uid() == 0;
+    if !is_root {
+        return project.run(args);
+    }
+    // `nobody` may have no access to the build folder.
+    let program = folder.path().join("fabkube");
+    let mut copy = Command::new("cp");
+    copy.arg(env!("CARGO_BIN_EXE_fabkube")).arg(&program);
+    assert!(copy.status().unwrap().success());
+    let mut chown = Command::new("chown");
+    chown.args(["-hR", &format!("{NOBODY}:{NOBODY}")]);
+    chown.args([folder.path(), project.path()]);
+    assert!(chown.status().unwrap().success());
+
+    let mut command = Command::new(program);
+    command.args(args).current_dir(project.path());
+    Ran::new(command.uid(NOBODY).gid(NOBODY).output().unwrap())
+}
+
 #[cfg(unix)]
 #[test]
 fn renew_lists_remaining_certificates_after_a_write_error() {
-    use std::os::unix::fs::PermissionsExt;
     let project = Project::sample_with_stores();
     let tls = project.path().join(PEER).join("tls");
     let set =
         |mode: u32| std::fs::set_permissions(&tls, std::fs::Permissions::from_mode(mode)).unwrap();
     set(0o500);
-    if std::fs::write(tls.join("try"), "").is_ok() {
-        eprintln!("skipped: this user bypasses write permissions");
-        return;
-    }
-    let renew = || project.run(&["crypto", "renew", "--missing-sans", "-n", "other"]);
+    let renew = || {
+        run_unprivileged(
+            &project,
+            &["crypto", "renew", "--missing-sans", "-n", "other"],
+        )
+    };
     let ran = renew();
     set(0o700);
     let said = "renewed 3 of 7 certificates; fix the error, then run the same command again for the others:\n";
@@ -506,29 +532,22 @@ fn renew_lists_remaining_certificates_after_a_write_error() {
             .count(),
         4
     );
-    project.run(&["crypto", "verify", "-n", "other"]).ok();
+    run_unprivileged(&project, &["crypto", "verify", "-n", "other"]).ok();
 }
 
-/// Skipped for users who bypass file permissions, such as root.
 #[cfg(unix)]
 #[test]
 fn unreadable_keys_are_an_error_only_when_needed() {
-    use std::os::unix::fs::PermissionsExt;
     let project = Project::sample_with_stores();
     let key = project.path().join("crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.key");
     std::fs::set_permissions(&key, std::fs::Permissions::from_mode(0o000)).unwrap();
-    if std::fs::read(&key).is_ok() {
-        eprintln!("skipped: this user bypasses read permissions");
-        return;
-    }
-    project.run(&["render", "--secrets", "redact"]).ok();
-    let ran = project.run(&["render"]).wrong();
+    run_unprivileged(&project, &["render", "--secrets", "redact"]).ok();
+    let ran = run_unprivileged(&project, &["render"]).wrong();
     assert!(ran.stderr.contains("error[FK0307]"), "{}", ran.stderr);
     // `check` reports what would stop `render`. It only assumes a review checkout if none of the
     // org's keys is readable.
     assert!(
-        project
-            .run(&["check"])
+        run_unprivileged(&project, &["check"])
             .wrong()
             .stdout
             .contains("error[FK0307]")
@@ -539,7 +558,6 @@ fn unreadable_keys_are_an_error_only_when_needed() {
 #[cfg(unix)]
 #[test]
 fn inaccessible_folders_are_not_regenerated() {
-    use std::os::unix::fs::{PermissionsExt, symlink};
     for place in [
         "",
         "/peerOrganizations",
@@ -556,7 +574,7 @@ fn inaccessible_folders_are_not_regenerated() {
                 &["check"],
                 &["crypto", "verify"],
             ] {
-                let ran = project.run(args);
+                let ran = run_unprivileged(&project, args);
                 let is_reported = ran.stderr.contains(&format!("`crypto-config{place}"))
                     && ran.stderr.contains(reason);
                 assert!(
@@ -569,10 +587,7 @@ fn inaccessible_folders_are_not_regenerated() {
             std::fs::set_permissions(&folder, std::fs::Permissions::from_mode(mode)).unwrap()
         };
         permit(0o600);
-        match std::fs::metadata(folder.join(".")) {
-            Ok(_) => eprintln!("partly skipped: this user bypasses folder permissions"),
-            Err(_) => says("ermission denied"),
-        }
+        says("ermission denied");
         permit(0o755);
         let aside = project.path().join("aside");
         std::fs::rename(&folder, &aside).unwrap();
@@ -623,6 +638,31 @@ fn obsolete_verified_field_is_accepted_but_not_written() {
     project.write("fabkube.lock", &old);
     assert!(!project.run(&["render"]).ok().stderr.contains("verified"));
     assert!(!project.read("fabkube.lock").contains("verified"));
+}
+
+#[test]
+fn obsolete_revisions_are_accepted_but_not_written() {
+    let project = Project::sample();
+    project.run(&["render", "--output-dir", "out"]).ok();
+    let revisions = "\nrevisions:\n  fabric/channel mychannel: 048d4b4e138c93a9c5ab\ndeployed:";
+    project.replace("fabkube.lock", "\ndeployed:", revisions);
+    let old = project.read("fabkube.lock");
+
+    for args in [
+        &["render", "--quiet"][..],
+        &["render", "--quiet", "--frozen"],
+        &["render", "--output-dir", "out", "--check"],
+        &["check", "--deny-warnings"],
+    ] {
+        assert_eq!(project.run(args).ok().stderr, "", "{args:?}");
+    }
+    assert_eq!(project.read("fabkube.lock"), old);
+
+    // The lock file records the size of volumes, so this run writes it.
+    project
+        .run(&["render", "--set", "peer.storage.size=90Gi"])
+        .ok();
+    assert!(!project.read("fabkube.lock").contains("revisions"));
 }
 
 #[test]

@@ -6,20 +6,19 @@
 //! `yaml values.yaml` is written to that file. A command must fail if and only if its output has a
 //! line that starts with `error`.
 //!
-//! External programs are replaced by stubs that do nothing. If `KUBECONFIG` is set, the pages that
-//! start from scratch use the real programs on the PATH instead, and run one at a time.
+//! External programs are replaced by stubs that do nothing. Only the ignored test
+//! `readme_and_tutorial_run_on_a_cluster` uses a cluster, and the real programs on the PATH.
 
 use crate::support::{Project, copy_tree, read, root, write_program};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
 
 /// Defines one test for each handwritten page.
 macro_rules! pages {
     ($($name:ident $file:literal)*) => {
         $(#[test]
         fn $name() {
-            run_page($file);
+            run_page($file, Target::Stubs);
         })*
 
         const PAGES: &[&str] = &[$($file),*];
@@ -79,8 +78,25 @@ fn every_page_is_listed() {
     }
 }
 
-/// Pages that start from scratch. Guides assume a running network.
-const ON_CLUSTER: &[&str] = &["README.md", "docs/tutorial.md"];
+/// These pages start from scratch, while guides assume a running network. They delete the namespace
+/// `fabric` and kind's default cluster.
+#[test]
+#[ignore = "needs KUBECONFIG"]
+fn readme_and_tutorial_run_on_a_cluster() {
+    assert!(
+        std::env::var_os("KUBECONFIG").is_some_and(|paths| !paths.is_empty()),
+        "KUBECONFIG is not set: see CONTRIBUTING.md"
+    );
+    run_page("README.md", Target::Cluster);
+    run_page("docs/tutorial.md", Target::Cluster);
+}
+
+/// What the commands of a page run against.
+#[derive(Clone, Copy, PartialEq)]
+enum Target {
+    Stubs,
+    Cluster,
+}
 
 /// External programs that the pages use.
 const OUTSIDE: &[&str] = &[
@@ -126,28 +142,28 @@ struct Step {
     output: Option<String>,
 }
 
-fn run_page(file: &str) {
-    static CLUSTER: Mutex<()> = Mutex::new(());
-    let has_cluster = ON_CLUSTER.contains(&file) && std::env::var_os("KUBECONFIG").is_some();
-    let _alone = has_cluster.then(|| CLUSTER.lock());
-
+fn run_page(file: &str, target: Target) {
     let page = read(&root().join(file));
     let steps = steps(&page);
     let project = Project::sample_with_stores();
     copy_tree(&root().join("samples"), &project.path().join("samples"));
     let outside = tempfile::tempdir().unwrap();
-    let stand_ins = write_stand_ins(outside.path(), has_cluster);
+    let stand_ins = write_stand_ins(outside.path(), target);
 
     let mut script = String::from("set -eo pipefail\n");
+    if target == Target::Stubs {
+        // Without KUBECONFIG, fabkube would use `~/.kube/config`, or the cluster that it runs in.
+        script += "export KUBECONFIG=none KUBERNETES_SERVICE_PORT=\n";
+    }
     // Live commands check their arguments and the project before they look for a cluster.
     script += &format!(
-        "offline() {{ said=$(KUBECONFIG=none KUBERNETES_SERVICE_PORT= \"$@\" 2>&1) || true; echo \"$said\"; [[ $said = *'{NO_CLUSTER}'* ]]; }}\n"
+        "offline() {{ said=$(\"$@\" 2>&1) || true; echo \"$said\"; [[ $said = *'{NO_CLUSTER}'* ]]; }}\n"
     );
     for (i, step) in steps.iter().enumerate() {
         let out = outside.path().join(format!("{i}.out"));
         let is_refused = step.output.as_deref().is_some_and(shows_an_error);
         let mut text = step.script.clone();
-        for command in LIVE.iter().filter(|_| !has_cluster) {
+        for command in LIVE.iter().filter(|_| target == Target::Stubs) {
             text = text.replace(command, &format!("offline {command}"));
         }
         let is_refused = is_refused && text == step.script;
@@ -197,7 +213,7 @@ fn run_page(file: &str) {
 }
 
 /// Writes a stub for each program that should not really run, and returns their names.
-fn write_stand_ins(dir: &Path, has_cluster: bool) -> Vec<&'static str> {
+fn write_stand_ins(dir: &Path, target: Target) -> Vec<&'static str> {
     let is_installed = |name: &str| {
         std::env::split_paths(&std::env::var_os("PATH").unwrap()).any(|dir| dir.join(name).exists())
     };
@@ -205,7 +221,7 @@ fn write_stand_ins(dir: &Path, has_cluster: bool) -> Vec<&'static str> {
     for name in OUTSIDE
         .iter()
         // `cargo test` would start this test again.
-        .filter(|name| **name == "cargo" || !has_cluster || !is_installed(name))
+        .filter(|name| **name == "cargo" || target == Target::Stubs || !is_installed(name))
     {
         write_program(&dir.join(name), "#!/bin/sh\ncat > /dev/null\n");
         written.push(*name);

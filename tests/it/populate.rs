@@ -1,11 +1,10 @@
-//! The manifests of `render --populate`, and the note about changes that kubectl cannot apply.
-//! `conformance::populate` runs the Jobs.
+//! The manifests of `render --populate`. `conformance::populate` runs the Jobs.
 
 use crate::agents::large_network;
 use crate::cluster::Cluster;
 use crate::properties::restricted::violations;
 use crate::schemas;
-use crate::support::{OWN_IMAGE, Project, root};
+use crate::support::{Project, root};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -23,17 +22,26 @@ fn pod(job: &Value) -> &Value {
     &job["spec"]["template"]["spec"]
 }
 
-#[test]
-fn jobs_are_valid_restricted_and_pass_shell_checks() {
+/// Projects that together have every script of the Jobs.
+fn projects_with_all_scripts() -> [Project; 3] {
     let old = Project::copy_of(&root().join("samples/solo"));
     old.write("chaincode/basic/main.go", "package main\n");
     let chaincodes =
         "  chaincodes: [{name: basic, language: golang, channels: [{name: mychannel}]}]\n";
     old.write("network.yaml", &(old.read("network.yaml") + chaincodes));
     let [apart, chaincode] = ["namespaces", "chaincode"].map(Project::other_sample_with_stores);
+    [apart, chaincode, old]
+}
 
+fn script(job: &Value) -> String {
+    let script = &pod(job)["containers"][0]["command"][2];
+    script.as_str().unwrap().to_owned()
+}
+
+#[test]
+fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
     let mut scripts = BTreeSet::new();
-    for project in [apart, chaincode, old] {
+    for project in projects_with_all_scripts() {
         let cluster = populated(&project, &[]);
         cluster
             .objects
@@ -41,12 +49,7 @@ fn jobs_are_valid_restricted_and_pass_shell_checks() {
             .for_each(|it| schemas::check(it).unwrap());
         for job in cluster.of_kind("Job") {
             assert_eq!(violations(pod(job), "restricted"), [""; 0]);
-            scripts.insert(
-                pod(job)["containers"][0]["command"][2]
-                    .as_str()
-                    .unwrap()
-                    .to_owned(),
-            );
+            scripts.insert(script(job));
             for volume in pod(job)["volumes"].as_array().unwrap() {
                 let maps = volume["projected"]["sources"]
                     .as_array()
@@ -66,11 +69,21 @@ fn jobs_are_valid_restricted_and_pass_shell_checks() {
         }
     }
     assert_eq!(scripts.len(), 4);
-    scripts.iter().for_each(|it| is_clean(it));
+    scripts.iter().for_each(|script| check_syntax(script));
 }
 
-/// Checks a script with `sh`, and with ShellCheck if it is installed.
-fn is_clean(script: &str) {
+#[test]
+#[ignore = "needs shellcheck"]
+fn job_scripts_are_clean_with_shellcheck() {
+    let mut scripts = BTreeSet::new();
+    for project in projects_with_all_scripts() {
+        scripts.extend(populated(&project, &[]).of_kind("Job").map(script));
+    }
+    assert_eq!(scripts.len(), 4);
+    scripts.iter().for_each(|script| shellcheck(script));
+}
+
+fn check_syntax(script: &str) {
     let read = Command::new("sh")
         .args(["-n", "-c", script])
         .output()
@@ -80,13 +93,9 @@ fn is_clean(script: &str) {
         "{}\n{script}",
         String::from_utf8_lossy(&read.stderr)
     );
-    if Command::new("shellcheck")
-        .arg("--version")
-        .output()
-        .is_err()
-    {
-        return;
-    }
+}
+
+fn shellcheck(script: &str) {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("script.sh");
     std::fs::write(&file, script).unwrap();
@@ -175,36 +184,4 @@ fn objects_of_a_large_network_stay_small() {
     assert_eq!(cluster.of_kind("Job").count(), 21);
     let largest = cluster.objects.iter().map(|it| it.to_string().len()).max();
     assert!(largest < Some(1024 * 1024), "{largest:?}");
-}
-
-#[test]
-fn a_note_names_the_changes_that_kubectl_cannot_apply() {
-    let project = Project::other_sample_with_stores("chaincode");
-    let note = |args: &[&str]| {
-        let said = project.run(args).ok().stderr;
-        let notes = said.lines().filter(|it| it.contains("kubectl cannot"));
-        Vec::from_iter(notes).join("\n")
-    };
-    assert_eq!(note(&["render"]), "");
-
-    project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s");
-    project.replace(
-        "network.yaml",
-        "- name: audit\n",
-        "- name: audit\n      validationPlugin: own\n",
-    );
-    let values = project.read("values.yaml");
-    project.write(
-        "values.yaml",
-        &(values + "orderer: {resources: {limits: {memory: 1Gi}}}\n"),
-    );
-    let operator = [&["check", "--set", "operator.enabled=true"], OWN_IMAGE].concat();
-    assert_eq!(note(&operator), "");
-
-    let expected = "note: kubectl cannot restart orderer-orderer0, or update \
-        chaincode audit in mychannel, channel mychannel; if the network is running, use `fabkube apply`";
-    // `check` writes nothing, so the note is repeated until `render` has run.
-    assert_eq!(note(&["check"]), expected);
-    assert_eq!(note(&["render"]), expected);
-    assert_eq!(note(&["render"]), "");
 }

@@ -4,7 +4,7 @@
 use super::client::CHANNEL;
 use super::cluster::{Cluster, Peers};
 use super::pod::Pod;
-use super::programs::{ccaas_builder, programs, say, version};
+use super::programs::{ccaas_builder, programs, programs_of, version};
 use super::{docker, lifecycle, system_channel};
 use crate::authorities::{ED25519, Key, P384, openssl};
 use crate::client::{Nodes, Scenario, USERS, VERSIONS, tape::Tape};
@@ -52,12 +52,11 @@ struct Network {
 }
 
 async fn run(security: Security) {
-    let version = version(&programs());
-    if !VERSIONS.iter().any(|it| version.starts_with(&it[..4])) {
-        return say(&format!(
-            "skipped: the client's scenario does not cover Fabric {version}"
-        ));
-    }
+    let bin = programs_of("1.4, 2.5 or 3.1", |version| {
+        let line = format!("{}.{}.", version.major, version.minor);
+        VERSIONS.iter().any(|covered| covered.starts_with(&line))
+    });
+    let version = version(&bin);
     let network = Network::start(&version, security);
     Scenario::run(&version, &network.tape, Some(&network)).await;
     if security == Security::Tls && blessing() {

@@ -33,9 +33,7 @@ fn ccaas_responds_with_one_server_per_peer() {
 }
 
 fn answers(case: &str, values: &str) {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let builder = ccaas_builder(&bin);
     let begun = Instant::now();
     let project = lifecycle::project(values);

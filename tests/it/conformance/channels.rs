@@ -2,7 +2,7 @@
 //! `channel genesis`, `channel tx` and `channel update`.
 
 use super::by_hand::{ByHand, Orderer, Org, Start, fabric};
-use super::programs::say;
+use super::programs::{programs_from, programs_of, programs_with_system_channel, say};
 use crate::support::{Project, read, root};
 use fabkube::network::FabricVersion;
 use std::time::Instant;
@@ -109,10 +109,10 @@ fn update(
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_orders_with_bft() {
+    programs_of("3.1.2 or later", |version| {
+        version.features().bft_knows_keys
+    });
     let version = fabric();
-    if !version.starts_with("3.") {
-        return say(&format!("skipped: Fabric {version} does not support BFT"));
-    }
     let begun = Instant::now();
     let project = project("bft-four-orgs", |_| {});
     let orderers = [
@@ -239,12 +239,6 @@ fn fabric_3_orders_with_bft() {
 
     // Orderers keep their identity with renewed certificates. Before 3.1.2 they would become
     // followers (FK0347).
-    if !parsed(&version).features().bft_knows_keys {
-        return say(&format!(
-            "conformance: BFT on {version}, without renewed certificates: passed in {:.0?}",
-            begun.elapsed()
-        ));
-    }
     let all = [&orderers[..], &[fifth]].concat();
     network.stop();
     for &orderer in &all {
@@ -274,13 +268,9 @@ fn fabric_3_orders_with_bft() {
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn fabric_orders_with_raft() {
+fn fabric_2_3_and_later_order_with_raft() {
+    programs_from(2, 3);
     let version = fabric();
-    if !parsed(&version).features().channel_participation {
-        return say(&format!(
-            "skipped: Fabric {version} has no channel participation API"
-        ));
-    }
     let begun = Instant::now();
     let project = project("raft-two-orgs", |project| {
         if version.starts_with("3.") {
@@ -398,10 +388,8 @@ fn with_system_channel(version: &str, orderer_type: &str) -> Project {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_starts_from_a_solo_system_channel() {
+    programs_with_system_channel();
     let version = fabric();
-    if version.starts_with("3.") {
-        return say(&format!("skipped: Fabric {version} has no system channel"));
-    }
     let begun = Instant::now();
     let project = with_system_channel(&version, "OrdererType: solo");
     project
@@ -532,10 +520,8 @@ fn fabric_starts_from_a_solo_system_channel() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_starts_from_a_kafka_system_channel_and_dials_brokers() {
+    programs_with_system_channel();
     let version = fabric();
-    if version.starts_with("3.") {
-        return say(&format!("skipped: Fabric {version} has no Kafka"));
-    }
     let begun = Instant::now();
     let brokers = "OrdererType: kafka\n  Kafka:\n    Brokers:\n      - kafka0.brokers.test:9092\n      - kafka1.brokers.test:9092";
     let project = with_system_channel(&version, brokers);

@@ -28,9 +28,7 @@ fn cli_pods_reach_orgs_in_other_namespaces() {
 }
 
 fn brings_a_channel_up(case: &str, values: &str) {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let begun = Instant::now();
     let project = Project::sample();
     project.write("own.yaml", values);

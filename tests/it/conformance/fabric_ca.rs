@@ -40,9 +40,7 @@ fn peer_accepts_users_enrolled_by_intermediate_fabric_ca() {
 }
 
 fn enrols(case: &str, project: impl Fn() -> Project) {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     assert!(
         programs_of_fabric_ca().is_some(),
         "FABKUBE_FABRIC_CA_BIN is not set"

@@ -38,9 +38,7 @@ fn gateway_lists_channels_with_per_org_namespaces() {
 }
 
 fn lists_channels(case: &str, at: &str, set: &[&str]) {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let begun = Instant::now();
     let project = Project::sample();
     let manifests = Manifests::of(&project, set);

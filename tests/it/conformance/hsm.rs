@@ -25,9 +25,7 @@ orgs:
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_PKCS11_LIBRARY"]
 fn fabric_signs_with_keys_in_an_hsm() {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let library = std::env::var("FABKUBE_PKCS11_LIBRARY").expect("FABKUBE_PKCS11_LIBRARY is set");
     let project = Project::sample();
     project.run(&["render"]).ok();

@@ -21,9 +21,7 @@ const NAMESPACE: &str = "fabric-chaincode";
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN and FABKUBE_K8S_BUILDER_BIN"]
 fn k8s_builder_runs_chaincode() {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let builder = programs_of_k8s_builder();
     let (case, begun) = ("a chaincode that Kubernetes runs", Instant::now());
     let project = lifecycle::project("chaincode: {runtime: k8s}");

@@ -5,6 +5,10 @@
 //! Processes are configured only from the manifests. Unlike in a cluster, mount paths are temporary
 //! directories, addresses are loopback addresses, names resolve through a hosts file, and CouchDB
 //! is omitted.
+//!
+//! A test fails if it does not apply to the given version, so `just conformance` selects tests by
+//! name. Most need Fabric 2.5 or later. The others have `fabric_1_4`, `fabric_2_3`, `fabric_3` or
+//! `system_channel` (2.5 or earlier) in their path; `calls` runs with 1.4, 2.5 and 3.1.
 
 mod by_hand;
 mod calls;
@@ -41,7 +45,7 @@ use client::CHANNEL;
 use cluster::Cluster;
 use manifests::Manifests;
 use network::{join_orderers, leave_couchdb_out, no_secret_is_logged, transact};
-use programs::{programs, programs_from, say, version};
+use programs::{programs, programs_from, programs_of, say, version};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -63,28 +67,24 @@ fn fabric_runs_the_sample() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_2_3_and_2_4_run_the_sample() {
-    for line in ["2.3", "2.4"] {
-        let case = format!("the sample in Fabric {line}");
-        conforms_in(&format!("{line}."), &case, || {
-            let project = Project::sample();
-            // Fabric 2.3 peers default to a Docker sidecar, which is not available here.
-            let runtime = if line == "2.3" { "none" } else { "ccaas" };
-            let settings = format!(
-                "fabric: {{version: \"{line}\"}}\nchaincode: {{runtime: {runtime}}}\nnetwork:\n"
-            );
-            project.replace("values.yaml", "network:\n", &settings);
-            project.replace("configtx.yaml", "V2_5: true", "V2_0: true");
-            project
-        });
-    }
+    let bin = programs_of("2.3 or 2.4", |version| {
+        version.is_from(2, 3) && !version.is_from(2, 5)
+    });
+    let line = &version(&bin)[..3];
+    let project = Project::sample();
+    // Fabric 2.3 peers default to a Docker sidecar, which is not available here.
+    let runtime = if line == "2.3" { "none" } else { "ccaas" };
+    let settings =
+        format!("fabric: {{version: \"{line}\"}}\nchaincode: {{runtime: {runtime}}}\nnetwork:\n");
+    project.replace("values.yaml", "network:\n", &settings);
+    project.replace("configtx.yaml", "V2_5: true", "V2_0: true");
+    brings_up(&format!("the sample in Fabric {line}"), &[], &project);
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_starts_the_namespaces_sample() {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let begun = Instant::now();
     let project = Project::copy_of(&root().join("samples/namespaces"));
     let manifests = Manifests::of(&project, &[]);
@@ -113,9 +113,7 @@ fn fabric_starts_the_namespaces_sample() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_the_production_sample() {
-    if programs_from(2, 5).is_none() {
-        return;
-    }
+    programs_from(2, 5);
     let project = Project::copy_of(&root().join("samples/production"));
     // Match the version of the local binaries, and use a port that does not require root.
     project.replace("values.yaml", "version: 2.5.16", "version: \"2.5\"");
@@ -152,7 +150,7 @@ fn fabric_runs_the_production_sample() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_the_bft_sample() {
-    conforms_in("3.", "the BFT sample", || {
+    conforms_in_fabric_3("the BFT sample", || {
         Project::copy_of(&root().join("samples/bft"))
     });
 }
@@ -160,7 +158,7 @@ fn fabric_3_runs_the_bft_sample() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_a_raft_network() {
-    conforms_in("3.", "Raft in Fabric 3", || {
+    conforms_in_fabric_3("Raft in Fabric 3", || {
         let project = Project::sample();
         project.replace(
             "values.yaml",
@@ -255,9 +253,7 @@ fn fabric_runs_a_network_with_the_keys_of_cryptogen() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_runs_unmodified_cryptogen_and_configtxgen_output() {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     for name in ["cryptogen", "configtxgen"] {
         assert!(
             bin.join(name).is_file(),
@@ -419,7 +415,7 @@ fn fabric_runs_a_network_defined_with_loopback_addresses() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_3_runs_a_network_with_ed25519_keys() {
-    conforms_in("3.", "Ed25519 keys", || {
+    conforms_in_fabric_3("Ed25519 keys", || {
         let project = Project::sample();
         let with_ca = "EnableNodeOUs: true\n    CA: {PublicKeyAlgorithm: ed25519}";
         project.replace("crypto-config.yaml", "EnableNodeOUs: true", with_ca);
@@ -458,9 +454,8 @@ fn fabric_3_runs_a_network_with_ed25519_keys() {
 /// Renders a project for Fabric 2.5 or later and starts its network. If `dns` adds names, the
 /// certificates do not need to include the Service names.
 fn conforms(case: &str, dns: &[(&str, &str)], project: impl Fn() -> Project) {
-    if programs_from(2, 5).is_some() {
-        brings_up(case, dns, &project());
-    }
+    programs_from(2, 5);
+    brings_up(case, dns, &project());
 }
 
 /// Renders a project and starts its network.
@@ -476,17 +471,10 @@ fn brings_up(case: &str, dns: &[(&str, &str)], project: &Project) {
     );
 }
 
-/// Like [`conforms`], but only for one Fabric release line.
-fn conforms_in(line: &str, case: &str, project: impl Fn() -> Project) {
-    let bin = programs();
-    let version = version(&bin);
-    if version.starts_with(line) {
-        brings_up(case, &[], &project());
-    } else {
-        say(&format!(
-            "skipped: {case} does not apply to Fabric {version}"
-        ));
-    }
+/// Like [`conforms`], but only for Fabric 3.
+fn conforms_in_fabric_3(case: &str, project: impl Fn() -> Project) {
+    programs_from(3, 0);
+    brings_up(case, &[], &project());
 }
 
 /// Starts a network, checks it and stops it.

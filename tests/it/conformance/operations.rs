@@ -29,29 +29,25 @@ monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, d
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn prometheus_scrapes_monitored_metrics_over_tls() {
-    if programs_from(2, 5).is_some() {
-        watched("the sample, monitored over TLS", Project::sample());
-    }
+    programs_from(2, 5);
+    watched("the sample, monitored over TLS", Project::sample());
 }
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
-fn prometheus_scrapes_monitored_bft_metrics() {
-    if programs_from(3, 0).is_some() {
-        watched(
-            "the BFT sample, monitored over TLS",
-            Project::copy_of(&root().join("samples/bft")),
-        );
-    }
+fn prometheus_scrapes_monitored_bft_metrics_of_fabric_3() {
+    programs_from(3, 0);
+    watched(
+        "the BFT sample, monitored over TLS",
+        Project::copy_of(&root().join("samples/bft")),
+    );
 }
 
 /// Only the CA in the user's Secret is trusted. This test uses the other org's.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn prometheus_uses_a_custom_client_certificate() {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let project = Project::sample();
     project.write(
         "own.yaml",

@@ -228,9 +228,7 @@ fn company_joins_without_external_host_names() {
 /// Harbor creates a channel; Mill joins it and reads what Harbor writes.
 fn join(case: &str, first: &Company, second: &Company) {
     let (harbor, mill) = (&first.project, &second.project);
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let begun = std::time::Instant::now();
     // Harbor starts as the only member.
     harbor.replace("network.yaml", ", 'MillMSP.peer'", "");
@@ -277,9 +275,7 @@ fn join(case: &str, first: &Company, second: &Company) {
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn companies_create_a_channel_together() {
     let case = "three companies";
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let begun = std::time::Instant::now();
     let names = ["harbor", "mill", "quay"];
     let parties = names.map(|name| Project::copy_of(&root().join("samples/founders").join(name)));
@@ -385,9 +381,7 @@ fn only(project: &Project, parties: &[&str]) {
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn a_company_joins_with_an_orderer() {
     let case = "an orderer joins";
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let begun = std::time::Instant::now();
     let names = ["harbor", "mill"];
     let hosts = names.map(founders_hosts);

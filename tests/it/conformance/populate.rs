@@ -5,16 +5,15 @@ use super::jobs::{ALL, Answers, CHAINCODES, CHANNELS, Jobs};
 use super::manifests::Manifests;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
 use super::process::Invocation;
-use super::programs::{ccaas_builder, programs, programs_from, say, version};
+use super::programs::{
+    ccaas_builder, legacy_programs, programs_from, programs_with_system_channel, version,
+};
 use super::{lifecycle, system_channel};
-use fabkube::network::FabricVersion;
 
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn jobs_set_up_a_network_and_refuse_to_change_it() {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let builder = ccaas_builder(&bin);
     let project = lifecycle::project("");
     let collections = "      collections: [{name: prices, policy: \"OR('Org1MSP.member')\"}]\n";
@@ -146,16 +145,8 @@ fn refuse_another_genesis_block(jobs: Jobs) {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn jobs_create_a_channel_with_a_system_channel() {
-    let bin = programs();
+    let bin = programs_with_system_channel();
     let of_version = version(&bin);
-    if !of_version
-        .parse()
-        .is_ok_and(|it: FabricVersion| it.features().system_channel)
-    {
-        return say(&format!(
-            "skipped: Fabric {of_version} has no system channel"
-        ));
-    }
     let project = system_channel::raft();
     let settings = format!("fabric.version={of_version},chaincode.runtime=none");
     let set = ["--set", &settings];
@@ -184,17 +175,8 @@ fn jobs_create_a_channel_with_a_system_channel() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
-    let case = "instantiation";
-    let bin = programs();
+    let bin = legacy_programs();
     let of_version = version(&bin);
-    if of_version
-        .parse()
-        .is_ok_and(|version: FabricVersion| version.features().lifecycle)
-    {
-        return say(&format!(
-            "skipped: {case} does not apply to Fabric {of_version}"
-        ));
-    }
     let project = system_channel::without_tls(system_channel::solo());
     project.write("store/main.go", "package main\n");
     let policy = "OR('Org1MSP.peer', 'Org2MSP.peer')";

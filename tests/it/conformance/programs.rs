@@ -1,4 +1,4 @@
-//! Finds Fabric's programs. A test fails if they are missing.
+//! Finds Fabric's programs. A test fails if they are missing, or if it does not apply to their version.
 
 use crate::support::path_from;
 use fabkube::network::FabricVersion;
@@ -36,20 +36,39 @@ pub fn version(bin: &Path) -> String {
         .to_owned()
 }
 
-/// The directory of the binaries, or `None` if they are older than this version.
-pub fn programs_from(major: u32, minor: u32) -> Option<PathBuf> {
+/// The directory of the binaries. Fails unless `applies` accepts their version; `needed` describes
+/// the versions that it accepts.
+#[track_caller]
+pub fn programs_of(needed: &str, applies: impl Fn(FabricVersion) -> bool) -> PathBuf {
     let bin = programs();
     let version = version(&bin);
-    if version
-        .parse()
-        .is_ok_and(|version: FabricVersion| version.is_from(major, minor))
-    {
-        return Some(bin);
-    }
-    say(&format!(
-        "skipped: requires Fabric {major}.{minor} or later, found {version}"
-    ));
-    None
+    assert!(
+        version.parse().is_ok_and(applies),
+        "this test needs Fabric {needed}, but FABKUBE_FABRIC_BIN has {version}; `just conformance` selects the tests for a version by name"
+    );
+    bin
+}
+
+/// The directory of the binaries. Fails if they are older than this version.
+#[track_caller]
+pub fn programs_from(major: u32, minor: u32) -> PathBuf {
+    programs_of(&format!("{major}.{minor} or later"), |version| {
+        version.is_from(major, minor)
+    })
+}
+
+/// The directory of the binaries. Fails if they do not support a system channel.
+#[track_caller]
+pub fn programs_with_system_channel() -> PathBuf {
+    programs_of("2.5 or earlier", |version| {
+        version.features().system_channel
+    })
+}
+
+/// The directory of the binaries. Fails unless they are Fabric 1.4.
+#[track_caller]
+pub fn legacy_programs() -> PathBuf {
+    programs_of("1.4", |version| !version.features().lifecycle)
 }
 
 /// The directory of `fabric-ca-server` and `fabric-ca-client`, if set.

@@ -2,10 +2,9 @@
 //! directory. Requires `go`, which Fabric uses to inspect modules. Building the packages needs
 //! Docker and is not tested here.
 
-use super::programs::{programs, programs_from, say, version};
+use super::programs::{legacy_programs, programs_from};
 use super::system_channel;
 use crate::support::{Project, write_program};
-use fabkube::network::FabricVersion;
 use std::collections::BTreeMap;
 use std::io::Read;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -125,13 +124,7 @@ fn java_package_matches_fabric() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn legacy_package_matches_fabric_1_4() {
-    let bin = programs();
-    if version(&bin)
-        .parse()
-        .is_ok_and(|version: FabricVersion| version.features().lifecycle)
-    {
-        return say("skipped: `peer chaincode package` does not apply to Fabric 2.0 or later");
-    }
+    let bin = legacy_programs();
     require_go();
     let project = system_channel::solo();
     let (go, node) = ("gopath/src/example.com/store", "node");
@@ -220,9 +213,7 @@ fn legacy_package_matches_fabric_1_4() {
 
 /// Adds stray files to a source directory, packages it with both tools and compares the results.
 fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     require_go();
     let project = Project::sample_with_stores();
     let chaincode = format!(

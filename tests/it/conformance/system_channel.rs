@@ -8,7 +8,7 @@ use super::network::{metric, no_secret_is_logged};
 use super::operations;
 use super::pod::Pod;
 use super::process::FABRIC_PATIENCE;
-use super::programs::{programs, say, version};
+use super::programs::{programs, programs_with_system_channel, say, version};
 use crate::support::{Project, root};
 use fabkube::network::FabricVersion;
 use std::path::Path;
@@ -53,9 +53,7 @@ fn kafka_sample_starts_and_dials_its_brokers() {
     let project = Project::copy_of(&root().join("samples/kafka"));
     // Fabric's Kafka client only logs at this level.
     let log = "orderer.logSpec=info:orderer.consensus.kafka.sarama=debug";
-    let Some((cluster, _, begun)) = cluster(case, &[log], &project) else {
-        return;
-    };
+    let (cluster, _, begun) = cluster(&[log], &project);
     cluster.start("orderer");
     let brokers = [
         "kafka-0.kafka-headless.default",
@@ -93,13 +91,7 @@ fn kafka_sample_starts_and_dials_its_brokers() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn peer_starts_without_its_docker_sidecar() {
-    let Some((mut cluster, set, begun)) = cluster(
-        "the Solo sample with Docker",
-        &["chaincode.runtime=dind"],
-        &solo(),
-    ) else {
-        return;
-    };
+    let (mut cluster, set, begun) = cluster(&["chaincode.runtime=dind"], &solo());
     for pod in &mut cluster.pods {
         let expected: &[&str] = if pod.label("org") == "orderer" {
             &[]
@@ -196,17 +188,10 @@ pub fn without_tls(project: Project) -> Project {
 }
 
 /// Renders a project for the local Fabric version. Returns its cluster, the `--set` arguments and
-/// the start time, or `None` if that version has no system channels.
-fn cluster(case: &str, set: &[&str], project: &Project) -> Option<(Cluster, Vec<String>, Instant)> {
-    let bin = programs();
+/// the start time.
+fn cluster(set: &[&str], project: &Project) -> (Cluster, Vec<String>, Instant) {
+    let bin = programs_with_system_channel();
     let version = version(&bin);
-    let known: FabricVersion = version.parse().unwrap_or_else(|e| panic!("{e}"));
-    if !known.features().system_channel {
-        say(&format!(
-            "skipped: {case} does not apply to Fabric {version}"
-        ));
-        return None;
-    }
     let begun = Instant::now();
     let of_version = format!("fabric.version={version}");
     let set: Vec<String> = [of_version.as_str()]
@@ -221,7 +206,7 @@ fn cluster(case: &str, set: &[&str], project: &Project) -> Option<(Cluster, Vec<
         &["channel", "tx", "--channel", CHANNEL, "-o", "my.tx"],
         &set,
     );
-    Some((Cluster::new(manifests, bin, &[]), set, begun))
+    (Cluster::new(manifests, bin, &[]), set, begun)
 }
 
 fn made(project: &Project, command: &[&str], set: &[String]) -> String {
@@ -245,9 +230,7 @@ fn conforms(case: &str, project: Project) {
     } else {
         &[]
     };
-    let Some((cluster, set, begun)) = cluster(case, without, &project) else {
-        return;
-    };
+    let (cluster, set, begun) = cluster(without, &project);
     cluster.start("orderer");
     cluster.start("peer");
     let (orderers, peers) = (cluster.nodes("orderer"), cluster.nodes("peer"));

@@ -78,9 +78,7 @@ pub fn section(text: &str, from: &str, to: &str) -> String {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_accepts_updates_to_a_running_channel() {
-    let Some(bin) = programs_from(2, 5) else {
-        return;
-    };
+    let bin = programs_from(2, 5);
     let begun = Instant::now();
     let project = project_before();
     let manifests = Manifests::of(&project, &[]);
@@ -443,9 +441,10 @@ impl Running<'_> {
 /// configurations.
 fn computed_alike(cluster: &Cluster, project: &Project) {
     let bin = programs();
-    if !bin.join("configtxlator").is_file() {
-        return say("conformance: updates: configtxlator not found, comparison skipped");
-    }
+    assert!(
+        bin.join("configtxlator").is_file(),
+        "FABKUBE_FABRIC_BIN has no `configtxlator`"
+    );
     let translate = |command: &str, kind: &str, from: &str, to: &str| {
         let [input, output] = [from, to].map(|name| project.path().join(name));
         let done = Command::new(bin.join("configtxlator"))
