@@ -32,14 +32,14 @@ fn name(object: &Value) -> &str {
 /// The ConfigMaps that hold the parts of a bundle.
 fn parts(cluster: &Cluster) -> Vec<&Value> {
     let all = cluster.of_kind("ConfigMap");
-    all.filter(|it| it["data"]["files.json"].is_string())
+    all.filter(|map| map["data"]["files.json"].is_string())
         .collect()
 }
 
 fn bundle(cluster: &Cluster) -> String {
     let parts = parts(cluster).into_iter();
     parts
-        .map(|it| it["data"]["files.json"].as_str().unwrap())
+        .map(|part| part["data"]["files.json"].as_str().unwrap())
         .collect()
 }
 
@@ -98,7 +98,7 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
         let objects = Cluster::read(&own).objects;
         let (object, pod) = objects
             .iter()
-            .find_map(|it| Some((it, it.pointer(path)?)))
+            .find_map(|object| Some((object, object.pointer(path)?)))
             .unwrap();
         let mut pod = pod.clone();
         if object["kind"] == "Workflow" {
@@ -158,14 +158,16 @@ fn checksum_changes_with_node_settings() {
 fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
     let project = Project::other_sample_with_stores("namespaces");
     let cluster = printed(&project, OPERATOR, &["--set", "ca.enabled=true"]);
-    let is_of_ca = |it: &&Value| it["metadata"]["labels"]["app.kubernetes.io/component"] == "ca";
+    let is_of_ca =
+        |secret: &&Value| secret["metadata"]["labels"]["app.kubernetes.io/component"] == "ca";
     let of_cas = Vec::from_iter(cluster.of_kind("Secret").filter(is_of_ca).map(name));
     assert!(of_cas.len() >= 2, "{of_cas:?}");
 
     let rules = cluster
         .of_kind("Role")
-        .flat_map(|it| it["rules"].as_array().unwrap());
-    let rules = Vec::from_iter(rules.filter(|it| it["resources"].to_string().contains("secrets")));
+        .flat_map(|role| role["rules"].as_array().unwrap());
+    let rules =
+        Vec::from_iter(rules.filter(|rule| rule["resources"].to_string().contains("secrets")));
     assert_eq!(rules.len(), 2);
     for rule in rules {
         // A rule without `resourceNames` applies to all Secrets.
@@ -177,7 +179,7 @@ fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
         assert!(
             names
                 .iter()
-                .all(|it| !of_cas.contains(&it.as_str().unwrap())),
+                .all(|secret| !of_cas.contains(&secret.as_str().unwrap())),
             "{rule}"
         );
     }
@@ -192,7 +194,7 @@ fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
         let mounted = Vec::from_iter(
             volumes
                 .iter()
-                .map(|it| it["secret"]["secretName"].as_str().unwrap()),
+                .map(|volume| volume["secret"]["secretName"].as_str().unwrap()),
         );
         assert_eq!(
             mounted,
@@ -201,7 +203,7 @@ fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
         assert!(
             mounted
                 .iter()
-                .all(|it| cluster.find(operator, "Secret", it).is_some())
+                .all(|secret| cluster.find(operator, "Secret", secret).is_some())
         );
     }
 }
@@ -213,15 +215,15 @@ fn admin_keys_are_rendered_only_when_needed() {
         let cluster = printed(&project, command, &[]);
         let names = cluster.of_kind("Secret").map(name);
         names
-            .filter(|it| it.contains("-admin-"))
+            .filter(|secret| secret.contains("-admin-"))
             .map(String::from)
             .collect()
     };
     assert_eq!(admins(&["render"]), BTreeSet::new());
     assert_eq!(admins(BACKUP), BTreeSet::new());
 
-    let all =
-        ["orderer", "org1", "org2"].map(|org| ["msp", "tls"].map(|it| format!("{org}-admin-{it}")));
+    let all = ["orderer", "org1", "org2"]
+        .map(|org| ["msp", "tls"].map(|folder| format!("{org}-admin-{folder}")));
     for command in [
         &["render", "--populate"][..],
         &["render", "--set", "cli.enabled=true"],
@@ -241,7 +243,7 @@ fn admin_keys_are_rendered_only_when_needed() {
 fn operator_replaces_populate_jobs() {
     let cluster = printed(&Project::sample_with_stores(), OPERATOR, &["--populate"]);
     assert_eq!(
-        ["Job", "Deployment"].map(|it| cluster.of_kind(it).count()),
+        ["Job", "Deployment"].map(|kind| cluster.of_kind(kind).count()),
         [0, 1]
     );
 }

@@ -16,7 +16,7 @@ fn image(project: &Project) -> String {
     let images = project.run(&["images"]).ok().stdout;
     images
         .lines()
-        .find(|it| it.contains("/assets:"))
+        .find(|image| image.contains("/assets:"))
         .unwrap()
         .to_owned()
 }

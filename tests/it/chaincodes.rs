@@ -128,7 +128,8 @@ fn server_names_are_stable_for_versions_not_in_the_lock_file() {
 fn server(project: &Project, name: &str) -> String {
     let objects = render(project, &["-f", "values.yaml", "-f", "own.yaml"]);
     let name = format!("Deployment/{name}");
-    objects.iter().find(|it| it.0 == name).unwrap().1.clone()
+    let (_, yaml) = objects.iter().find(|(id, _)| *id == name).unwrap();
+    yaml.clone()
 }
 
 #[test]

@@ -186,7 +186,7 @@ fn other_parties_import_the_new_msp() {
     let trust = said
         .split("--trust ")
         .skip(1)
-        .flat_map(|it| ["--trust", &it[..71]]);
+        .flat_map(|rest| ["--trust", &rest[..71]]);
     mill.run(&Vec::from_iter(
         ["import", "new.yaml"].into_iter().chain(trust),
     ))

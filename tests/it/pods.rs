@@ -387,7 +387,8 @@ fn built_in_pod_names_are_reserved() {
 fn a_stopping_orderer_leaves_its_service_before_its_pod_disappears() {
     let object = |name: &str| -> serde_yaml::Value {
         let mut objects = crate::variants::sample().iter();
-        serde_yaml::from_str(&objects.find(|it| it.0 == name).unwrap().1).unwrap()
+        let (_, yaml) = objects.find(|(id, _)| id == name).unwrap();
+        serde_yaml::from_str(yaml).unwrap()
     };
     assert!(object("Service/orderer-orderer0")["spec"]["publishNotReadyAddresses"].is_null());
 
@@ -395,7 +396,9 @@ fn a_stopping_orderer_leaves_its_service_before_its_pod_disappears() {
     let orderer = &set["spec"]["template"]["spec"]["containers"][0];
     let probe = |key: &str| orderer["readinessProbe"][key].as_u64().unwrap();
     let script = orderer["command"][2].as_str().unwrap();
-    let seconds = script.split("; ").find_map(|it| it.strip_prefix("sleep "));
+    let seconds = script
+        .split("; ")
+        .find_map(|command| command.strip_prefix("sleep "));
     let seconds: u64 = seconds.unwrap().parse().unwrap();
     assert!(probe("periodSeconds") * probe("failureThreshold") < seconds);
 }

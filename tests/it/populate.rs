@@ -46,7 +46,7 @@ fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
         cluster
             .objects
             .iter()
-            .for_each(|it| schemas::check(it).unwrap());
+            .for_each(|object| schemas::check(object).unwrap());
         for job in cluster.of_kind("Job") {
             assert_eq!(violations(pod(job), "restricted"), [""; 0]);
             scripts.insert(script(job));
@@ -55,10 +55,10 @@ fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
                     .as_array()
                     .into_iter()
                     .flatten();
-                let maps = maps.map(|it| ("ConfigMap", &it["configMap"]["name"]));
+                let maps = maps.map(|source| ("ConfigMap", &source["configMap"]["name"]));
                 let secret = volume
                     .pointer("/secret/secretName")
-                    .map(|it| ("Secret", it));
+                    .map(|name| ("Secret", name));
                 for (kind, name) in maps.chain(secret) {
                     assert!(
                         cluster.find(job, kind, name.as_str().unwrap()).is_some(),
@@ -171,9 +171,9 @@ fn an_org_without_a_runtime_approves_chaincodes_too() {
     );
     let env = cluster
         .of_kind("Job")
-        .flat_map(|it| pod(it)["containers"][0]["env"].as_array().unwrap());
-    let definitions = env.filter(|it| it["name"] == "DEFINITIONS");
-    let lines = definitions.map(|it| it["value"].as_str().unwrap().lines().count());
+        .flat_map(|job| pod(job)["containers"][0]["env"].as_array().unwrap());
+    let definitions = env.filter(|variable| variable["name"] == "DEFINITIONS");
+    let lines = definitions.map(|variable| variable["value"].as_str().unwrap().lines().count());
     assert_eq!(Vec::from_iter(lines), [2, 2]);
 }
 
@@ -182,6 +182,10 @@ fn an_org_without_a_runtime_approves_chaincodes_too() {
 fn objects_of_a_large_network_stay_small() {
     let cluster = populated(&large_network(), &["--secrets", "omit"]);
     assert_eq!(cluster.of_kind("Job").count(), 21);
-    let largest = cluster.objects.iter().map(|it| it.to_string().len()).max();
+    let largest = cluster
+        .objects
+        .iter()
+        .map(|object| object.to_string().len())
+        .max();
     assert!(largest < Some(1024 * 1024), "{largest:?}");
 }

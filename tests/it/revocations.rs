@@ -84,8 +84,8 @@ fn a_revoked_key_is_neither_renewed_nor_valid() {
             .unwrap();
     let rows = verified["identities"].as_array().unwrap().iter();
     let revoked = Vec::from_iter(
-        rows.filter(|it| it["verdict"] == "revoked")
-            .map(|it| &it["name"]),
+        rows.filter(|row| row["verdict"] == "revoked")
+            .map(|row| &row["name"]),
     );
     assert_eq!(revoked, [USER, USER]);
 }
@@ -189,7 +189,12 @@ fn the_admin_port_trusts_only_administrators() {
     let project = Project::sample_with_stores();
     let secret: serde_yaml::Value = {
         let all = render(&project, "orderer/secret-tls.yaml.j2");
-        serde_yaml::from_str(all.split("---\n").find(|it| it.contains("data:")).unwrap()).unwrap()
+        serde_yaml::from_str(
+            all.split("---\n")
+                .find(|document| document.contains("data:"))
+                .unwrap(),
+        )
+        .unwrap()
     };
     let bytes = base64::Engine::decode(
         &base64::prelude::BASE64_STANDARD,
@@ -218,10 +223,10 @@ fn named_users_have_their_roles_and_attributes() {
     project.run(&["render", "--deny-warnings"]).ok();
 
     let [alice, bob] =
-        ["alice", "bob"].map(|it| certificate(&project, &format!("{it}@org1.example.com")));
+        ["alice", "bob"].map(|user| certificate(&project, &format!("{user}@org1.example.com")));
     assert_eq!((&*alice.units[0], &*bob.units[0]), ("client", "admin"));
     let json = br#"{"attrs":{"abac.creator":"true"}}"#;
-    assert!(alice.der.windows(json.len()).any(|it| it == json));
+    assert!(alice.der.windows(json.len()).any(|bytes| bytes == json));
     project.run(&["crypto", "renew", "--expiring", "20y"]).ok();
     project
         .run(&["crypto", "revoke", "bob@org1.example.com"])

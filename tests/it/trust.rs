@@ -23,7 +23,7 @@ struct Founders {
 impl Founders {
     fn new() -> Self {
         let [harbor, mill, quay] = ["harbor", "mill", "quay"]
-            .map(|it| Project::copy_of(&root().join("samples/founders").join(it)));
+            .map(|company| Project::copy_of(&root().join("samples/founders").join(company)));
         send(&mill, &harbor, &[]).ok();
         send(&quay, &harbor, &[]).ok();
         send(&quay, &mill, &[]).ok();
@@ -67,9 +67,9 @@ fn export_and_import_show_the_same_fingerprints() {
         quay.run(&["export"]).ok().stderr,
         send(&quay, &mill, &[]).ok().stderr,
     );
-    let lines = Vec::from_iter(exported.lines().filter(|it| it.contains("CA `")));
+    let lines = Vec::from_iter(exported.lines().filter(|line| line.contains("CA `")));
     assert!(
-        lines.len() == 4 && lines.iter().all(|it| imported.contains(it)),
+        lines.len() == 4 && lines.iter().all(|line| imported.contains(line)),
         "{imported}"
     );
 }
@@ -166,7 +166,7 @@ fn revocation_lists_with_the_same_name_add_up() {
         let (_, list) = mill
             .tree(&lists)
             .into_iter()
-            .find(|it| it.0.to_str().unwrap().starts_with(user))
+            .find(|(path, _)| path.to_str().unwrap().starts_with(user))
             .unwrap();
         mill.remove(&lists);
         mill.write(&format!("{lists}/crl.pem"), str::from_utf8(&list).unwrap());
@@ -292,7 +292,7 @@ fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
         panic!()
     };
     let mut deviations = review.deviations.iter();
-    deviations.any(|it| it.to_string().contains("ConsensusType"))
+    deviations.any(|deviation| deviation.to_string().contains("ConsensusType"))
 }
 
 #[test]
@@ -429,7 +429,7 @@ fn found_without(company: &str) -> (Project, Ran) {
     let files = founders.harbor.read("configtx.yaml");
     let host = format!("- Host: {}orderer-", company.to_lowercase());
     let mut lines = Vec::from_iter(files.lines());
-    let consenter = lines.iter().position(|it| it.contains(&host)).unwrap();
+    let consenter = lines.iter().position(|line| line.contains(&host)).unwrap();
     lines.drain(consenter..consenter + 4);
     let files = lines
         .join("\n")

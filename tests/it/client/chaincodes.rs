@@ -188,7 +188,7 @@ impl Scenario<'_> {
         let blocks = peer.blocks(CHANNEL);
         let first = blocks
             .follow(height)
-            .map(|it| it.unwrap().transactions().remove(0));
+            .map(|block| block.unwrap().transactions().remove(0));
         let [invalid, valid] = &first.take(2).collect::<Vec<_>>().await[..] else {
             panic!("the stream ended")
         };
@@ -215,7 +215,7 @@ impl Scenario<'_> {
         assert!(
             layouts[0]
                 .iter()
-                .any(|it| it.needed == 1 && it.peers[0].mspid == "Org1MSP")
+                .any(|group| group.needed == 1 && group.peers[0].mspid == "Org1MSP")
         );
     }
 

@@ -76,7 +76,7 @@ impl Scenario<'_> {
                 self.check(blocks.get(Position::Number(9)).await, "Err(NotFound");
             }
         }
-        let [peer, orderer] = [PEERS[0], ORDERER].map(|it| self.endpoint(it, "grpc", USERS[0]));
+        let [peer, orderer] = [PEERS[0], ORDERER].map(|node| self.endpoint(node, "grpc", USERS[0]));
         let peer = Peer::new(peer, Arc::new(Anybody));
         let orderer = Orderer::new(orderer, Arc::new(Anybody));
         for blocks in [peer.blocks(CHANNEL), orderer.blocks(CHANNEL)] {
@@ -125,7 +125,7 @@ impl Scenario<'_> {
         self.check(peer.request_snapshot(CHANNEL, 0).await, "Err(AlreadyExists");
 
         let new = self.peer("org1-peer1", ADMINS[0]);
-        let path = self.real.map(|it| it.snapshot(PEERS[0], height - 1));
+        let path = self.real.map(|nodes| nodes.snapshot(PEERS[0], height - 1));
         self.check(new.join_by_snapshot("/missing").await, "Err(Refused");
         self.check(new.join_by_snapshot(&path.unwrap_or_default()).await, "Ok");
         self.until(async || new.is_joining_by_snapshot().await, "Ok(false)")
@@ -158,9 +158,9 @@ impl Scenario<'_> {
         );
         self.check(peer.submit(&late).await, "Err(NotFound");
 
-        self.real.inspect(|it| it.stop(ORDERER));
+        self.real.inspect(|nodes| nodes.stop(ORDERER));
         self.check(peer.submit(&late).await, "Err(Unavailable");
-        self.real.inspect(|it| it.stop(PEERS[1]));
+        self.real.inspect(|nodes| nodes.stop(PEERS[1]));
         let error = peer.prepare(&proposal).await.unwrap_err();
         // Gossip may already have noticed that the peer is down.
         if !matches!(error, fabric_client::Error::NoEndorsers(_)) {

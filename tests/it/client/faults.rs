@@ -26,9 +26,9 @@ fn peer(endpoint: Endpoint) -> Peer {
 async fn both_fail(endpoint: Endpoint, error: &str) {
     let grpc = peer(endpoint.clone()).channels().await.unwrap_err();
     let http = Operations::new(endpoint).version().await.unwrap_err();
-    let both = [grpc, http].map(|it| format!("{it:?}"));
+    let both = [grpc, http].map(|failure| format!("{failure:?}"));
     assert!(
-        both.iter().all(|it| it.starts_with(error)),
+        both.iter().all(|failure| failure.starts_with(error)),
         "{error}: {both:?}"
     );
 }

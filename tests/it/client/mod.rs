@@ -67,32 +67,32 @@ pub struct Scenario<'a> {
 
 impl<'a> Scenario<'a> {
     pub async fn run(version: &'a str, tape: &'a Tape, real: Option<&'a dyn Nodes>) {
-        let it = Self {
+        let scenario = Self {
             version,
             tape,
             real,
             mismatches: RefCell::default(),
         };
-        it.join_peers(&it.create_channel().await).await;
-        it.read_blocks().await;
-        it.operations().await;
-        if it.is_legacy() {
-            it.legacy_lifecycle().await;
+        scenario.join_peers(&scenario.create_channel().await).await;
+        scenario.read_blocks().await;
+        scenario.operations().await;
+        if scenario.is_legacy() {
+            scenario.legacy_lifecycle().await;
         } else {
-            it.lifecycle().await;
+            scenario.lifecycle().await;
         }
-        it.transactions().await;
-        it.chaincode_errors().await;
-        if !it.is_legacy() {
-            it.snapshots().await;
+        scenario.transactions().await;
+        scenario.chaincode_errors().await;
+        if !scenario.is_legacy() {
+            scenario.snapshots().await;
         }
-        if it.has_gateway() {
-            it.gateway().await;
-            it.take_down().await;
+        if scenario.has_gateway() {
+            scenario.gateway().await;
+            scenario.take_down().await;
         } else {
-            it.no_gateway().await;
+            scenario.no_gateway().await;
         }
-        let mismatches = it.mismatches.take().join("\n");
+        let mismatches = scenario.mismatches.take().join("\n");
         assert!(mismatches.is_empty(), "{mismatches}");
     }
 
@@ -133,16 +133,17 @@ impl<'a> Scenario<'a> {
     fn endpoint(&self, node: &str, port: &str, user: &str) -> Endpoint {
         self.real.map_or_else(
             || self.tape.endpoint(None),
-            |it| it.endpoint(node, port, user),
+            |nodes| nodes.endpoint(node, port, user),
         )
     }
 
     fn signer(&self, user: &str) -> Arc<dyn Signer> {
-        self.real.map_or(Arc::new(Anybody), |it| it.signer(user))
+        self.real
+            .map_or(Arc::new(Anybody), |nodes| nodes.signer(user))
     }
 
     fn file(&self, name: &str) -> Vec<u8> {
-        self.real.map(|it| it.file(name)).unwrap_or_default()
+        self.real.map(|nodes| nodes.file(name)).unwrap_or_default()
     }
 
     fn peer(&self, node: &str, user: &str) -> Peer {

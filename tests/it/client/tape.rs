@@ -106,7 +106,9 @@ where
         }
     }
     Endpoint {
-        dialer: Arc::new(InMemory(Box::new(move |it| drop(tokio::spawn(serve(it)))))),
+        dialer: Arc::new(InMemory(Box::new(move |stream| {
+            drop(tokio::spawn(serve(stream)))
+        }))),
         host: "node".into(),
         tls: None,
         timeout: Duration::from_secs(60),
@@ -137,7 +139,7 @@ impl Deck {
         while client.read_line(&mut head).await? > 2 {}
         let length = head
             .lines()
-            .find_map(|it| it.strip_prefix("content-length: "));
+            .find_map(|line| line.strip_prefix("content-length: "));
         let mut body = vec![0; length.unwrap_or("0").parse()?];
         client.read_exact(&mut body).await?;
         let call = head.split(" HTTP/").next().unwrap();

@@ -205,19 +205,19 @@ impl Network {
         self.cluster
             .pods
             .iter()
-            .find(|it| it.name.starts_with(node))
+            .find(|pod| pod.name.starts_with(node))
             .unwrap()
     }
 
     fn user(&self, user: &str) -> &Arc<Credentials> {
-        let mut all = self.wallets.iter().flat_map(|it| &it.users);
+        let mut all = self.wallets.iter().flat_map(|wallet| &wallet.users);
         all.find(|(name, _)| name.starts_with(user)).unwrap().1
     }
 
     fn roots(&self) -> Vec<u8> {
         self.wallets
             .iter()
-            .flat_map(|it| it.tls_roots.clone())
+            .flat_map(|wallet| wallet.tls_roots.clone())
             .collect()
     }
 }

@@ -159,9 +159,12 @@ impl Running<'_> {
     pub fn end_with(mut self, code: i32) -> String {
         let begun = Instant::now();
         loop {
-            let ends = Vec::from_iter(self.jobs.iter_mut().map(|it| it.0.ended()));
-            let said = String::from_iter(self.jobs.iter().map(|it| read(&it.1)));
-            let is_good = ends.iter().flatten().all(|it| it.code() == Some(code));
+            let ends = Vec::from_iter(self.jobs.iter_mut().map(|(process, _)| process.ended()));
+            let said = String::from_iter(self.jobs.iter().map(|(_, log)| read(log)));
+            let is_good = ends
+                .iter()
+                .flatten()
+                .all(|status| status.code() == Some(code));
             assert!(
                 is_good && begun.elapsed() < PATIENCE * 3,
                 "expected {code}, found {ends:?}\n{said}\n{}",

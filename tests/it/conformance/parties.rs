@@ -83,7 +83,7 @@ fn updates(at: Jobs) -> Vec<PathBuf> {
     at.project.run(&compute).ok();
     let names = at.project.tree("updates").into_keys();
     names
-        .map(|it| at.project.path().join("updates").join(it))
+        .map(|name| at.project.path().join("updates").join(name))
         .collect()
 }
 
@@ -91,7 +91,7 @@ fn updates(at: Jobs) -> Vec<PathBuf> {
 fn update(at: Jobs, others: &[&Project]) {
     let mut left = updates(at);
     assert!(!left.is_empty());
-    while let Some(file) = left.first().and_then(|it| it.to_str()) {
+    while let Some(file) = left.first().and_then(|path| path.to_str()) {
         for other in others {
             other.run(&["channel", "sign", file]).ok();
         }

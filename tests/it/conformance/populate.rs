@@ -50,7 +50,7 @@ fn jobs_set_up_a_network_and_refuse_to_change_it() {
             "mychannel: audit 1.0 is ready (sequence 2)",
         ];
         assert_eq!(
-            lines.map(|it| said.matches(it).count()),
+            lines.map(|line| said.matches(line).count()),
             [orderers, 4, 2, 2],
             "{said}"
         );

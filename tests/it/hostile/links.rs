@@ -264,9 +264,8 @@ fn traces(world: &Project) -> Vec<String> {
     let mut all = vec![part("outside/key"), part(&own), CANARY[..23].to_owned()];
     for _ in 0..2 {
         let encoded = |text: &String| {
-            let from =
-                |skipped: usize| &text.as_bytes()[skipped..][..(text.len() - skipped) / 3 * 3];
-            [0, 1, 2].map(|skipped| BASE64_STANDARD.encode(from(skipped)))
+            let from = |offset: usize| &text.as_bytes()[offset..][..(text.len() - offset) / 3 * 3];
+            [0, 1, 2].map(|offset| BASE64_STANDARD.encode(from(offset)))
         };
         all.extend(all.iter().flat_map(encoded).collect::<Vec<_>>());
     }
