@@ -61,7 +61,7 @@ fn desired(orgs: u32) -> Desired {
 
 fn outdated(desired: &Desired) -> Observed {
     let mut observed = Observed::default();
-    let objects = desired.objects.iter().flatten();
+    let objects = desired.objects().iter();
     observed.inventory.objects = objects
         .map(|object| (object.clone(), Object::Same))
         .collect();

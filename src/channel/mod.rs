@@ -33,6 +33,6 @@ pub use update::compute::{Form, Update};
 pub use update::current::{ConsensusState, Current, Target};
 pub use update::edit::Edit;
 pub use update::proposal::{Review, Standing};
-pub use update::settings::{Comparison, Part, Setting, SettingKey, Settings};
+pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey, Settings};
 pub use update::signing::Signable;
 pub use update::wanted::{Extent, Foreign, Wanted, wanted, without_foreign};

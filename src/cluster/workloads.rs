@@ -3,7 +3,7 @@
 use super::objects::{self, Claim, ContainerStatus, Event};
 use super::{CONCURRENCY, Cluster, Error};
 use crate::reconcile::desired::Key;
-use crate::reconcile::observed::{Pod, PodState, Workload};
+use crate::reconcile::observed::{Pod, PodState, Revision, Workload};
 use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::BTreeMap;
@@ -105,6 +105,10 @@ impl Cluster {
             is_node: matches!(label("app.kubernetes.io/component"), "peer" | "orderer"),
             image: main.map(|it| it.image.clone()).unwrap_or_default(),
             replicas: found.spec.replicas,
+            revision: Revision {
+                uid: found.metadata.uid.clone(),
+                generation: found.metadata.generation,
+            },
             pods,
             failure,
         }

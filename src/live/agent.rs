@@ -10,7 +10,7 @@ use crate::diag::{Problems, first};
 use crate::fs::Dir;
 use crate::network::agent::KEYS;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
-use crate::reconcile::desired::{Key, Scope, digest};
+use crate::reconcile::desired::{Key, Mode, Scope, digest};
 use crate::reconcile::status::Commands;
 use crate::reconcile::{Bundle, Observed, Plan, plan};
 use std::cell::{Cell, RefCell};
@@ -64,7 +64,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
         .map_err(|it| it.to_string())?;
     let text =
         text.ok_or_else(|| format!("the ConfigMaps of `{bundle}` were rendered from other files"))?;
-    let Bundle { mut desired, payload } = Bundle::from_text(&text).ok_or(
+    let Bundle { desired, payload } = Bundle::from_text(&text).ok_or(
         "another version of fabkube has rendered the manifests: set `fabkube.image` to an image of that version",
     )?;
 
@@ -98,11 +98,14 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
         wallets.push(wallet);
     }
 
-    desired.signers = administrators
-        .iter()
-        .map(|it| it.msp_id().to_owned())
-        .collect();
-    checksum.clone_into(&mut desired.checksum);
+    let desired = desired.within(Scope {
+        signers: administrators
+            .iter()
+            .map(|admin| admin.msp_id().to_owned())
+            .collect(),
+        checksum: checksum.to_owned(),
+        ..Scope::default()
+    });
     Ok(Loaded {
         live: Live {
             route: Route::Services,
@@ -153,7 +156,10 @@ impl Agent {
         live.desired.scope = Scope {
             orgs: Some(own.map(|it| it.name.clone()).collect()),
             chaincodes,
-            agent: Some(bundle.clone()),
+            mode: Mode::Agent {
+                bundle: bundle.clone(),
+            },
+            ..live.desired.scope.clone()
         };
         Self {
             live: live.into(),
@@ -169,7 +175,7 @@ impl Agent {
 
     /// Holds the network to the files until `stop` ends. `listener` serves probes and metrics.
     pub async fn operate(mut self, listener: TcpListener, stop: impl Future) {
-        self.events = self.live.desired.scope.agent.clone();
+        self.events = self.live.desired.agent().cloned();
         let passes = async {
             let mut memory = Memory::default();
             loop {

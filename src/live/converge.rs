@@ -36,7 +36,7 @@ const MOST_REPEATS: usize = 5;
 pub enum Consent {
     All,
     /// Changes, with only these [`Plan::hazards`].
-    Only(BTreeSet<String>),
+    Only(BTreeSet<crate::reconcile::hazard::HazardId>),
     /// No change, because the plan had none to ask about.
     Nothing,
 }
@@ -236,10 +236,7 @@ impl Run<'_> {
         let desired = &self.live.desired;
         memory.findings =
             Status::new(desired, observed, self.commands, OffsetDateTime::now_utc()).problems;
-        let managed = desired
-            .workloads
-            .iter()
-            .filter(|it| desired.manages(&it.org));
+        let managed = desired.managed_workloads();
         let mut subjects = BTreeSet::from_iter(managed.map(|it| &it.key.name));
         // A new pod may run.
         for step in &memory.plan.steps {
@@ -301,7 +298,7 @@ impl Memory {
             .iter()
             .find(|(_, repeats)| **repeats >= MOST_REPEATS)?;
         Some(Ending::Failed {
-            step: id.label.clone(),
+            step: format!("{id:?}"),
             reason: "it succeeds, but has no effect".to_owned(),
         })
     }
@@ -315,7 +312,7 @@ impl Memory {
         if let Some((step, (_, reason))) = refusals.find(|it| it.1.0.elapsed().min(idle) > PATIENCE)
         {
             return Some(Ending::Failed {
-                step: step.label.clone(),
+                step: format!("{step:?}"),
                 reason: reason.clone(),
             });
         }

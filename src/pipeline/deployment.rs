@@ -8,6 +8,7 @@ use crate::fs::Mode;
 use crate::live::Deployment;
 use crate::network::{Beginning, Network, Org, Purpose};
 use crate::project::Project;
+use crate::reconcile::desired::{self, Scope};
 use crate::reconcile::{Bundle, Desired};
 use crate::render::{Secrets, Templates};
 use crate::store::{Generate, Policy, Store};
@@ -104,17 +105,14 @@ fn prepare(
         payload,
     } = bundle::bundle(&generated, &wallets, problems)?;
     payload.add_blocks(&mut desired, problems)?;
-    desired.scope.orgs = only.map(|it| [desired.orgs[it.id.index()].name.clone()].into());
     // A new org gets its keys before anything is signed.
     let signs = |(org, wallet): &(&Org, &Wallet)| {
         let has_admin = org
             .admin()
             .is_some_and(|it| wallet.users.contains_key(&it.common_name));
-        desired.manages(&desired.orgs[org.id.index()].name)
-            && (has_admin || wallet.authorities.is_empty())
+        only.is_none_or(|only| only.id == org.id) && (has_admin || wallet.authorities.is_empty())
     };
     let signers = network.orgs.iter().zip(&wallets).filter(signs);
-    desired.signers = signers.map(|it| it.0.msp_id.clone()).collect();
 
     let all = objects(
         &generated,
@@ -125,11 +123,20 @@ fn prepare(
     let manifests = Manifests::new(&all, |namespace, org| {
         only.is_none_or(|only| org.map_or(only.namespace == namespace, |it| it == only.name))
     });
-    match options.applied_by {
-        AppliedBy::Fabkube => desired.objects = Some(manifests.keys()),
-        AppliedBy::Others => bundle::add_checksums(&manifests, &mut desired),
-    }
-    desired.checksum = Manifests::bundle_checksum(&all);
+    let mode = match options.applied_by {
+        AppliedBy::Fabkube => desired::Mode::WithManifests(manifests.keys()),
+        AppliedBy::Others => {
+            bundle::add_checksums(&manifests, &mut desired);
+            desired::Mode::WithoutManifests
+        }
+    };
+    let scope = Scope {
+        mode,
+        orgs: only.map(|org| [desired.orgs[org.id.index()].name.clone()].into()),
+        chaincodes: None,
+        signers: signers.map(|(org, _)| org.msp_id.clone()).collect(),
+        checksum: Manifests::bundle_checksum(&all),
+    };
 
     let mut administrators = crypto::administrators(network, store.dir(), problems)?;
     administrators.extend(crypto::former_administrators(network, store.dir())?);
@@ -145,7 +152,7 @@ fn prepare(
     Ok(Prepared {
         generated,
         wallets,
-        desired,
+        desired: desired.within(scope),
         deployment,
     })
 }

@@ -1,10 +1,12 @@
 //! The steps of a plan. Each action can be repeated, or can find its work already done.
 
 use super::desired::{Key, ObjectKey};
+use super::hazard::Hazard;
 use super::record::Record;
 use crate::channel::Edit;
 use fabric_client::proto::rpc::lifecycle::Definition;
 use serde::Serialize;
+use std::time::Duration;
 
 /// One change of the cluster or of the network.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,6 +19,11 @@ pub enum Action {
     Grow {
         claim: Key,
         size: String,
+    },
+    /// Gives a StatefulSet this many pods again.
+    Start {
+        workload: Key,
+        pods: usize,
     },
     /// Deletes the pod with this UID. A peer leaves the channels in `unjoin` when it starts again.
     Restart {
@@ -60,41 +67,242 @@ pub enum Action {
         endorsers: Vec<Key>,
     },
     Record(Record),
+    /// Happens on this machine before the run: new keys, genesis blocks and images.
+    Prepare,
     /// Changes nothing: something is not as it should be yet, or cannot be seen.
     Wait,
 }
 
+/// What an action touches. Every rule that applies to a group of actions goes by this, so a new
+/// action has to say where it belongs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Object,
+    Volume,
+    Start,
+    Restart,
+    Creation,
+    Join,
+    /// A join that copies a snapshot.
+    Snapshot,
+    Update,
+    Package,
+    Definition,
+    Departure,
+    Deletion,
+    /// It changes neither the cluster's objects nor the network.
+    Note,
+}
+
 impl Action {
-    /// The namespace of the object or node that it changes; `None` if it changes a channel.
-    fn namespace(&self) -> Option<&str> {
+    pub fn kind(&self) -> Kind {
         match self {
-            Self::Apply(object) | Self::Recreate(object) | Self::Delete(object) => {
-                Some(&object.key.namespace)
+            Self::Apply(_) | Self::Recreate(_) => Kind::Object,
+            Self::Grow { .. } => Kind::Volume,
+            Self::Start { .. } => Kind::Start,
+            Self::Restart { .. } => Kind::Restart,
+            Self::Create { .. } => Kind::Creation,
+            Self::Join { from, .. } => match from {
+                Source::Snapshot(_) => Kind::Snapshot,
+                Source::Genesis | Source::FirstBlock(_) | Source::ConfigBlock(_) => Kind::Join,
+            },
+            Self::Update { .. } => Kind::Update,
+            Self::Install { .. } => Kind::Package,
+            Self::Chaincode { .. } => Kind::Definition,
+            Self::Leave { .. } => Kind::Departure,
+            Self::Delete(_) => Kind::Deletion,
+            Self::Record(_) | Self::Prepare | Self::Wait => Kind::Note,
+        }
+    }
+
+    /// The nodes that must keep running until it has ended.
+    pub fn nodes(&self) -> Vec<&Key> {
+        match self {
+            Self::Join { node, from, .. } => match from {
+                Source::Genesis => vec![node],
+                Source::FirstBlock(source)
+                | Source::ConfigBlock(source)
+                | Source::Snapshot(source) => vec![node, source],
+            },
+            Self::Restart { node, .. } | Self::Leave { node, .. } | Self::Install { node, .. } => {
+                vec![node]
             }
-            Self::Grow { claim, .. } => Some(&claim.namespace),
-            Self::Restart { node, .. }
-            | Self::Join { node, .. }
-            | Self::Leave { node, .. }
-            | Self::Install { node, .. } => Some(&node.namespace),
-            Self::Create { .. }
-            | Self::Update { .. }
-            | Self::Chaincode { .. }
+            Self::Update { source, .. } => vec![source],
+            Self::Chaincode { endorsers, .. } => endorsers.iter().collect(),
+            Self::Apply(_)
+            | Self::Recreate(_)
+            | Self::Delete(_)
+            | Self::Grow { .. }
+            | Self::Start { .. }
+            | Self::Create { .. }
             | Self::Record(_)
-            | Self::Wait => None,
+            | Self::Prepare
+            | Self::Wait => Vec::new(),
+        }
+    }
+
+    /// Whether it only brings back what a node has lost, and so needs no record.
+    pub fn is_repair(&self) -> bool {
+        match self.kind() {
+            Kind::Start | Kind::Restart | Kind::Join | Kind::Snapshot | Kind::Package => true,
+            Kind::Object
+            | Kind::Volume
+            | Kind::Creation
+            | Kind::Update
+            | Kind::Definition
+            | Kind::Departure
+            | Kind::Deletion
+            | Kind::Note => false,
         }
     }
 }
 
-/// Identifies a step in the plans of one run. Objects in several namespaces can have one name.
+impl Kind {
+    /// Its place in a plan: the order in which steps usually run.
+    pub(super) fn rank(self) -> u8 {
+        match self {
+            Self::Object | Self::Volume | Self::Start => 0,
+            Self::Restart => 1,
+            Self::Creation | Self::Join | Self::Snapshot => 2,
+            Self::Update => 3,
+            Self::Package => 4,
+            Self::Definition => 5,
+            Self::Departure | Self::Deletion => 6,
+            Self::Note => 7,
+        }
+    }
+
+    /// Whether it writes a Kubernetes object that has or had a manifest.
+    pub fn changes_object(self) -> bool {
+        match self {
+            Self::Object | Self::Volume | Self::Start | Self::Deletion => true,
+            Self::Restart
+            | Self::Creation
+            | Self::Join
+            | Self::Snapshot
+            | Self::Update
+            | Self::Package
+            | Self::Definition
+            | Self::Departure
+            | Self::Note => false,
+        }
+    }
+
+    /// Whether the record of its channel must announce it first.
+    pub(super) fn needs_record(self) -> bool {
+        match self {
+            Self::Update | Self::Definition => true,
+            Self::Object
+            | Self::Volume
+            | Self::Start
+            | Self::Restart
+            | Self::Creation
+            | Self::Join
+            | Self::Snapshot
+            | Self::Package
+            | Self::Departure
+            | Self::Deletion
+            | Self::Note => false,
+        }
+    }
+
+    /// Whether it can change which nodes take part in a channel.
+    pub(super) fn changes_membership(self) -> bool {
+        match self {
+            Self::Join | Self::Snapshot | Self::Update | Self::Departure => true,
+            Self::Object
+            | Self::Volume
+            | Self::Start
+            | Self::Restart
+            | Self::Creation
+            | Self::Package
+            | Self::Definition
+            | Self::Deletion
+            | Self::Note => false,
+        }
+    }
+
+    /// Whether the next plan may be made while it still runs. These can take minutes, and no
+    /// quorum depends on them.
+    pub fn may_overlap(self) -> bool {
+        match self {
+            Self::Snapshot | Self::Package | Self::Definition => true,
+            Self::Object
+            | Self::Volume
+            | Self::Start
+            | Self::Restart
+            | Self::Creation
+            | Self::Join
+            | Self::Update
+            | Self::Departure
+            | Self::Deletion
+            | Self::Note => false,
+        }
+    }
+
+    /// How long it may take before it counts as failed.
+    pub fn deadline(self) -> Duration {
+        let minutes = match self {
+            Self::Snapshot => 6 * 60,
+            // A peer can take five minutes to build a chaincode.
+            Self::Package | Self::Definition => 7,
+            Self::Object
+            | Self::Volume
+            | Self::Start
+            | Self::Restart
+            | Self::Creation
+            | Self::Join
+            | Self::Update
+            | Self::Departure
+            | Self::Deletion
+            | Self::Note => 2,
+        };
+        Duration::from_secs(minutes * 60)
+    }
+}
+
+/// What stays the same when a step is planned again.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct StepId {
-    /// See [`Step::label`].
-    pub label: String,
-    namespace: Option<String>,
+pub enum StepId {
+    Object(ObjectKey),
+    Volume(Key),
+    Start(Key),
+    Restart(Key),
+    Join {
+        node: Key,
+        channel: String,
+    },
+    Leave {
+        node: Key,
+        channel: String,
+    },
+    Create {
+        channel: String,
+    },
+    Update {
+        channel: String,
+        edit: Edit,
+        delivery: Delivery,
+    },
+    Install {
+        node: Key,
+        package: String,
+    },
+    Chaincode {
+        channel: String,
+        name: String,
+        call: Call,
+        signers: Vec<String>,
+    },
+    Record {
+        channel: String,
+    },
+    /// The loop never runs it.
+    None,
 }
 
 /// What happens to a signed update.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Delivery {
     /// Orderers get it, with the signatures that other agents have published.
     Submit,
@@ -116,7 +324,7 @@ pub enum Source {
 }
 
 /// A transaction in the lifecycle of a chaincode.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Call {
     Approve,
     Commit,
@@ -142,8 +350,8 @@ pub struct Step {
     pub reason: String,
     /// The values that change. They contain no secrets.
     pub details: Vec<String>,
-    /// Why it needs consent: one or more hazards, separated by `; `.
-    pub destructive: Option<String>,
+    /// Why it needs consent.
+    pub hazards: Vec<Hazard>,
     /// Whether calls of clients can fail or wait meanwhile.
     pub interrupts: bool,
     /// The MSP IDs of the administrators who sign it here.
@@ -153,6 +361,9 @@ pub struct Step {
     /// `None` if it can run now.
     #[serde(skip)]
     pub wait: Option<Wait>,
+    /// The workload that may not work before this step, which therefore needs no other explanation.
+    #[serde(skip)]
+    pub explains: Option<Key>,
 }
 
 /// What a step does, in the order of a summary.
@@ -181,7 +392,7 @@ pub enum Wait {
 
 impl Step {
     /// A step that can run now.
-    pub(super) fn new(
+    pub fn new(
         action: Action,
         effect: Effect,
         title: impl Into<String>,
@@ -194,11 +405,12 @@ impl Step {
             subject: subject.to_string(),
             reason: String::new(),
             details: Vec::new(),
-            destructive: None,
+            hazards: Vec::new(),
             interrupts: false,
             signers: Vec::new(),
             others: Vec::new(),
             wait: None,
+            explains: None,
         }
     }
 
@@ -226,12 +438,19 @@ impl Step {
         }
     }
 
-    pub(super) fn destroying(self, reason: impl Into<String>) -> Self {
-        let reasons = Vec::from_iter(self.destructive.iter().cloned().chain([reason.into()]));
-        Self {
-            destructive: Some(reasons.join("; ")),
-            ..self
-        }
+    /// Lets it wait for other steps if `is_early`.
+    pub(super) fn later_if(self, is_early: bool) -> Self {
+        self.after(is_early.then_some(Wait::Earlier))
+    }
+
+    pub(super) fn destroying(mut self, hazard: Hazard) -> Self {
+        self.hazards.push(hazard);
+        self
+    }
+
+    /// Whether it changes the network, and is neither a wait nor bookkeeping.
+    pub fn is_change(&self) -> bool {
+        self.effect < Effect::Wait
     }
 
     /// Whether it only adds a signature to an update.
@@ -245,11 +464,43 @@ impl Step {
         )
     }
 
-    /// What stays the same when it is planned again.
     pub fn id(&self) -> StepId {
-        StepId {
-            label: self.label(),
-            namespace: self.action.namespace().map(str::to_owned),
+        match self.action.clone() {
+            Action::Apply(object) | Action::Recreate(object) | Action::Delete(object) => {
+                StepId::Object(object)
+            }
+            Action::Grow { claim, .. } => StepId::Volume(claim),
+            Action::Start { workload, .. } => StepId::Start(workload),
+            Action::Restart { node, .. } => StepId::Restart(node),
+            Action::Join { node, channel, .. } => StepId::Join { node, channel },
+            Action::Leave { node, channel } => StepId::Leave { node, channel },
+            Action::Create { channel } => StepId::Create { channel },
+            Action::Update {
+                channel,
+                edit,
+                delivery,
+                ..
+            } => StepId::Update {
+                channel,
+                edit,
+                delivery,
+            },
+            Action::Install { node, package } => StepId::Install { node, package },
+            Action::Chaincode {
+                channel,
+                call,
+                definition,
+                ..
+            } => StepId::Chaincode {
+                channel,
+                name: definition.name,
+                call,
+                signers: self.signers.clone(),
+            },
+            Action::Record(record) => StepId::Record {
+                channel: record.channel,
+            },
+            Action::Prepare | Action::Wait => StepId::None,
         }
     }
 

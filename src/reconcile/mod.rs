@@ -5,8 +5,10 @@ pub mod action;
 pub mod backup;
 mod bundle;
 pub mod desired;
+pub mod hazard;
 pub mod observed;
 pub mod plan;
+mod quorum;
 pub mod record;
 pub mod status;
 

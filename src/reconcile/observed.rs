@@ -46,6 +46,9 @@ pub struct Inventory {
     pub signatures: Vec<Signature>,
     /// If others apply the manifests: the checksums of the operators' bundles, and of this run's.
     pub bundles: BTreeMap<Key, String>,
+    /// The StatefulSets that a backup has stopped, each with its revision after that. An entry has
+    /// no meaning for any other revision, so none has to be removed.
+    pub stopped: BTreeMap<Key, Revision>,
 }
 
 impl Inventory {
@@ -126,6 +129,11 @@ pub struct Claim {
 }
 
 impl Observed {
+    /// The only pod of a node.
+    pub fn pod(&self, node: &desired::Node) -> Option<&Pod> {
+        self.workloads.get(&node.key)?.pods.first()
+    }
+
     /// A node's ledger of a channel, if it was seen.
     pub fn ledger(&self, node: &desired::Node, channel: &str) -> Option<&Ledger> {
         let ledgers = self.nodes.get(&node.key)?.ledgers.as_ref().ok()?;
@@ -144,11 +152,25 @@ impl Observed {
             .map(|it| &it.0.name)
     }
 
+    /// Whether a backup has stopped a StatefulSet, and nobody has changed it since.
+    pub fn is_stopped_by_backup(&self, key: &Key) -> bool {
+        self.workloads.get(key).is_some_and(|found| {
+            found.replicas == 0 && self.inventory.stopped.get(key) == Some(&found.revision)
+        })
+    }
+
     /// Whether the cluster has this org with other CAs than the project.
     pub fn is_foreign(&self, org: &desired::Org) -> bool {
         let found = self.authorities.get(&org.secret);
         found.is_some_and(|found| !found.is_empty() && found.is_disjoint(&org.authorities))
     }
+}
+
+/// One state of a workload.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Revision {
+    pub uid: String,
+    pub generation: u64,
 }
 
 /// A StatefulSet or a Deployment.
@@ -166,6 +188,8 @@ pub struct Workload {
     /// The package ID, if it is a chaincode server.
     pub package: Option<String>,
     pub replicas: u32,
+    /// Its UID and its generation, which change with each change.
+    pub revision: Revision,
     /// Whether Kubernetes has not processed its last change yet, or still replaces its pods.
     pub is_changing: bool,
     pub pods: Vec<Pod>,

@@ -68,7 +68,7 @@ pub struct Signature {
     pub channel: String,
     /// Of the configuration that the update changes.
     pub sequence: u64,
-    /// See [`super::Desired::checksum`].
+    /// See [`super::desired::Scope::checksum`].
     pub checksum: String,
     pub edit: Edit,
     pub msp_id: String,

@@ -28,7 +28,9 @@ pub struct Target {
 }
 
 /// `ConsensusType.State`, which configtx.yaml does not have.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration, Serialize, Deserialize,
+)]
 #[repr(i32)]
 pub enum ConsensusState {
     Normal = 0,

@@ -92,8 +92,8 @@ impl Current {
         };
         let hazards = changed
             .filter(|(_, setting)| !has_moved(setting))
-            .filter_map(|(key, setting)| Setting::hazard(key, Some(setting), new.get(key)));
-        let mut hazards = BTreeSet::from_iter(hazards);
+            .flat_map(|(key, old)| Setting::hazards(key, Some(old), new.get(key)));
+        let mut hazards: BTreeSet<_> = hazards.map(|hazard| hazard.to_string()).collect();
 
         let (known, all) = (named_msp_ids(&self.group), named_msp_ids(&after));
         let alike = alike_msp_ids(

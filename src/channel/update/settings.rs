@@ -114,6 +114,21 @@ impl fmt::Display for SettingKey {
     }
 }
 
+/// Why the change of a setting needs consent. Names are those of organizations.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub enum SettingHazard {
+    #[error("removes the member `{0}`")]
+    RemovesMember(String),
+    #[error("removes a consenter")]
+    RemovesConsenter,
+    #[error("undoes a revocation of `{0}`")]
+    UndoesRevocation(String),
+    #[error("adds a root CA to `{0}`")]
+    AddsRoot(String),
+    #[error("a change of capabilities cannot be undone")]
+    ChangesCapabilities,
+}
+
 impl Setting {
     /// A setting without root CAs.
     pub fn new(facts: Facts, guard: Rule) -> Self {
@@ -127,25 +142,23 @@ impl Setting {
     }
 
     /// Why a change from `old` to `new` needs consent, whoever makes it.
-    pub fn hazard(key: &SettingKey, old: Option<&Self>, new: Option<&Self>) -> Option<String> {
-        let name = key.group.last().map_or("", String::as_str);
+    pub fn hazards(key: &SettingKey, old: Option<&Self>, new: Option<&Self>) -> Vec<SettingHazard> {
+        let name = key.group.last().cloned().unwrap_or_default();
         match (&key.part, old, new) {
-            (Part::Group, Some(_), None) => Some(format!("removes the member `{name}`")),
-            (Part::Consenter(_), Some(_), None) => Some("removes a consenter".to_owned()),
+            (Part::Group, Some(_), None) => vec![SettingHazard::RemovesMember(name)],
+            (Part::Consenter(_), Some(_), None) => vec![SettingHazard::RemovesConsenter],
             (_, Some(old), Some(new)) if key.is_value("MSP") => {
-                let hazards = [
-                    new.lacks_revocations_of(old)
-                        .then(|| format!("undoes a revocation of `{name}`")),
-                    (!new.roots.is_subset(&old.roots))
-                        .then(|| format!("adds a root CA to `{name}`")),
-                ];
-                Some(Vec::from_iter(hazards.into_iter().flatten()).join("; "))
-                    .filter(|it| !it.is_empty())
+                let mut hazards = Vec::new();
+                if new.lacks_revocations_of(old) {
+                    hazards.push(SettingHazard::UndoesRevocation(name.clone()));
+                }
+                if !new.roots.is_subset(&old.roots) {
+                    hazards.push(SettingHazard::AddsRoot(name));
+                }
+                hazards
             }
-            _ if key.is_value("Capabilities") => {
-                Some("a change of capabilities cannot be undone".to_owned())
-            }
-            _ => None,
+            _ if key.is_value("Capabilities") => vec![SettingHazard::ChangesCapabilities],
+            _ => Vec::new(),
         }
     }
 

@@ -27,7 +27,8 @@ impl Args {
         if hazards.is_empty() && !self.is_accepted() && plan.changes().next().is_none() {
             return Ok(Consent::Nothing);
         }
-        self.ask(Question::Plan, hazards.len(), args)?;
+        let destructive = plan.steps.iter().filter(|step| !step.hazards.is_empty());
+        self.ask(Question::Plan, destructive.count(), args)?;
         Ok(match self.allow_destructive {
             true => Consent::All,
             false => Consent::Only(hazards),

@@ -160,10 +160,7 @@ impl Target {
         let Live {
             cluster, desired, ..
         } = &*self.live;
-        let managed = desired
-            .workloads
-            .iter()
-            .filter(|it| desired.manages(&it.org));
+        let managed = desired.managed_workloads();
         let managed = BTreeSet::from_iter(managed.map(|it| &it.key));
         let mut servers = Vec::from_iter(build::built_servers(&self.network));
         servers.retain(|it| managed.contains(&Key::from(&it.workload)));

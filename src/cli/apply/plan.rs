@@ -6,7 +6,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::diag::{Problem, Stop};
 use crate::live::Proposals;
 use crate::reconcile::Plan;
-use crate::reconcile::action::Effect;
+use crate::reconcile::action::{Effect, Step};
 use crate::store::Generate;
 use clap::ValueEnum;
 use serde_json::json;
@@ -73,11 +73,16 @@ fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
     let desired = &target.live.desired;
     let problem =
         |it: &Problem| json!({"code": it.code.to_string(), "message": it.message, "help": it.help});
+    let step = |step: &Step| {
+        let mut fields = json!(step);
+        fields["destructive"] = text::harms(step).into();
+        fields
+    };
     json!({
         "network": desired.name,
         "context": target.live.cluster.context,
         "namespaces": desired.managed_namespaces(),
-        "steps": text::visible(plan),
+        "steps": text::visible(plan).into_iter().map(step).collect::<Vec<_>>(),
         "problems": Vec::from_iter(plan.refusals.iter().chain(&plan.obstacles).map(problem)),
     })
 }

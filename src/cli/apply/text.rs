@@ -6,6 +6,7 @@ use crate::diag::{count, first};
 use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::{Desired, Plan};
 use anstyle::AnsiColor;
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 /// How many subjects of an added group are named. Changes and removals name all.
@@ -109,12 +110,20 @@ fn notes(step: &Step) -> Vec<String> {
     notes.extend(list("signed by", &step.signers));
     notes.extend(list("needs", &step.others));
     notes.extend(step.interrupts.then(|| "interrupts clients".to_owned()));
-    notes.extend(
-        step.destructive
-            .iter()
-            .map(|it| format!("destructive: {it}")),
-    );
+    notes.extend(harms(step).map(|harms| format!("destructive: {harms}")));
     notes
+}
+
+/// Why a step needs consent.
+pub fn harms(step: &Step) -> Option<String> {
+    let harms: BTreeSet<_> = step
+        .hazards
+        .iter()
+        .map(|hazard| hazard.harm.to_string())
+        .collect();
+    harms
+        .into_iter()
+        .reduce(|all, harm| format!("{all}; {harm}"))
 }
 
 fn summary(plan: &Plan) -> String {
@@ -126,7 +135,7 @@ fn summary(plan: &Plan) -> String {
         0 if steps.is_empty() && plan.obstacles.is_empty() => return "no changes".to_owned(),
         _ => format!("{add} to add, {change} to change, {remove} to remove"),
     };
-    let destructive = steps.iter().filter(|it| it.destructive.is_some()).count();
+    let destructive = steps.iter().filter(|it| !it.hazards.is_empty()).count();
     for (number, text) in [
         (destructive, format!("{destructive} destructive")),
         (

@@ -102,7 +102,8 @@ impl Executor<'_> {
                 self.call(channel, *call, definition, &endorsers?).await?;
             }
             Action::Record(record) => self.live.write_record(record).await?,
-            Action::Wait => {}
+            Action::Start { workload, pods } => cluster.scale(workload, *pods).await?,
+            Action::Prepare | Action::Wait => {}
         }
         Ok(())
     }

@@ -69,7 +69,7 @@ impl<'a> Proposals<'a> {
                 break;
             };
             if review.missing().is_some_and(|it| it.contains(id))
-                && live.desired.signers.contains(id)
+                && live.desired.scope.signers.contains(id)
                 && current.accepts(id, admin.certificate())
             {
                 proposal

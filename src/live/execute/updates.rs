@@ -122,7 +122,7 @@ impl Executor<'_> {
 
     /// The signatures that agents have published for the same configuration and the same files.
     fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &Signature> {
-        let (inventory, checksum) = (&self.observed.inventory, &self.live.desired.checksum);
+        let (inventory, checksum) = (&self.observed.inventory, &self.live.desired.scope.checksum);
         inventory.signatures_for(update.channel, update.sequence, checksum)
     }
 
@@ -130,7 +130,7 @@ impl Executor<'_> {
         let desired = &self.live.desired;
         let own = self
             .published(update)
-            .filter(|it| desired.signers.contains(&it.msp_id));
+            .filter(|it| desired.scope.signers.contains(&it.msp_id));
         let mut own = Vec::from_iter(own.cloned());
         for signer in self.signers(update.signers) {
             let signed = ConfigSignature::new(&update.bytes, signer)
@@ -138,7 +138,7 @@ impl Executor<'_> {
             own.push(Signature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
-                checksum: desired.checksum.clone(),
+                checksum: desired.scope.checksum.clone(),
                 edit: update.edit.clone(),
                 msp_id: signer.identity().mspid,
                 header: hex::encode(signed.signature_header),
@@ -177,7 +177,7 @@ impl Executor<'_> {
         senders: &[String],
     ) -> Result<(), Error> {
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
-        let all = Vec::from_iter(self.live.desired.signers.iter().cloned());
+        let all = Vec::from_iter(self.live.desired.scope.signers.iter().cloned());
         let senders = self.signers(senders).into_iter().chain(self.signers(&all));
         let submit = async |sender| {
             let signatures = update.signatures.clone();

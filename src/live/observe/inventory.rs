@@ -28,12 +28,12 @@ impl Live {
         let desired = &self.desired;
         let inventory = async {
             let mut inventory = self.inventory().await?;
-            if desired.objects.is_none() {
+            if !desired.applies_manifests() {
                 inventory.bundles = self.bundles().await?;
             }
             inventory.objects = match objects {
                 Some(objects) => objects,
-                None if desired.objects.is_none() => BTreeMap::new(),
+                None if !desired.applies_manifests() => BTreeMap::new(),
                 None => {
                     let mut namespaces = desired.named_namespaces();
                     for namespace in inventory.former_namespaces(desired) {
@@ -110,8 +110,8 @@ impl Live {
     pub(in crate::live) async fn inventory(&self) -> Result<Inventory, cluster::Error> {
         let desired = &self.desired;
         let managed = &desired.managed_namespaces();
-        let volumes = if desired.objects.is_some() {
-            &desired.volumes[..]
+        let volumes = if desired.applies_manifests() {
+            &desired.local.volumes[..]
         } else {
             &[]
         };
@@ -125,7 +125,7 @@ impl Live {
             match tokio::try_join!(claims, self.cluster.notes(namespace)) {
                 // An agent must know what its partners have recorded.
                 Err(cluster::Error::Forbidden(_))
-                    if !managed.contains(namespace) && desired.scope.agent.is_none() =>
+                    if !managed.contains(namespace) && desired.agent().is_none() =>
                 {
                     Ok((namespace, Default::default()))
                 }
@@ -158,7 +158,7 @@ impl Live {
         }
 
         // Each agent counts the revisions of its own record.
-        let is_agent = desired.scope.agent.is_some();
+        let is_agent = desired.agent().is_some();
         let prefers_home = is_agent || !desired.operated_namespaces().is_empty();
         let home = desired.home();
         records.sort_by_key(|(namespace, it)| {
@@ -178,7 +178,7 @@ impl Live {
     async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
         let (desired, name) = (&self.desired, names::operator(&self.desired.name));
         let operators = readable(desired).map(|it| Key::new(it, &name));
-        let keys = BTreeSet::from_iter(operators.chain(desired.scope.agent.clone()));
+        let keys = BTreeSet::from_iter(operators.chain(desired.agent().cloned()));
         let answers = keys.into_iter().map(|key| async move {
             Ok(self
                 .cluster

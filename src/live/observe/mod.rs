@@ -118,7 +118,7 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
             .get(&node.key)
             .into_iter()
             .flat_map(|it| &it.pods);
-        let is_outdated = desired.objects.is_none() && pods.any(|it| it.is_outdated);
+        let is_outdated = !desired.applies_manifests() && pods.any(|it| it.is_outdated);
         for (name, wanted) in node.secrets.iter().filter(|_| is_outdated) {
             let files = match live
                 .cluster

@@ -1,7 +1,7 @@
 //! Takes from the model what a running network must have.
 
 use super::{
-    Certificate, Chaincode, Channel, Desired, Key, Node, Org, Port, Scope, Security, Volume,
+    Certificate, Chaincode, Channel, Desired, Key, Local, Node, Org, Port, Scope, Security, Volume,
     Workload,
 };
 use crate::crypto::{Usage, Wallet};
@@ -105,7 +105,6 @@ impl Desired {
             name: network.name.clone(),
             version: network.fabric_version,
             cluster_domain: network.cluster_domain.clone(),
-            volumes,
             orgs: orgs.collect(),
             workloads: workloads.collect(),
             nodes: network
@@ -116,14 +115,14 @@ impl Desired {
                 })
                 .collect(),
             channels: channels.collect(),
-            certificates: certificates.collect(),
-            objects: None,
             other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
-            partner_namespaces: partner_namespaces(network),
             former_system_channel: None,
-            signers: BTreeSet::new(),
             allowed: network.agents.allowed.clone(),
-            checksum: String::new(),
+            local: Local {
+                volumes,
+                certificates: certificates.collect(),
+                partner_namespaces: partner_namespaces(network),
+            },
             scope: Scope::default(),
         }
     }
@@ -138,7 +137,7 @@ fn other_namespaces(network: &Network) -> BTreeSet<String> {
     of_applications.chain(of_jobs).map(str::to_owned).collect()
 }
 
-/// See [`Desired::partner_namespaces`].
+/// See [`Local::partner_namespaces`].
 fn partner_namespaces(network: &Network) -> BTreeSet<String> {
     let own = other_namespaces(network);
     let listed = network.partner_namespaces.iter();

@@ -18,7 +18,7 @@ use std::fmt;
 use time::OffsetDateTime;
 
 /// The network in the files. Lists are in the user's order. [`Desired::new`] is enough for the
-/// status; a plan also needs objects, signers, genesis blocks and packages.
+/// status; a plan also needs a [`Scope`], genesis blocks and packages.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Desired {
@@ -28,45 +28,55 @@ pub struct Desired {
     pub orgs: Vec<Org>,
     /// All StatefulSets and Deployments, including those of nodes.
     pub workloads: Vec<Workload>,
-    #[serde(skip)]
-    pub volumes: Vec<Volume>,
     pub nodes: Vec<Node>,
     pub channels: Vec<Channel>,
-    #[serde(skip)]
-    pub certificates: Vec<Certificate>,
-    /// `None` if others apply the manifests.
-    #[serde(skip)]
-    pub objects: Option<Vec<ObjectKey>>,
     /// Those that the files name besides the namespaces of workloads: for applications, for the
     /// Jobs of chaincodes, and for redirections to partners.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub other_namespaces: BTreeSet<String>,
-    /// Those of them that are for redirections.
-    #[serde(skip)]
-    pub partner_namespaces: BTreeSet<String>,
     /// The name of the system channel, if the files no longer have it.
     pub former_system_channel: Option<String>,
-    /// The MSP IDs of the administrators who sign.
-    #[serde(skip)]
-    pub signers: BTreeSet<String>,
-    /// The hazards that `operator.allow` accepts. See [`super::action::Step::destructive`].
+    /// The [`super::hazard::HazardId`]s that `operator.allow` accepts.
     pub allowed: BTreeSet<String>,
-    /// Of the [`super::Bundle`] of these files; empty if no pod runs fabkube.
     #[serde(skip)]
-    pub checksum: String,
+    pub local: Local,
     #[serde(skip)]
     pub scope: Scope,
 }
 
-/// The part of the network that one run may change; by default, all of it.
+/// What agents do not need to know, because they neither apply manifests nor report the status.
+#[derive(Clone, Debug, Default)]
+pub struct Local {
+    pub volumes: Vec<Volume>,
+    pub certificates: Vec<Certificate>,
+    /// Those of [`Desired::other_namespaces`] that are for redirections.
+    pub partner_namespaces: BTreeSet<String>,
+}
+
+/// What one run may change, and by which means. By default: the whole network, without signatures.
 #[derive(Clone, Debug, Default)]
 pub struct Scope {
-    /// See [`Org::name`].
+    pub mode: Mode,
+    /// See [`Org::name`]; `None` for all.
     pub orgs: Option<BTreeSet<String>>,
-    /// By name.
+    /// By name; `None` for all.
     pub chaincodes: Option<BTreeSet<String>>,
-    /// If it runs in the cluster, without a person: the name of its bundle, in its own namespace.
-    pub agent: Option<Key>,
+    /// The MSP IDs of the administrators who sign.
+    pub signers: BTreeSet<String>,
+    /// Of the [`super::Bundle`] of these files; empty if no pod runs fabkube.
+    pub checksum: String,
+}
+
+/// Who runs fabkube, and who applies the manifests.
+#[derive(Clone, Debug, Default)]
+pub enum Mode {
+    /// A person runs it, and it applies the manifests of these objects.
+    WithManifests(Vec<ObjectKey>),
+    /// A person runs it, and others apply the manifests.
+    #[default]
+    WithoutManifests,
+    /// It runs in the cluster, in the namespace of this bundle, and others apply the manifests.
+    Agent { bundle: Key },
 }
 
 /// Identifies an object of any kind.
@@ -318,6 +328,39 @@ pub struct Certificate {
 }
 
 impl Desired {
+    /// The same network, for a run with this scope.
+    pub fn within(self, scope: Scope) -> Self {
+        Self { scope, ..self }
+    }
+
+    /// Whether this run applies the manifests itself.
+    pub fn applies_manifests(&self) -> bool {
+        matches!(self.scope.mode, Mode::WithManifests(_))
+    }
+
+    /// The objects that this run applies.
+    pub fn objects(&self) -> &[ObjectKey] {
+        match &self.scope.mode {
+            Mode::WithManifests(objects) => objects,
+            Mode::WithoutManifests | Mode::Agent { .. } => &[],
+        }
+    }
+
+    /// The bundle of this run, if it is an agent.
+    pub fn agent(&self) -> Option<&Key> {
+        match &self.scope.mode {
+            Mode::Agent { bundle } => Some(bundle),
+            Mode::WithManifests(_) | Mode::WithoutManifests => None,
+        }
+    }
+
+    /// The workloads that this run may change.
+    pub fn managed_workloads(&self) -> impl Iterator<Item = &Workload> {
+        self.workloads
+            .iter()
+            .filter(|workload| self.manages(&workload.org))
+    }
+
     /// Whether the objects and nodes of an org may change.
     pub fn manages(&self, org: &str) -> bool {
         let orgs = self.scope.orgs.as_ref();
@@ -327,7 +370,7 @@ impl Desired {
     /// Whether the agent of another namespace acts for the objects in this one. Agents see only
     /// their own namespace, and each has only the keys of its own administrators.
     pub fn is_partner(&self, namespace: &str) -> bool {
-        (self.scope.agent.as_ref()).is_some_and(|it| it.namespace != namespace)
+        self.agent().is_some_and(|it| it.namespace != namespace)
     }
 
     /// The orgs in those namespaces.
@@ -344,8 +387,10 @@ impl Desired {
 
     /// The namespaces in which objects and nodes may change.
     pub fn managed_namespaces(&self) -> BTreeSet<&str> {
-        let managed = self.workloads.iter().filter(|it| self.manages(&it.org));
-        let keys = managed.map(|it| &it.key).chain(&self.scope.agent);
+        let keys = self
+            .managed_workloads()
+            .map(|it| &it.key)
+            .chain(self.agent());
         keys.map(|it| &*it.namespace).collect()
     }
 
@@ -353,7 +398,7 @@ impl Desired {
     /// namespaces, and these can contain another network with the same name.
     pub fn can_own(&self, namespace: &str, component: &str) -> bool {
         component == crate::network::names::EXTERNAL_NODE
-            || !self.partner_namespaces.contains(namespace)
+            || !self.local.partner_namespaces.contains(namespace)
             || self
                 .workloads
                 .iter()
@@ -362,11 +407,7 @@ impl Desired {
 
     /// The namespaces that the files give to this run. Deleting anywhere else needs consent.
     pub fn named_namespaces(&self) -> BTreeSet<&str> {
-        let of_objects = self
-            .objects
-            .iter()
-            .flatten()
-            .map(|object| &object.key.namespace);
+        let of_objects = self.objects().iter().map(|object| &object.key.namespace);
         let others = self
             .other_namespaces
             .iter()
@@ -385,7 +426,7 @@ impl Desired {
     /// namespace is the least likely to be removed.
     pub fn home(&self) -> &str {
         let nodes = self.nodes.iter().filter(|it| self.manages(&it.org));
-        let mut keys = self.scope.agent.iter().chain(nodes.map(|it| &it.key));
+        let mut keys = self.agent().into_iter().chain(nodes.map(|it| &it.key));
         keys.next().map_or("", |it| &it.namespace)
     }
 

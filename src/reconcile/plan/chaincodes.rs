@@ -1,7 +1,9 @@
 //! Approves, commits and initializes chaincode definitions.
 
 use super::definitions::record_key;
-use super::{Planner, View, earlier};
+use super::draft::Draft;
+use super::planner::Planner;
+use super::view::View;
 use crate::diag::{Code, Problem};
 use crate::network::{Lifecycle, Rule};
 use crate::reconcile::action::{Action, Call, Effect, Step, Wait};
@@ -18,10 +20,12 @@ struct Rollout<'v, 'a> {
     found: &'v observed::Chaincode,
     /// The project's peers in the channel, by MSP ID.
     orgs: &'v BTreeMap<&'a str, Vec<&'a Node>>,
+    /// See [`Draft::is_changing`].
+    is_changing: bool,
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn chaincodes(&mut self, view: &mut View<'a>) {
+    pub(super) fn chaincodes(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
         for &peer in &view.peers {
             orgs.entry(&*peer.msp_id).or_default().push(peer);
@@ -35,28 +39,29 @@ impl<'a> Planner<'a> {
         for chaincode in &view.desired.chaincodes {
             if !self.is_selected(chaincode) || !has_peers {
                 // An agent's own record would become outdated.
-                let is_blind = !has_peers && self.desired.scope.agent.is_some();
+                let is_blind = !has_peers && self.desired.agent().is_some();
                 let known = view.recorded.filter(|_| !is_blind);
-                view.record.keep(known, record_key(chaincode));
+                out.record.keep(known, record_key(chaincode));
                 continue;
             }
             let found = match view.found.and_then(|it| it.chaincodes.get(&chaincode.name)) {
                 Some(Ok(found)) if is_visible => found,
                 _ if is_unused => &undefined,
                 found => {
-                    view.record.keep(view.recorded, record_key(chaincode));
+                    out.record.keep(view.recorded, record_key(chaincode));
                     // Otherwise, the peers have steps of their own.
                     if let Some(Err(error)) = found
                         && !view.peers.iter().any(|it| self.is_outdated(it))
                     {
                         let reason =
                             format!("cannot read its definition in `{}`: {error}", view.name());
-                        self.add(Step::waiting(&chaincode.name, reason));
+                        out.plan.add(Step::waiting(&chaincode.name, reason));
                     }
                     continue;
                 }
             };
-            let Some(hazards) = self.check_definition(view, chaincode, found.committed.as_ref())
+            let Some(hazards) =
+                self.check_definition(view, chaincode, found.committed.as_ref(), out)
             else {
                 continue;
             };
@@ -66,6 +71,7 @@ impl<'a> Planner<'a> {
                 chaincode,
                 found,
                 orgs: &orgs,
+                is_changing: out.is_changing,
             };
             let is_committed = found.committed.as_ref().is_some_and(|it| it.is(chaincode));
             let is_lost = found
@@ -80,24 +86,24 @@ impl<'a> Planner<'a> {
                 Lifecycle::Instantiation if is_committed => Vec::new(),
                 Lifecycle::Instantiation => self.instantiate(&rollout).into_iter().collect(),
                 Lifecycle::Definition if is_committed && !is_lost => self.complete(&rollout),
-                Lifecycle::Definition => self.define(&rollout),
+                Lifecycle::Definition => self.define(&rollout, out),
             };
             match steps.last_mut() {
                 _ if hazards.is_empty() => {}
-                Some(last) => last.destructive = Some(hazards.join("; ")),
+                Some(last) => last.hazards = hazards,
                 // No step asks for `--allow-destructive`, so the hazards are not confirmed.
                 None => is_unconfirmed = true,
             }
 
             if is_committed && !is_lost && steps.is_empty() {
-                self.endorsers(&rollout);
+                self.endorsers(&rollout, out);
             }
-            let wait = earlier([view.is_changing]).or_else(|| self.wait_for_ordering(view));
+            let is_early = out.is_changing || !view.takes_transactions();
             for step in steps {
-                self.add(step.after(wait.clone()));
+                out.plan.add(step.later_if(is_early));
             }
             if is_unconfirmed {
-                view.record.keep(view.recorded, record_key(chaincode));
+                out.record.keep(view.recorded, record_key(chaincode));
             }
         }
     }
@@ -113,12 +119,13 @@ impl<'a> Planner<'a> {
     }
 
     /// The approvals and the commit of the next definition.
-    fn define(&mut self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
+    fn define(&self, rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) -> Vec<Step> {
         let Rollout {
             view,
             chaincode,
             found,
             orgs,
+            ..
         } = *rollout;
         let committed = found.committed.as_ref();
         let sequence = committed
@@ -139,7 +146,7 @@ impl<'a> Planner<'a> {
                     "write `sequence: {sequence}` in network.yaml, as the other companies must"
                 );
                 let problem = Problem::new(Code::FK0925, message).at(&chaincode.place);
-                self.plan.obstacles.push(problem.help(help));
+                out.plan.obstacles.push(problem.help(help));
                 return Vec::new();
             }
         };
@@ -159,7 +166,7 @@ impl<'a> Planner<'a> {
             steps.push(
                 self.commit(rollout, sequence)
                     .because(reason)
-                    .after(earlier([is_approving])),
+                    .later_if(is_approving),
             );
         }
         steps
@@ -176,22 +183,22 @@ impl<'a> Planner<'a> {
         let committed = found.committed.as_ref().map(|it| &it.content);
         let sequence = committed.map_or(0, |it| it.sequence);
         let mut steps = Vec::new();
-        for (org, approved) in found
-            .approved
-            .iter()
-            .filter(|it| self.acts_for(rollout, it.0))
+        for &org in rollout
+            .orgs
+            .keys()
+            .filter(|org| self.acts_for(rollout, org))
         {
             let wanted = approval(chaincode, org, sequence);
-            let is_counted = found
-                .committed
-                .iter()
-                .any(|it| it.approvals.get(org) == Some(&true));
-            if !is_counted
-                || approved
+            let mut committed = found.committed.iter();
+            let is_counted = committed.any(|committed| committed.approvals.get(org) == Some(&true));
+            // Only its own peers know an org's package, but all know whether it has approved.
+            let has_other_package = found.approved.get(org).is_some_and(|approved| {
+                approved
                     .current
                     .as_ref()
-                    .is_none_or(|it| it.source != wanted.source)
-            {
+                    .is_none_or(|current| current.source != wanted.source)
+            });
+            if !is_counted || has_other_package {
                 let reason = if is_counted {
                     "its package has changed"
                 } else {
@@ -214,8 +221,10 @@ impl<'a> Planner<'a> {
                 "{}: the peers have not found enough endorsers yet",
                 chaincode.name
             );
-            let wait =
-                earlier([!steps.is_empty()]).or(peer.is_empty().then_some(Wait::Network(reason)));
+            let wait = match steps.is_empty() {
+                true => peer.is_empty().then_some(Wait::Network(reason)),
+                false => Some(Wait::Earlier),
+            };
             steps.push(Step { wait, ..step });
         }
         steps
@@ -231,8 +240,8 @@ impl<'a> Planner<'a> {
         );
         step.subject = org.to_owned();
         step.signers = vec![org.to_owned()];
-        step.after(earlier([!rollout.found.approved.contains_key(org)]))
-            .after(self.wait_for_package(rollout, org))
+        step.later_if(!rollout.found.approved.contains_key(org))
+            .later_if(self.awaits_package(rollout, org))
     }
 
     fn commit(&self, rollout: &Rollout<'_, 'a>, sequence: i64) -> Step {
@@ -241,6 +250,7 @@ impl<'a> Planner<'a> {
             chaincode,
             found,
             orgs,
+            ..
         } = *rollout;
         let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
         let own = Vec::from_iter(orgs.keys().filter(|it| has_approved(it)));
@@ -275,16 +285,15 @@ impl<'a> Planner<'a> {
             missing.extend(policy.into_iter().flat_map(Rule::msp_ids));
         }
         missing.retain(|it| !has_approved(it));
-        if (!missing.is_empty() || !holds(&has_approved)) && !view.is_changing {
+        if (!missing.is_empty() || !holds(&has_approved)) && !rollout.is_changing {
             step.others = missing.into_iter().map(str::to_owned).collect();
             return step.after(Some(Wait::Others));
         }
 
         let mut managed = orgs.keys().filter(|it| self.acts_for(rollout, it));
-        let wait = managed.find_map(|it| {
-            earlier([!reached.contains(it)]).or_else(|| self.wait_for_package(rollout, it))
-        });
-        step.after(wait)
+        step.later_if(
+            managed.any(|org| !reached.contains(org) || self.awaits_package(rollout, org)),
+        )
     }
 
     fn instantiate(&self, rollout: &Rollout<'_, 'a>) -> Option<Step> {
@@ -303,7 +312,7 @@ impl<'a> Planner<'a> {
             Call::Instantiate
         };
         let step = self.call(rollout, call, chaincode.definition.clone(), &peers);
-        Some(step.after(orgs.find_map(|it| self.wait_for_package(rollout, it))))
+        Some(step.later_if(orgs.any(|org| self.awaits_package(rollout, org))))
     }
 
     fn call(
@@ -336,7 +345,7 @@ impl<'a> Planner<'a> {
             definition,
             endorsers: peers.iter().map(|it| it.key.clone()).collect(),
         };
-        Step::new(action, effect, title, &channel).after(earlier([peers.is_empty()]))
+        Step::new(action, effect, title, &channel).later_if(peers.is_empty())
     }
 
     /// The peers of an org that have all blocks, and are not about to restart.
@@ -350,13 +359,15 @@ impl<'a> Planner<'a> {
 
     /// After the approval or the commit, peers no longer call the old package. So each of them needs
     /// the new one, and its server must run.
-    fn wait_for_package(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Option<Wait> {
+    fn awaits_package(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
         let chaincode = rollout.chaincode;
-        let package = chaincode.packages.get(org)?;
+        let Some(package) = chaincode.packages.get(org) else {
+            return false;
+        };
         let peers = &rollout.orgs[org];
-        let lacking = peers.iter().map(|it| !self.has_package(it, package));
-        let servers = self.starting.get(&*peers[0].org).into_iter().flatten();
-        earlier(lacking.chain(servers.map(|it| chaincode.servers.contains(it))))
+        let mut starting = self.starting.get(&*peers[0].org).into_iter().flatten();
+        peers.iter().any(|peer| !self.has_package(peer, package))
+            || starting.any(|workload| chaincode.servers.contains(workload))
     }
 
     fn runnable(&self, rollout: &Rollout<'_, 'a>, peer: &Node) -> Option<Runnable> {
@@ -365,7 +376,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Waits until each peer can serve the clients of a committed chaincode.
-    fn endorsers(&mut self, rollout: &Rollout<'_, 'a>) {
+    fn endorsers(&self, rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) {
         let Rollout {
             view, chaincode, ..
         } = *rollout;
@@ -388,7 +399,7 @@ impl<'a> Planner<'a> {
                 },
                 _ => Step::waiting(&peer.key, format!("cannot run `{name}` in `{channel}` yet")),
             };
-            self.add(step);
+            out.plan.add(step);
         }
     }
 }

@@ -1,170 +1,78 @@
-//! What is known about one channel, and the order in which its parts are planned.
+//! The order in which the parts of a channel are planned.
 
-use super::{Planner, Presence, earlier};
-use crate::channel::{Comparison, Membership};
-use crate::network::{Beginning, Role};
-use crate::reconcile::action::{Action, Effect, Step, Wait};
-use crate::reconcile::desired::{Channel, Node};
-use crate::reconcile::observed::{self, Ledger, Object};
+use super::draft::{Draft, Plan};
+use super::planner::Planner;
+use super::view::View;
+use crate::network::Beginning;
+use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
+use crate::reconcile::desired::{Key, Node};
+use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
 use fabric_client::Error;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-/// One channel with its nodes.
-pub(super) struct View<'a> {
-    pub desired: &'a Channel,
-    /// `None` if no node is known to have the channel.
-    pub found: Option<&'a observed::Channel>,
-    pub orderers: Vec<&'a Node>,
-    pub peers: Vec<&'a Node>,
-    /// Of the highest ledger.
-    pub height: u64,
-    /// The node that can deliver the most blocks.
-    pub source: Option<&'a Node>,
-    /// Whether it is certain that none of the project's nodes has the channel.
-    pub is_new: bool,
-    /// Of the running configuration. For a new channel without other companies: of its genesis block.
-    pub comparison: Option<&'a Comparison>,
-    /// The record in the cluster.
-    pub recorded: Option<&'a Record>,
-    /// The record as it should be.
-    pub record: Record,
-    /// Whether an update of settings has to come before new chaincode definitions.
-    pub is_changing: bool,
-    /// Whether peers still send transactions to orderers that the configuration no longer lists.
-    pub has_stale_gateways: bool,
-}
-
-/// The orderers that decide on a channel's blocks.
-pub(super) struct Quorum<'a> {
-    /// Those of the project. With Solo and Kafka, all its orderers in the channel.
-    pub own: Vec<&'a Node>,
-    /// The number of consenters, including those of others.
-    pub size: usize,
-    pub needed: usize,
-    /// How many take part, as far as is known.
-    pub up: usize,
-    pub has_leader: bool,
-}
-
-impl<'a> View<'a> {
-    pub fn name(&self) -> &'a str {
-        &self.desired.name
-    }
-
-    /// Of the running configuration.
-    pub fn sequence(&self) -> u64 {
-        let compared = self
-            .found
-            .and_then(|it| it.comparison.iter().flatten().next());
-        compared.map_or(0, |it| it.sequence)
-    }
-
-    pub fn membership(&self) -> Option<&'a Membership> {
-        self.comparison.map(|it| &it.membership)
-    }
-
-    /// Whether a node lacks blocks that it will fetch.
-    pub fn lags(&self, node: &Node, ledger: &Ledger) -> bool {
-        let tolerated = self
-            .membership()
-            .map_or(0, |it| it.tolerated_lag(node.role));
-        ledger.height.saturating_add(tolerated) < self.height
-    }
-
-    /// Whether the running configuration has a node as a consenter. If it is unknown, the files say so.
-    pub fn has_consenter(&self, node: &Node) -> bool {
-        match (self.membership(), &node.tls_key) {
-            (Some(membership), Some(key)) => membership.consenters.contains(key),
-            _ => self.desired.consenters.contains(&node.key),
-        }
-    }
+/// The steps of all channels, and what follows from them for restarts.
+#[derive(Default)]
+pub(super) struct Channels<'a> {
+    pub plan: Plan,
+    /// See [`Draft`].
+    pub stale_gateways: BTreeMap<&'a Key, bool>,
+    pub migrating: Vec<&'a Node>,
+    /// Whether the files lack a revocation that a record has.
+    pub undoes_revocations: bool,
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn view(&self, desired: &'a Channel) -> View<'a> {
-        let name = &desired.name;
-        let members = self.desired.members(desired);
-        let (orderers, peers): (Vec<_>, Vec<_>) = members.partition(|it| it.role == Role::Orderer);
-        let all = || peers.iter().chain(&orderers).copied();
-        let found = self.observed.channels.get(name);
-        let recorded = self.observed.inventory.records.get(name);
-        // Peers join only after the record lists an orderer, so they need not answer before.
-        let is_founding = desired.beginning == Beginning::Block
-            && !orderers.is_empty()
-            && recorded.is_some_and(|it| it.orderers.is_empty());
-        // If a partner's nodes have the channel, its record says so.
-        let is_unused = recorded.is_none_or(|it| it.orderers.is_empty());
-        let is_empty = |it: &Node| match self.presence(it, name) {
-            Presence::Lacks | Presence::New => true,
-            Presence::Unknown => is_unused && self.desired.is_partner(&it.key.namespace),
-            Presence::Has(_) => false,
+    pub(super) fn channels(&self, views: &[View<'a>]) -> Channels<'a> {
+        let mut all = Channels {
+            plan: Plan::refused(self.impossible_migrations(views)),
+            ..Channels::default()
         };
-        let is_new = found.is_none() && (is_founding || all().all(is_empty));
-
-        let genesis = desired
-            .genesis
-            .as_ref()
-            .filter(|_| is_new && desired.others.is_empty());
-        let comparison = match found {
-            Some(found) => (found.comparison.iter().flatten().next()).map(|it| &it.comparison),
-            // With consenters elsewhere, the channel may have run for years.
-            None => genesis.and_then(|it| it.comparison.as_ref()).filter(|it| {
-                let is_own = |key| orderers.iter().any(|it| it.tls_key.as_ref() == Some(key));
-                it.membership.consenters.iter().all(is_own)
-            }),
-        };
-        // Followers do not deliver blocks.
-        let height_of = |it: &Node| {
-            let ledger = self.observed.ledger(it, name);
-            ledger.filter(|it| !it.is_passive).map(|it| it.height)
-        };
-        View {
-            desired,
-            found,
-            height: found.map_or(0, |it| it.height),
-            source: all()
-                .filter(|it| height_of(it).is_some())
-                .max_by_key(|it| height_of(it)),
-            is_new,
-            comparison,
-            recorded,
-            record: Record::default(),
-            is_changing: false,
-            has_stale_gateways: false,
-            orderers,
-            peers,
-        }
-    }
-
-    pub(super) fn channels(&mut self, views: &mut [View<'a>]) {
-        let is_migrating = self.check_migration(views);
-        let mut is_system_changing = false;
-        views.sort_by_key(|it| it.desired.beginning != Beginning::SystemBlock);
+        let has_old_types = views.iter().any(View::may_have_old_type);
+        let (mut is_system_changing, mut has_snapshot) = (false, false);
         for view in views {
-            if let Some(Some(Err(problems))) = view.found.map(|it| &it.comparison) {
-                self.plan.refusals.extend(problems.iter().cloned());
+            if let Some(Some(Err(problems))) = view.found.map(|found| &found.comparison) {
+                all.plan.refusals.extend(problems.iter().cloned());
                 continue;
             }
 
-            let first = self.plan.steps.len();
-            view.record = self.next_record(view);
-            self.record_keys(view);
-            self.check_genesis(view);
-            let lost = self.lost_orderers(view);
-            self.create(view, earlier([is_system_changing]));
-            self.join_orderers(view, &lost);
-            self.join_peers(view);
-            self.set_goals(view);
-            self.find_stale_gateways(view);
-            self.config(view, &lost);
-            self.migrate(view, earlier([is_migrating]));
-            self.chaincodes(view);
-            self.health(view);
-            self.record(view, first);
+            let out = &mut Draft {
+                record: self.next_record(view),
+                ..Draft::default()
+            };
+            self.record_keys(view, out);
+            self.check_genesis(view, out);
+            let lost = self.lost_orderers(view, out);
+            self.create(view, is_system_changing.then_some(Wait::Earlier), out);
+            self.join_orderers(view, &lost, out);
+            self.join_peers(view, has_snapshot.then_some(Wait::Earlier), out);
+            self.set_goals(view, out);
+            self.find_stale_gateways(view, out);
+            self.config(view, &lost, out);
+            self.migrate(view, has_old_types.then_some(Wait::Earlier), out);
+            self.chaincodes(view, out);
+            self.health(view, out);
+
+            let undoing = view.undo_revocations(&out.record);
+            all.undoes_revocations |= undoing.is_some();
+            let plan = std::mem::take(&mut out.plan);
+            let plan = match undoing.or_else(|| record_step(view, &out.record)) {
+                Some(record) => after_record(plan, record),
+                None => plan,
+            };
+
             is_system_changing |=
-                view.desired.beginning == Beginning::SystemBlock && view.is_changing;
+                view.desired.beginning == Beginning::SystemBlock && out.is_changing;
+            has_snapshot |= plan
+                .ready()
+                .any(|step| step.action.kind() == Kind::Snapshot);
+            for (peer, is_due) in &out.stale_gateways {
+                *all.stale_gateways.entry(peer).or_default() |= is_due;
+            }
+            all.migrating.append(&mut out.migrating);
+            all.plan.append(plan);
         }
+        all
     }
 
     /// The record without its values, which the comparisons add.
@@ -198,76 +106,9 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Writes the record before the changes that it announces. `first` is the channel's first step.
-    fn record(&mut self, view: &View<'a>, first: usize) {
-        let undoing = self.undo_revocations(view);
-        if undoing.is_none() && (view.comparison.is_none() || view.recorded == Some(&view.record)) {
-            return;
-        }
-
-        for step in &mut self.plan.steps[first..] {
-            if matches!(
-                step.action,
-                Action::Update { .. } | Action::Chaincode { .. }
-            ) {
-                step.wait = Some(Wait::Earlier);
-            }
-        }
-        let record = Action::Record(Record {
-            revision: view.record.revision.saturating_add(1),
-            ..view.record.clone()
-        });
-        self.add(undoing.unwrap_or(Step::new(record, Effect::None, "record", &view.name())));
-    }
-
-    /// An orderer's ledger, if it orders the channel, has all blocks, and others can reach it.
-    pub(super) fn ordering(&self, node: &Node, view: &View<'_>) -> Option<&'a Ledger> {
-        self.synced(node, view)
-            .filter(|it| !it.is_passive && self.is_ready(node))
-    }
-
-    pub(super) fn quorum(&self, view: &View<'a>) -> Quorum<'a> {
-        let needed = view.membership().map(Membership::quorum);
-        let mut own = view.orderers.clone();
-        if needed != Some(None) {
-            own.retain(|it| view.has_consenter(it));
-        }
-        let size = view
-            .membership()
-            .map_or(0, |it| it.consenters.len())
-            .max(own.len());
-        let ledgers = Vec::from_iter(own.iter().filter_map(|it| self.ordering(it, view)));
-
-        // Only the leader knows about the consenters of others.
-        let is_hidden = |it: &&&Node| match self.desired.is_partner(&it.key.namespace) {
-            true => self.observed.ledger(it, view.name()).is_some(),
-            false => self.observed.hidden.contains_key(&it.key.namespace),
-        };
-        let unknown = size - own.len() + own.iter().filter(is_hidden).count();
-        let active = ledgers.iter().filter_map(|it| it.active_consenters).max();
-        let most = ledgers.len() + unknown;
-        let knows_leader =
-            |it: &&Ledger| it.is_leader == Some(true) || it.has_leader != Some(false);
-        Quorum {
-            size,
-            needed: needed.map_or(size / 2 + 1, |it| it.unwrap_or(size.min(1))),
-            up: active.map_or(most, |it| it.clamp(ledgers.len(), most)),
-            has_leader: ledgers.is_empty() || ledgers.iter().any(knows_leader),
-            own,
-        }
-    }
-
-    /// Why a transaction would not get into a block now.
-    pub(super) fn wait_for_ordering(&self, view: &View<'a>) -> Option<Wait> {
-        let quorum = self.quorum(view);
-        let is_stopped = quorum.up < quorum.needed || !quorum.has_leader;
-        // `health` says why.
-        earlier([view.found.is_none() || view.comparison.is_none() || is_stopped])
-    }
-
     /// Waits for the nodes and the leader of a channel.
-    fn health(&mut self, view: &View<'a>) {
-        let (name, quorum) = (view.name(), self.quorum(view));
+    fn health(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let (name, quorum) = (view.name(), &view.quorum);
         // Other orderers fetch blocks only now and then.
         for &node in quorum.own.iter().chain(&view.peers) {
             let found = self.observed.nodes.get(&node.key);
@@ -277,7 +118,7 @@ impl<'a> Planner<'a> {
                     let mut step =
                         Step::waiting(&node.key, format!("is not a member of `{name}` yet"));
                     step.others = view.desired.others.iter().cloned().collect();
-                    self.add_for(node, step);
+                    out.plan.add_for(node, step);
                     continue;
                 }
                 Some(Err(error)) => format!("cannot read `{name}`: {error}"),
@@ -289,7 +130,7 @@ impl<'a> Planner<'a> {
                 }
                 _ => continue,
             };
-            self.add_for(node, Step::waiting(&node.key, reason));
+            out.plan.add_for(node, Step::waiting(&node.key, reason));
         }
 
         let Some(found) = view.found else { return };
@@ -305,15 +146,29 @@ impl<'a> Planner<'a> {
         if quorum.size > managed.count() {
             step.others = self.others(view).into_iter().collect();
         }
-        self.add(step);
+        out.plan.add(step);
     }
+}
 
-    /// The MSP IDs of the channel's organizations that this run does not act for.
-    pub(super) fn others(&self, view: &View<'a>) -> BTreeSet<String> {
-        let members = view.orderers.iter().chain(&view.peers);
-        let own = members
-            .filter(|it| !self.desired.manages(&it.org))
-            .map(|it| &it.msp_id);
-        own.chain(&view.desired.others).cloned().collect()
+/// Writes the record, if it has changed.
+fn record_step(view: &View<'_>, record: &Record) -> Option<Step> {
+    if view.comparison.is_none() || view.recorded == Some(record) {
+        return None;
     }
+    let action = Action::Record(Record {
+        revision: record.revision.saturating_add(1),
+        ..record.clone()
+    });
+    Some(Step::new(action, Effect::None, "record", &view.name()))
+}
+
+/// The record comes before the changes that it announces.
+fn after_record(mut plan: Plan, record: Step) -> Plan {
+    for step in &mut plan.steps {
+        if step.action.kind().needs_record() {
+            step.wait = Some(Wait::Earlier);
+        }
+    }
+    plan.add(record);
+    plan
 }

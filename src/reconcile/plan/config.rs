@@ -1,99 +1,26 @@
 //! Compares a channel's configuration with the files, value by value, and plans its updates.
 
-use super::{Planner, View, earlier, migration};
-use crate::channel::{ConsensusState, Edit, Part, Setting, SettingKey};
+use super::difference::Difference;
+use super::draft::Draft;
+use super::migration;
+use super::planner::Planner;
+use super::view::View;
+use crate::channel::{ConsensusState, Edit, Part, SettingKey};
 use crate::diag::{Code, Problem, first};
-use crate::network::Rule;
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::desired::Node;
 use crate::reconcile::record::Origin;
 use std::collections::BTreeSet;
 
-/// A setting that differs.
-pub(super) struct Difference<'a> {
-    pub key: &'a SettingKey,
-    pub running: Option<&'a Setting>,
-    pub wanted: Option<&'a Setting>,
-    pub origin: Origin,
-    /// Who must sign its change.
-    pub guard: &'a Rule,
-}
-
-impl Difference<'_> {
-    /// A line for each fact that differs.
-    pub fn lines(&self) -> Vec<String> {
-        let sides = || self.running.into_iter().chain(self.wanted);
-        let key = match (&self.key.part, sides().next()) {
-            (Part::Group, _) if self.running.is_none() => return vec![format!("+ {}", self.key)],
-            (Part::Group, _) => return vec![format!("- {}", self.key)],
-            (Part::Consenter(_), Some(it)) if self.running.is_none() => {
-                return vec![format!("+ consenter {}", it.fact("address"))];
-            }
-            (Part::Consenter(_), Some(it)) if self.wanted.is_none() => {
-                return vec![format!("- consenter {}", it.fact("address"))];
-            }
-            (Part::Consenter(_), Some(it)) => format!("consenter {}", it.fact("address")),
-            _ => self.key.to_string(),
-        };
-        let names = BTreeSet::from_iter(sides().flat_map(|it| it.facts.keys()));
-        let line = |name: &String| {
-            let [old, new] = [self.running, self.wanted].map(|it| it?.facts.get(name));
-            let words = |text: &str| {
-                Vec::from_iter([&key, name, text].into_iter().filter(|it| !it.is_empty())).join(" ")
-            };
-            Some(match (old, new) {
-                (Some(old), Some(new)) if old != new => {
-                    format!("~ {}", words(&format!("{old} → {new}")))
-                }
-                (None, Some(new)) => format!("+ {}", words(new)),
-                (Some(old), None) => format!("- {}", words(old)),
-                _ => return None,
-            })
-        };
-        names.into_iter().filter_map(line).collect()
-    }
-
-    /// The MSP ID, if only revocations and administrators of an MSP differ.
-    fn revoking(&self) -> Option<&str> {
-        let (old, new) = self.running.zip(self.wanted)?;
-        (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
-    }
-
-    /// Why its change needs consent.
-    fn hazard(&self) -> Option<String> {
-        if let Some(hazard) = Setting::hazard(self.key, self.running, self.wanted) {
-            return Some(hazard);
-        }
-        // A longer list overwrites nothing.
-        let is_extended = self.running.zip(self.wanted).is_some_and(|(old, new)| {
-            old.facts
-                .iter()
-                .all(|(name, it)| new.facts.get(name) == Some(it))
-        });
-        overwrites(self.origin, &self.key.to_string()).filter(|_| !is_extended)
-    }
-}
-
-/// Why the origin of a value makes its change destructive.
-pub(super) fn overwrites(origin: Origin, what: &str) -> Option<String> {
-    match origin {
-        Origin::Files | Origin::Channel => None,
-        Origin::Both => Some(format!("overwrites somebody else's change of `{what}`")),
-        Origin::Unknown => Some(format!(
-            "overwrites `{what}`, which fabkube has no record of"
-        )),
-    }
-}
-
 impl<'a> Planner<'a> {
-    pub(super) fn config(&mut self, view: &mut View<'a>, lost: &[&'a Node]) {
+    pub(super) fn config(&self, view: &View<'a>, lost: &[&'a Node], out: &mut Draft<'a>) {
         let Some(comparison) = view.comparison else {
             return;
         };
-        let all = self.differences(view, lost);
+        let all = self.differences(view, lost, out);
         let (theirs, own): (Vec<_>, Vec<_>) =
             all.iter().partition(|it| it.origin == Origin::Channel);
-        self.report_changes_of_others(view, &theirs);
+        self.report_changes_of_others(view, &theirs, out);
 
         let is_migrating = migration::types(comparison).is_some();
         let (mut of_consensus, settings): (Vec<_>, Vec<_>) = own.into_iter().partition(|it| {
@@ -141,7 +68,7 @@ impl<'a> Planner<'a> {
             shared.extend(last.extract_if(.., |it| is_shared(it)));
         }
 
-        view.is_changing = !alone.is_empty();
+        out.is_changing = !alone.is_empty();
         // A revocation waits for nothing else.
         let (urgent, alone): (Vec<_>, Vec<_>) = alone.into_iter().partition(|it| {
             it.revoking().is_some() && self.wait_for_restarts(view, &[it]).is_none()
@@ -157,54 +84,59 @@ impl<'a> Planner<'a> {
             );
         }
         if !is_migrating {
-            steps.extend(self.consenter_updates(view, &of_consensus, lost));
+            steps.extend(self.consenter_updates(view, &of_consensus, lost, out));
         } else if !of_consensus.is_empty() {
-            let wait = earlier([!steps.is_empty()]);
+            let wait = (!steps.is_empty()).then_some(Wait::Earlier);
             steps.extend(
-                self.begin_migration(view, &of_consensus)
+                self.begin_migration(view, &of_consensus, out)
                     .into_iter()
                     .map(|it| it.after(wait.clone())),
             );
-            view.is_changing = true;
+            out.is_changing = true;
         }
         if !last.is_empty() {
             steps.push(self.update(view, &last).after(Some(Wait::Earlier)));
         }
 
-        if comparison.state == ConsensusState::Maintenance && view.record.migration.is_none() {
+        if comparison.state == ConsensusState::Maintenance && out.record.migration.is_none() {
             let message = format!(
                 "`{}` is in maintenance mode, and accepts no transactions",
                 view.name()
             );
             let help =
                 "end it with `fabkube channel update --state normal` (`fabkube explain channels`)";
-            self.plan
+            out.plan
                 .obstacles
                 .push(Problem::new(Code::FK0926, message).help(help));
         }
         // Each update needs the configuration that the previous one leads to.
         let mut is_taken = false;
         // A new BFT consenter that misses exactly one block does not notice it.
-        let is_joining = self.quorum(view).own.iter().any(|it| {
+        let is_joining = view.quorum.own.iter().any(|it| {
             let ledger = self.observed.ledger(it, view.name());
             !is_migrating && !view.has_old_key(it) && ledger.is_some_and(|it| it.is_passive)
         });
         for step in steps {
-            let wait = earlier([is_joining && step.effect != Effect::Remove]);
-            let step = step.after(wait);
+            let is_early = is_joining && step.effect != Effect::Remove;
             let step = step
-                .after(self.wait_for_ordering(view))
-                .after(earlier([is_taken]));
+                .later_if(is_early)
+                .later_if(!view.takes_transactions())
+                .later_if(is_taken);
             is_taken |= step.wait.is_none();
-            self.add(step);
+            out.plan.add(step);
         }
         if !is_taken {
-            self.cosign(view, &all);
+            self.cosign(view, &all, out);
         }
     }
 
     /// The settings that differ, without those inside a group that is added or removed.
-    fn differences(&self, view: &mut View<'a>, lost: &[&'a Node]) -> Vec<Difference<'a>> {
+    fn differences(
+        &self,
+        view: &View<'a>,
+        lost: &[&'a Node],
+        out: &mut Draft<'a>,
+    ) -> Vec<Difference<'a>> {
         let Some(comparison) = view.comparison else {
             return Vec::new();
         };
@@ -217,7 +149,7 @@ impl<'a> Planner<'a> {
             let running = comparison.running.get(key);
             let wanted = comparison.wanted.get(key).filter(|_| !is_lost(key));
             let [old, new] = [running, wanted].map(|it| it.map(|it| &*it.digest));
-            let Some(origin) = view.record.compare(recorded, key.to_string(), old, new) else {
+            let Some(origin) = out.record.compare(recorded, key.to_string(), old, new) else {
                 continue;
             };
             // A partner removes its lost consenter, and adds it again.
@@ -231,7 +163,7 @@ impl<'a> Planner<'a> {
                     origin
                 };
             if origin == Origin::Files {
-                view.record.announce(key.to_string(), old, new);
+                out.record.announce(key.to_string(), old, new);
             }
 
             let parent = key.parent().filter(|it| comparison.wanted.contains_key(it));
@@ -253,7 +185,12 @@ impl<'a> Planner<'a> {
         differences
     }
 
-    fn report_changes_of_others(&mut self, view: &View<'a>, theirs: &[&Difference<'a>]) {
+    fn report_changes_of_others(
+        &self,
+        view: &View<'a>,
+        theirs: &[&Difference<'a>],
+        out: &mut Draft<'a>,
+    ) {
         if theirs.is_empty() {
             return;
         }
@@ -275,7 +212,7 @@ impl<'a> Planner<'a> {
             Vec::from_iter(lines).join("\n")
         );
         let problem = Problem::new(Code::FK0926, message).at(&view.desired.place);
-        self.plan.obstacles.push(problem.help(help));
+        out.plan.obstacles.push(problem.help(help));
     }
 
     /// Nodes must have their new version and their new certificates before a channel requires them.
@@ -297,7 +234,7 @@ impl<'a> Planner<'a> {
             }
             None => false,
         };
-        earlier(differences.iter().map(is_early))
+        differences.iter().any(is_early).then_some(Wait::Earlier)
     }
 
     /// One update with all these differences.
@@ -319,8 +256,10 @@ impl<'a> Planner<'a> {
         let mut step = self.signed(view, edit, differences.iter().map(|it| it.guard));
         step.details = differences.iter().flat_map(|it| it.lines()).collect();
 
-        let hazards = BTreeSet::from_iter(differences.iter().filter_map(|it| it.hazard()));
-        step.destructive = (!hazards.is_empty()).then(|| Vec::from_iter(hazards).join("; "));
+        let hazards = differences
+            .iter()
+            .flat_map(|difference| difference.hazards(view.name()));
+        step.hazards = hazards.collect();
         let anchors = differences
             .iter()
             .filter(|it| it.key.is_value("AnchorPeers") && it.wanted.is_some());

@@ -1,55 +1,90 @@
 //! Adds, removes and replaces consenters, one at a time, and never gives up a quorum.
+//!
+//! A new consenter first joins as a follower, fetches blocks up to its *goal*, and is then added to
+//! the configuration. A Raft consenter that has lost its ledger has also forgotten its votes, and
+//! would crash at the leader's first message. So it is first removed from the configuration, and
+//! then goes the way of a new one.
 
-use super::channel::Quorum;
-use super::config::Difference;
-use super::{Planner, Presence, View, earlier};
+use super::difference::Difference;
+use super::draft::Draft;
+use super::planner::{Planner, Presence};
+use super::view::View;
 use crate::channel::Part;
 use crate::diag::{Code, Problem, first};
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::desired::{Key, Node};
+use crate::reconcile::quorum::Vote;
+
+/// When the update of a consenter runs, compared with the others of its channel.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Turn {
+    /// Those that do not work come first: changing them costs no vote.
+    is_working: bool,
+    /// Additions come before removals, so that the channel has as many votes as possible.
+    effect: Effect,
+    /// The leader comes last, so that there is only one election.
+    leads: bool,
+}
 
 impl<'a> Planner<'a> {
-    /// The Raft consenters that have lost their ledger, and can be replaced. Such an orderer has
-    /// forgotten its votes, and crashes at the leader's first message. So it leaves the
-    /// configuration, joins as a follower, and is added again.
-    pub(super) fn lost_orderers(&mut self, view: &mut View<'a>) -> Vec<&'a Node> {
-        let Some(membership) = view.membership() else {
+    fn has_ledger(&self, node: &Node, view: &View<'_>) -> bool {
+        matches!(self.presence(node, view.name()), Presence::Has(_))
+    }
+
+    /// Whether it is certain that a node has no ledger of the channel.
+    fn lacks_ledger(&self, node: &Node, view: &View<'_>) -> bool {
+        matches!(
+            self.presence(node, view.name()),
+            Presence::Lacks | Presence::New
+        )
+    }
+
+    /// The Raft consenters that have lost their ledger, and that this run can replace. Also notes
+    /// in the record which consenters have ever taken part: only that tells a lost ledger from one
+    /// that has not been created yet.
+    pub(super) fn lost_orderers(&self, view: &View<'a>, out: &mut Draft<'a>) -> Vec<&'a Node> {
+        if view.membership().is_none() {
             return Vec::new();
-        };
-        let quorum = self.quorum(view);
-        let recorded = |it: &Node| {
+        }
+        let quorum = &view.quorum;
+        let is_recorded = |node: &Node| {
             view.recorded
-                .is_some_and(|of| of.orderers.contains(&it.key.name))
+                .is_some_and(|record| record.orderers.contains(&node.key.name))
         };
-        // The record can miss a consenter. Replacing one that has never voted does no harm, but
-        // may need the signatures of others.
-        let has_ledger = |it: &&&Node| matches!(self.presence(it, view.name()), Presence::Has(_));
-        let can_vote = quorum.own.iter().filter(has_ledger).count() >= quorum.needed;
+        // The record can miss a consenter. So once the channel is in use, every consenter without a
+        // ledger counts as lost. Replacing one that has never voted does no harm, but it could need
+        // the signatures of other companies, so shared channels go by the record only.
+        let with_ledger = quorum.own.iter().filter(|node| self.has_ledger(node, view));
+        let can_vote = with_ledger.count() >= quorum.needed;
         let is_in_use = self.others(view).is_empty() && (view.height > 1 || can_vote);
 
         let (mut known, mut lost) = (Vec::new(), Vec::new());
-        for &node in &quorum.own {
+        for &node in quorum.own.iter().filter(|_| !view.is_new) {
             match self.presence(node, view.name()) {
-                _ if view.is_new => {}
                 Presence::Has(_) => known.push(node),
-                Presence::Unknown => known.extend(recorded(node).then_some(node)),
-                _ if recorded(node) || is_in_use => lost.push(node),
-                Presence::Lacks | Presence::New => {}
+                Presence::Unknown if is_recorded(node) => known.push(node),
+                Presence::Lacks | Presence::New if is_recorded(node) || is_in_use => {
+                    lost.push(node)
+                }
+                Presence::Unknown | Presence::Lacks | Presence::New => {}
             }
         }
-        let names = known.iter().chain(&lost).map(|it| it.key.name.clone());
-        view.record.orderers = names.collect();
+        let names = known.iter().chain(&lost).map(|node| node.key.name.clone());
+        out.record.orderers = names.collect();
 
-        let can_replace = membership.is_raft()
+        // The removal is an update, which needs a quorum. With a system channel, orderers cannot
+        // join on request.
+        let can_replace = view.is_raft()
             && !self.has_system_channel()
             && quorum.size - lost.len() >= quorum.needed;
-        lost.retain(|it| can_replace && self.desired.manages(&it.org));
+        lost.retain(|node| can_replace && self.desired.manages(&node.org));
         lost
     }
 
-    /// Notes the height that each follower must reach before it becomes a consenter.
-    pub(super) fn set_goals(&self, view: &mut View<'a>) {
-        let known = std::mem::take(&mut view.record.goals);
+    /// Notes the height that each follower must reach before it becomes a consenter. It is fixed
+    /// when the follower is first seen, because in a busy channel it never has the newest block.
+    pub(super) fn set_goals(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let known = std::mem::take(&mut out.record.goals);
         for orderer in &view.orderers {
             let name = &orderer.key.name;
             let goal = match self.presence(orderer, view.name()) {
@@ -57,146 +92,169 @@ impl<'a> Planner<'a> {
                     known.get(name).or(Some(&view.height))
                 }
                 Presence::Unknown => known.get(name),
-                _ => None,
+                Presence::Has(_) | Presence::Lacks | Presence::New => None,
             };
-            let goal = goal.filter(|_| view.desired.consenters.contains(&orderer.key));
-            view.record.goals.extend(goal.map(|it| (name.clone(), *it)));
+            if let Some(goal) = goal
+                && view.desired.consenters.contains(&orderer.key)
+            {
+                out.record.goals.insert(name.clone(), *goal);
+            }
         }
     }
 
-    /// Why a consenter without a ledger may not simply join.
+    /// Why a consenter without a ledger may not simply join. If too many start again without their
+    /// blocks, they form a quorum of their own, and create other blocks with the same numbers.
     pub(super) fn wait_to_rejoin(
-        &mut self,
+        &self,
         node: &Node,
         view: &View<'a>,
-        quorum: &Quorum<'a>,
+        out: &mut Draft<'a>,
     ) -> Option<Wait> {
-        let presence = |it: &Node| self.presence(it, view.name());
-        let is_empty = |it: &&&Node| matches!(presence(it), Presence::Lacks | Presence::New);
-        let empty = Vec::from_iter(quorum.own.iter().filter(is_empty));
-        let is_away = |it: &&Node| {
-            self.desired.manages(&it.org)
-                && matches!(presence(it), Presence::Unknown | Presence::New)
-        };
-        let is_raft = view.membership().is_some_and(|it| it.is_raft());
+        let quorum = &view.quorum;
+        let empty: Vec<_> = quorum
+            .own
+            .iter()
+            .filter(|node| self.lacks_ledger(node, view))
+            .collect();
         let has_quorum = quorum.size - empty.len() >= quorum.needed;
-        if has_quorum && !is_raft {
+        if has_quorum && !view.is_raft() {
             // BFT tolerates a consenter that has forgotten its votes.
             return None;
         }
+
+        // One that does not answer may be empty too, or may be the only one with the blocks.
+        let is_away = |node: &&Node| {
+            self.desired.manages(&node.org)
+                && matches!(
+                    self.presence(node, view.name()),
+                    Presence::Unknown | Presence::New
+                )
+        };
         if let Some(away) = quorum.own.iter().copied().find(is_away) {
             return Some(Wait::Network(format!(
                 "{}: the pod does not answer",
                 away.key
             )));
         }
-        if !view.record.orderers.contains(&node.key.name) || has_quorum {
+        // It has never voted; or the others keep the channel going, and `lost_orderers` holds it back.
+        if !out.record.orderers.contains(&node.key.name) || has_quorum {
             return None;
         }
 
-        // Of two consenters, each has all blocks. The other one must have noticed that it is alone.
-        let mut ledgers = quorum.own.iter().filter_map(|it| self.synced(it, view));
-        let is_complete = quorum.size == 2 && ledgers.clone().count() == 1;
-        // Peers of other companies may have any number of blocks.
+        // The quorum is lost. Joining is still safe in two cases. Of two consenters, each has all
+        // blocks, because every block needs both.
+        let synced: Vec<_> = quorum
+            .own
+            .iter()
+            .filter_map(|node| self.synced(node, view))
+            .collect();
+        let is_complete = quorum.size == 2 && synced.len() == 1;
+        // And a channel with only its genesis block has nothing to lose. Peers of other companies
+        // and peers that do not answer may have more blocks.
         let may_be_unused = view.height < 2 && view.desired.others.is_empty();
         let is_unused = may_be_unused && !view.peers.iter().any(is_away);
         if is_complete || is_unused {
+            // Only a new leader does not expect the empty consenter to remember its votes.
+            let has_old_leader = synced.iter().any(|ledger| ledger.is_leader == Some(true));
             let reason = format!("{}: waiting until the leader has stepped down", view.name());
-            return ledgers
-                .any(|it| it.is_leader == Some(true))
-                .then_some(Wait::Network(reason));
+            return has_old_leader.then_some(Wait::Network(reason));
         }
+
         let message = format!(
             "`{}` has lost its quorum with the ledgers of {}",
             view.name(),
-            first(5, empty.iter().map(|it| &it.key.name))
+            first(5, empty.iter().map(|node| &node.key.name))
         );
         let problem = Problem::new(Code::FK0927, message)
             .help("restore their volumes from a backup (`fabkube explain backup`)");
-        if !may_be_unused && !self.plan.obstacles.contains(&problem) {
-            self.plan.obstacles.push(problem);
+        if !may_be_unused && !out.plan.obstacles.contains(&problem) {
+            out.plan.obstacles.push(problem);
         }
         Some(Wait::Earlier)
     }
 
-    /// The updates of consenters: first the removal of those that are down, then additions, and the
-    /// removal of the leader last.
+    /// One update for each consenter that differs, in the order of their [`Turn`]s. The caller lets
+    /// only the first one that is ready run. `lost` is the result of [`Self::lost_orderers`].
     pub(super) fn consenter_updates(
         &self,
         view: &View<'a>,
         differences: &[&Difference<'a>],
         lost: &[&'a Node],
+        out: &Draft<'a>,
     ) -> Vec<Step> {
-        let quorum = self.quorum(view);
+        let quorum = &view.quorum;
         let first_added = differences
             .iter()
-            .find(|it| it.running.is_none())
-            .map(|it| it.key);
-        let update = |difference: &&Difference<'a>| {
+            .find(|difference| difference.running.is_none());
+        let first_added = first_added.map(|difference| difference.key);
+
+        let mut steps = Vec::new();
+        for difference in differences {
+            // `None` if it belongs to another company, or if the files no longer have it.
             let node = view.orderers.iter().copied().find(|node| {
                 matches!(&difference.key.part, Part::Consenter(key) if node.tls_key.as_ref() == Some(key))
             });
-            let ledger = node.and_then(|it| self.ordering(it, view));
-            let is_down = node.is_some() && ledger.is_none();
-            let leads = ledger.is_some_and(|it| it.is_leader == Some(true));
+            let ledger = node.and_then(|node| self.ordering(node, view));
+            let is_working = node.is_none() || ledger.is_some();
+            let leads = ledger.is_some_and(|ledger| ledger.is_leader == Some(true));
+            let name = match (node, difference.running.or(difference.wanted)) {
+                (Some(node), _) => node.key.name.as_str(),
+                (None, setting) => {
+                    self.short_name(setting.map_or("", |setting| setting.fact("address")))
+                }
+            };
 
             let mut step = self.update(view, &[difference]);
             step.details.clear();
-            let name = match (node, difference.running.or(difference.wanted)) {
-                (Some(node), _) => node.key.name.as_str(),
-                (None, setting) => self.short_name(setting.map_or("", |it| it.fact("address"))),
-            };
-            let verb = match (difference.running, difference.wanted) {
-                (None, _) => {
-                    step.effect = Effect::Add;
-                    step.interrupts = quorum.size == 1 && Some(difference.key) == first_added;
-                    step = step.after(self.wait_to_add(node, view, &quorum));
-                    "add"
+            let verb = if difference.running.is_none() {
+                step.effect = Effect::Add;
+                step.interrupts = quorum.size == 1 && Some(difference.key) == first_added;
+                step = step.after(self.wait_to_add(node, view, out));
+                "add"
+            } else if difference.wanted.is_none() {
+                step.effect = Effect::Remove;
+                // The leader may be one that the files no longer have.
+                step.interrupts = leads || node.is_none();
+                if lost.iter().any(|lost| lost.key.name == name) {
+                    step.hazards.clear();
+                    step = step.because("it has lost its ledger, and is added again");
                 }
-                (_, None) => {
-                    step.effect = Effect::Remove;
-                    // The leader may be one that the files no longer have.
-                    step.interrupts = !is_down && (leads || node.is_none());
-                    if lost.iter().any(|it| it.key.name == name) {
-                        step.destructive = None;
-                        step = step.because("it has lost its ledger, and is added again");
-                    }
-                    step = step.after(earlier([
-                        !is_down && (first_added.is_some() || view.has_stale_gateways)
-                    ]));
-                    step = step.after(self.wait_to_remove(node, view, &quorum));
-                    "remove"
-                }
-                _ if node.is_some_and(|it| view.has_old_key(it)) => {
-                    step.interrupts = leads;
-                    // Others sign it only when it is due.
-                    step.wait = node
-                        .and_then(|it| self.wait_to_replace(it, view))
-                        .or(step.wait);
-                    "replace the key of"
-                }
-                _ => {
-                    step.details = difference.lines();
-                    step = step.after(earlier([quorum.up < quorum.size]));
-                    "change"
-                }
+                // One that works stays until its successors vote, and no gateway sends to it.
+                let is_needed = is_working && (first_added.is_some() || out.has_stale_gateways);
+                step = step
+                    .later_if(is_needed)
+                    .after(self.wait_to_remove(node, view));
+                "remove"
+            } else if let Some(node) = node.filter(|node| view.has_old_key(node)) {
+                step.interrupts = leads;
+                // This wait comes before that for signatures, so that others sign only when it is due.
+                step.wait = self.wait_to_replace(node, view).or(step.wait);
+                "replace the key of"
+            } else {
+                // With a new address, it is away for a moment.
+                step.details = difference.lines();
+                step = step.later_if(quorum.up < quorum.size);
+                "change"
             };
             step.title = format!("{verb} consenter {name}");
-            ((!is_down, step.effect, leads), step)
-        };
-        let mut steps = Vec::from_iter(differences.iter().map(update));
-        steps.sort_by_key(|it| it.0);
-        steps.into_iter().map(|it| it.1).collect()
+            steps.push((
+                Turn {
+                    is_working,
+                    effect: step.effect,
+                    leads,
+                },
+                step,
+            ));
+        }
+        steps.sort_by_key(|(turn, _)| *turn);
+        steps.into_iter().map(|(_, step)| step).collect()
     }
 
-    /// The name of the StatefulSet at an address, if there is one.
+    /// The name of the StatefulSet at an address, if there is one; otherwise the address.
     fn short_name<'s>(&self, address: &'s str) -> &'s str {
         let mut labels = address.split('.');
-        let (name, namespace) = (labels.next().unwrap_or_default(), labels.next());
-        let key = Key {
-            namespace: namespace.unwrap_or_default().to_owned(),
-            name: name.to_owned(),
-        };
+        let name = labels.next().unwrap_or_default();
+        let key = Key::new(labels.next().unwrap_or_default(), name);
         if self.observed.workloads.contains_key(&key) {
             name
         } else {
@@ -204,53 +262,41 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// A new consenter counts at once, but votes only when it has all blocks.
-    fn wait_to_add(
-        &self,
-        node: Option<&Node>,
-        view: &View<'a>,
-        quorum: &Quorum<'a>,
-    ) -> Option<Wait> {
+    /// A new consenter raises the quorum at once, but votes only when it has all blocks. So the
+    /// present ones must be able to reach the new quorum without it.
+    fn wait_to_add(&self, node: Option<&Node>, view: &View<'a>, out: &Draft<'a>) -> Option<Wait> {
         if let Some(node) = node {
-            // With a system channel, an orderer gets the blocks only as a consenter.
-            let goal = view.record.goals.get(&node.key.name);
+            let goal = out.record.goals.get(&node.key.name);
             let ledger = self.observed.ledger(node, view.name());
-            let ledger = ledger.filter(|it| goal.is_some_and(|goal| it.height >= *goal));
-            if !self.is_ready(node) || ledger.is_none() && !self.has_system_channel() {
+            let has_blocks = ledger
+                .zip(goal)
+                .is_some_and(|(ledger, goal)| ledger.height >= *goal);
+            // With a system channel, an orderer gets the blocks only as a consenter.
+            if !self.is_ready(node) || !has_blocks && !self.has_system_channel() {
                 let reason = format!("{}: is fetching the blocks of `{}`", node.key, view.name());
                 return Some(Wait::Network(reason));
             }
         }
+        let quorum = &view.quorum;
         // From one consenter to two, a pause cannot be avoided.
         let needed = view
             .membership()?
             .quorum_of(quorum.size + 1)?
             .min(quorum.size);
-        (quorum.up < needed).then(|| too_few(view))
+        (quorum.up < needed).then(|| view.too_few())
     }
 
-    fn wait_to_remove(
-        &self,
-        node: Option<&Node>,
-        view: &View<'a>,
-        quorum: &Quorum<'a>,
-    ) -> Option<Wait> {
-        let staying = quorum
-            .own
-            .iter()
-            .filter(|it| node.is_none_or(|node| node.key != it.key));
-        let own = staying
-            .filter(|it| self.ordering(it, view).is_some())
+    /// Those that stay must be a quorum of the smaller channel. If `node` is unknown, it is
+    /// assumed to be one that works.
+    fn wait_to_remove(&self, node: Option<&Node>, view: &View<'a>) -> Option<Wait> {
+        let quorum = &view.quorum;
+        let is_leaving = |other: &Node| node.is_some_and(|node| node.key == other.key);
+        let own = quorum
+            .with(Vote::Reliable)
+            .filter(|other| !is_leaving(other))
             .count();
-        let is_down = node.is_some_and(|it| self.ordering(it, view).is_none());
-        let left = own.max(quorum.up.saturating_sub(usize::from(!is_down)));
-        (left < view.membership()?.quorum_of(quorum.size - 1)?).then(|| too_few(view))
+        let is_working = node.is_none_or(|node| self.ordering(node, view).is_some());
+        let left = own.max(quorum.up.saturating_sub(usize::from(is_working)));
+        (left < view.membership()?.quorum_of(quorum.size - 1)?).then(|| view.too_few())
     }
-}
-
-pub(super) fn too_few(view: &View<'_>) -> Wait {
-    Wait::Network(format!(
-        "{}: too few consenters take part to keep its quorum",
-        view.name()
-    ))
 }

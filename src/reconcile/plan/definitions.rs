@@ -1,10 +1,13 @@
 //! Whether a chaincode may get a new definition, and whether that needs consent.
 
-use super::config::overwrites;
-use super::{Planner, View};
+use super::difference::overwrites;
+use super::draft::Draft;
+use super::planner::Planner;
+use super::view::View;
 use crate::channel::{definition_digest, msp_ids};
-use crate::diag::{Code, Problem, first};
+use crate::diag::{Code, Problem};
 use crate::reconcile::desired::Chaincode;
+use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::observed::{Definition, collections};
 use crate::reconcile::record::Origin;
 use fabric_client::proto::rpc::lifecycle::StaticCollectionConfig;
@@ -19,24 +22,24 @@ impl<'a> Planner<'a> {
     /// Compares the committed definition with the files and the record. Returns the hazards of
     /// replacing it, or `None` if it must stay, which is then reported.
     pub(super) fn check_definition(
-        &mut self,
-        view: &mut View<'a>,
+        &self,
+        view: &View<'a>,
         chaincode: &Chaincode,
         committed: Option<&Definition>,
-    ) -> Option<Vec<String>> {
+        out: &mut Draft<'a>,
+    ) -> Option<Vec<Hazard>> {
         let (name, wanted) = (&chaincode.name, &chaincode.definition);
         let new = definition_digest(wanted);
         // The first definition replaces an instantiation of Fabric 1.4, which is not visible.
         let Some(committed) = committed else {
-            view.record
-                .announce(record_key(chaincode), None, Some(&new));
+            out.record.announce(record_key(chaincode), None, Some(&new));
             return Some(Vec::new());
         };
         let old = definition_digest(&committed.content);
         let origin =
-            view.record
+            out.record
                 .compare(view.recorded, record_key(chaincode), Some(&old), Some(&new));
-        let versions = view.record.versions.entry(name.clone()).or_default();
+        let versions = out.record.versions.entry(name.clone()).or_default();
         versions.insert(committed.version.clone());
         let is_older = committed.version != wanted.version
             && is_older(&wanted.version, &committed.version)
@@ -50,7 +53,7 @@ impl<'a> Planner<'a> {
         if committed.sequence.is_some() && written >= next {
             // Whoever writes the next number knows the committed definition.
             origin = Origin::Files;
-            view.record
+            out.record
                 .announce(record_key(chaincode), Some(&old), Some(&new));
         }
         let key = committed.difference(chaincode).unwrap_or("version");
@@ -63,11 +66,11 @@ impl<'a> Planner<'a> {
                 committed.version
             );
             let problem = Problem::new(Code::FK0926, message).at(&chaincode.place);
-            self.plan.obstacles.push(problem.help(help));
+            out.plan.obstacles.push(problem.help(help));
             return None;
         }
 
-        let refusals = self.plan.refusals.len();
+        let refusals = out.plan.refusals.len();
         let is_shared = !view.desired.others.is_empty();
         if committed.sequence.is_some() && written < next && (written > 0 || is_shared) {
             let message = format!(
@@ -82,32 +85,42 @@ impl<'a> Planner<'a> {
                     .to_owned(),
             };
             let problem = Problem::new(Code::FK0925, message).at(&chaincode.place);
-            self.plan.refusals.push(problem.help(help));
+            out.plan.refusals.push(problem.help(help));
         }
         if committed.sequence.is_none() && committed.version == wanted.version {
             let message =
                 format!("in Fabric 1.4, `{key}` of {what} changes only with a new version");
             let problem = Problem::new(Code::FK0923, message).at(&chaincode.place);
-            self.plan
+            out.plan
                 .refusals
                 .push(problem.help("raise its `version` in network.yaml"));
         }
-        let mut hazards = self.check_collections(chaincode, committed);
+        let mut harms = self.check_collections(chaincode, committed, out);
         if is_older {
-            hazards.push(format!(
-                "takes `{name}` back from version {} to {}",
-                committed.version, wanted.version
-            ));
+            harms.push(Harm::Downgrade {
+                chaincode: name.clone(),
+                from: committed.version.clone(),
+                to: wanted.version.clone(),
+            });
         }
-        hazards.extend(overwrites(origin, name));
-        (self.plan.refusals.len() == refusals).then_some(hazards)
+        harms.extend(overwrites(origin, name));
+
+        // With the sequence, consent for one change is not valid for the same change a year later.
+        let change = [view.name(), name, &next.to_string(), &old, &new];
+        let hazards = harms.into_iter().map(|harm| harm.of(&change));
+        (out.plan.refusals.len() == refusals).then(|| hazards.collect())
     }
 
     /// Refuses what peers would refuse (fabric `core/chaincode/lifecycle/scc.go`,
-    /// validateCollConfigsAgainstCommittedDef), and returns the hazards of new members.
-    fn check_collections(&mut self, chaincode: &Chaincode, committed: &Definition) -> Vec<String> {
+    /// validateCollConfigsAgainstCommittedDef), and returns the harm of new members.
+    fn check_collections(
+        &self,
+        chaincode: &Chaincode,
+        committed: &Definition,
+        out: &mut Draft<'a>,
+    ) -> Vec<Harm> {
         let wanted = collections(&chaincode.definition);
-        let mut hazards = Vec::new();
+        let mut harms = Vec::new();
         for (name, old) in collections(&committed.content) {
             let (message, help) = match wanted.get(name) {
                 None => (
@@ -127,18 +140,18 @@ impl<'a> Planner<'a> {
                 Some(new) => {
                     let added = &members(new) - &members(old);
                     if !added.is_empty() {
-                        let added = first(5, added.iter());
-                        hazards.push(format!(
-                            "gives {added} all private data of `{name}`, also older data"
-                        ));
+                        harms.push(Harm::SharesData {
+                            collection: name.to_owned(),
+                            readers: added,
+                        });
                     }
                     continue;
                 }
             };
             let problem = Problem::new(Code::FK0923, message).at(&chaincode.place);
-            self.plan.refusals.push(problem.help(help));
+            out.plan.refusals.push(problem.help(help));
         }
-        hazards
+        harms
     }
 }
 

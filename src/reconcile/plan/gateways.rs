@@ -2,9 +2,10 @@
 //! at its start keeps the orderers of that moment, because it subscribes to updates too late
 //! (fabric 2.5 and 3.1 `internal/peer/node/start.go`, serve).
 
-use super::{Planner, Presence, View};
+use super::draft::Draft;
+use super::planner::{Planner, Presence};
+use super::view::View;
 use crate::channel::Settings;
-use crate::reconcile::action::Wait;
 use std::collections::BTreeSet;
 
 /// The orderers' addresses, each with the value that lists it.
@@ -20,7 +21,7 @@ fn endpoints(settings: &Settings) -> BTreeSet<String> {
 
 impl<'a> Planner<'a> {
     /// Notes the pods that know removed orderers, in the record and for [`Self::restarts`].
-    pub(super) fn find_stale_gateways(&mut self, view: &mut View<'a>) {
+    pub(super) fn find_stale_gateways(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let Some(comparison) = view
             .comparison
             .filter(|_| self.desired.version.features().gateway)
@@ -28,10 +29,10 @@ impl<'a> Planner<'a> {
             return;
         };
         let running = endpoints(&comparison.running);
-        let has_lost = !view.record.endpoints.is_subset(&running) && !view.is_new;
+        let has_lost = !out.record.endpoints.is_subset(&running) && !view.is_new;
         let will_lose = !running.is_subset(&endpoints(&comparison.wanted)) && !view.is_new;
-        let known = std::mem::take(&mut view.record.stale_gateways);
-        view.record.endpoints = running;
+        let known = std::mem::take(&mut out.record.stale_gateways);
+        out.record.endpoints = running;
 
         for &peer in &view.peers {
             let has_channel = matches!(
@@ -43,19 +44,13 @@ impl<'a> Planner<'a> {
             };
             let is_stale = has_lost || known.contains(&pod.uid);
             if is_stale {
-                view.record.stale_gateways.insert(pod.uid.clone());
+                out.record.stale_gateways.insert(pod.uid.clone());
             }
             if (is_stale || will_lose) && self.desired.manages(&peer.org) {
-                view.has_stale_gateways |= is_stale;
+                out.has_stale_gateways |= is_stale;
                 // It must be in the record, and must have the new configuration when it starts.
                 let is_due = known.contains(&pod.uid) && self.synced(peer, view).is_some();
-                let wait = self
-                    .stale_gateways
-                    .entry(&peer.key)
-                    .or_insert(Some(Wait::Earlier));
-                if is_due {
-                    *wait = None;
-                }
+                out.stale_gateways.insert(&peer.key, is_due);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Reasons to change nothing at all: another network, missing keys, or a jump between versions.
 
-use super::Planner;
+use super::planner::Planner;
 use crate::diag::{Code, Problem};
 use crate::network::{Beginning, FabricVersion, Role};
 use crate::reconcile::desired::Node;
@@ -15,7 +15,7 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
     let reason = other_keys(desired, observed)
         .or_else(|| other_objects(desired, observed))
         .or_else(|| other_channel(desired, observed))?;
-    let remedy = match desired.scope.agent {
+    let remedy = match desired.agent() {
         Some(_) => {
             "restore its keys: in the right project, run `fabkube render | kubectl apply -f -`"
         }
@@ -100,16 +100,9 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<String> {
 }
 
 impl Planner<'_> {
-    /// Refuses to touch another project's network.
-    pub(super) fn is_own_network(&mut self) -> bool {
-        let refusal = other_network(self.desired, self.observed);
-        self.plan.refusals.extend(refusal);
-        self.plan.refusals.is_empty()
-    }
-
     /// Without an administrator, a node's state is unknown, and stays so.
-    pub(super) fn check_keys(&mut self) {
-        let desired = self.desired;
+    pub(super) fn unusable_keys(&self) -> Vec<Problem> {
+        let (desired, mut refusals) = (self.desired, Vec::new());
         for org in desired
             .orgs
             .iter()
@@ -120,20 +113,19 @@ impl Planner<'_> {
                 org.admin
             );
             let help = format!("run `fabkube crypto renew --new-key --node {}`", org.admin);
-            self.plan
-                .refusals
-                .push(Problem::new(Code::FK0370, message).help(help));
+            refusals.push(Problem::new(Code::FK0370, message).help(help));
         }
 
         let found = self
             .managed_nodes()
             .filter_map(|it| self.observed.nodes.get(&it.key));
         let reasons = BTreeSet::from_iter(found.filter_map(|it| it.anonymous.as_ref()));
-        self.plan.refusals.extend(reasons.into_iter().map(|reason| {
+        refusals.extend(reasons.into_iter().map(|reason| {
             Problem::new(Code::FK0307, reason).help(
                 "copy the key into `crypto-config`, renew the certificate with `fabkube crypto renew`, or select another organization with `--org`",
             )
         }));
+        refusals
     }
 
     /// The version of Fabric that a node reports.
@@ -147,13 +139,14 @@ impl Planner<'_> {
             .ok()
     }
 
-    pub(super) fn check_version(&mut self) {
+    /// Why a node cannot change to the version of Fabric in the files.
+    pub(super) fn version_jump(&self) -> Option<Problem> {
         let wanted = self.desired.version;
         let records = self.observed.inventory.records.values();
         let recorded = records
             .filter_map(|it| it.fabric_version.as_ref()?.parse().ok())
             .max();
-        let refusal = self.managed_nodes().find_map(|node| {
+        self.managed_nodes().find_map(|node| {
             // After `destroy`, only the volumes and the record are left.
             let has_pod = self.pod(node).is_some();
             let recorded = recorded.filter(|_| !has_pod && !self.is_new(node));
@@ -175,8 +168,7 @@ impl Planner<'_> {
             );
             let help = format!("{stage}, and run `fabkube apply` (`fabkube explain upgrade`)");
             Some(Problem::new(Code::FK0924, message).help(help))
-        });
-        self.plan.refusals.extend(refusal);
+        })
     }
 
     fn stage_before_fabric_3(&self, node: &Node) -> Option<&'static str> {

@@ -1,16 +1,26 @@
 //! Which nodes join and leave channels, and with which block.
 
-use super::{Planner, Presence, View, earlier};
-use crate::channel::{Comparison, Part};
+use super::draft::{Draft, Plan};
+use super::planner::{Planner, Presence};
+use super::view::View;
+use crate::channel::Part;
 use crate::diag::{Code, Problem};
 use crate::network::{Beginning, JoinBy, Role};
 use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
-use crate::reconcile::desired::Node;
+use crate::reconcile::desired::{Key, Node};
+use crate::reconcile::hazard::Harm;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The steps by which orderers leave channels, and the channels that each peer has to leave.
+#[derive(Default)]
+pub(super) struct Departures<'a> {
+    pub plan: Plan,
+    pub unjoins: BTreeMap<&'a Key, Vec<String>>,
+}
 
 impl<'a> Planner<'a> {
     /// Creates a channel through the system channel.
-    pub(super) fn create(&mut self, view: &View<'a>, wait: Option<Wait>) {
+    pub(super) fn create(&self, view: &View<'a>, wait: Option<Wait>, out: &mut Draft<'a>) {
         if view.desired.beginning != Beginning::Transaction || !view.is_new {
             return;
         }
@@ -21,12 +31,12 @@ impl<'a> Planner<'a> {
             let help =
                 "let Jobs in the cluster do this: `fabkube render --populate | kubectl apply -f -`";
             let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
-            return self.plan.obstacles.push(problem.help(help));
+            return out.plan.obstacles.push(problem.help(help));
         }
         let members = BTreeSet::from_iter(view.peers.iter().map(|it| it.msp_id.clone()));
         let step = Step {
             signers: members
-                .intersection(&self.desired.signers)
+                .intersection(&self.desired.scope.signers)
                 .cloned()
                 .collect(),
             ..Step::new(
@@ -37,17 +47,17 @@ impl<'a> Planner<'a> {
             )
         };
         if !step.signers.is_empty() {
-            let starting = view
+            let is_starting = view
                 .orderers
                 .iter()
-                .map(|it| !self.is_ready(it) && !self.desired.is_partner(&it.key.namespace));
-            self.add(step.after(wait).after(earlier(starting)));
+                .any(|it| !self.is_ready(it) && !self.desired.is_partner(&it.key.namespace));
+            out.plan.add(step.after(wait).later_if(is_starting));
         }
     }
 
     /// A channel that starts again, for example after `destroy --delete-volumes`, has the consenters
     /// of its genesis block.
-    pub(super) fn check_genesis(&mut self, view: &View<'a>) {
+    pub(super) fn check_genesis(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let genesis = view
             .desired
             .genesis
@@ -76,30 +86,31 @@ impl<'a> Planner<'a> {
                 "to start it with a new ledger, run `fabkube channel genesis --replace --channel {name}`"
             );
             let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
-            self.plan.refusals.push(problem.help(help));
+            out.plan.refusals.push(problem.help(help));
         }
     }
 
     /// `lost` are the consenters that must leave the configuration before they join again.
-    pub(super) fn join_orderers(&mut self, view: &View<'a>, lost: &[&'a Node]) {
+    pub(super) fn join_orderers(&self, view: &View<'a>, lost: &[&'a Node], out: &mut Draft<'a>) {
         let name = view.name();
-        let quorum = self.quorum(view);
+        let quorum = &view.quorum;
         for &node in view
             .orderers
             .iter()
             .filter(|it| self.desired.manages(&it.org))
         {
             let is_wanted = view.desired.consenters.contains(&node.key);
-            let is_consenter = quorum.own.iter().any(|it| it.key == node.key);
+            let is_consenter = quorum.has(node);
             match self.presence(node, name) {
                 Presence::Unknown => continue,
                 Presence::Has(ledger) => {
-                    let is_raft = view.membership().is_some_and(|it| it.is_raft());
+                    let is_raft = view.is_raft();
                     // It has missed its removal, and would keep using its old Raft ID.
                     let is_stale = is_raft && is_wanted && !is_consenter && !ledger.is_passive;
                     if is_stale && !self.has_system_channel() {
                         let step = leave(node, name).because("it joins again as a new consenter");
-                        self.add_for(node, step.after(self.wait_for_ordering(view)));
+                        out.plan
+                            .add_for(node, step.later_if(!view.takes_transactions()));
                     }
                     continue;
                 }
@@ -108,7 +119,7 @@ impl<'a> Planner<'a> {
             if self.has_system_channel() {
                 if is_consenter && view.found.is_some() {
                     let reason = format!("has not received `{name}` from the other orderers");
-                    self.add_for(node, Step::waiting(&node.key, reason));
+                    out.plan.add_for(node, Step::waiting(&node.key, reason));
                 }
                 continue;
             }
@@ -121,13 +132,12 @@ impl<'a> Planner<'a> {
             let is_certain = view.is_new || view.comparison.is_some();
             // A follower delivers no blocks, so nobody could read a channel that only it has.
             let is_founded_here = quorum.own.iter().any(|it| self.desired.manages(&it.org));
-            step = step.after(earlier([
-                !is_certain,
-                view.is_new && is_founded_here && !is_consenter,
-                lost.iter().any(|it| it.key == node.key),
-            ]));
+            step = step
+                .later_if(!is_certain)
+                .later_if(view.is_new && is_founded_here && !is_consenter)
+                .later_if(lost.iter().any(|lost| lost.key == node.key));
             if is_consenter {
-                step = step.after(self.wait_to_rejoin(node, view, &quorum));
+                step = step.after(self.wait_to_rejoin(node, view, out));
             }
             if view
                 .recorded
@@ -135,11 +145,17 @@ impl<'a> Planner<'a> {
             {
                 step = step.because("it has lost its ledger");
             }
-            self.add_for(node, step);
+            out.plan.add_for(node, step);
         }
     }
 
-    pub(super) fn join_peers(&mut self, view: &View<'a>) {
+    /// `snapshot_wait` is set while a peer joins another channel by a snapshot.
+    pub(super) fn join_peers(
+        &self,
+        view: &View<'a>,
+        mut snapshot_wait: Option<Wait>,
+        out: &mut Draft<'a>,
+    ) {
         let name = view.name();
         let (mut sources, mut may_have) = (BTreeMap::new(), BTreeSet::new());
         for &peer in &view.peers {
@@ -154,12 +170,12 @@ impl<'a> Planner<'a> {
                 sources.insert(&peer.org, &peer.key);
             }
         }
-        let members = view.comparison.map(members);
+        let members = view.members();
         // See `View::is_new`.
         let is_early = view.desired.beginning == Beginning::Block
             && view.desired.others.is_empty()
-            && self
-                .quorum(view)
+            && view
+                .quorum
                 .own
                 .iter()
                 .any(|it| self.desired.manages(&it.org))
@@ -183,12 +199,12 @@ impl<'a> Planner<'a> {
                     "from a snapshot of {source}, which commits no blocks meanwhile"
                 ))
                 // A peer makes or imports one snapshot at a time.
-                .after(earlier([self.has_snapshot])),
+                .after(snapshot_wait.clone()),
                 (None, Some(_)) => self.join(peer, view, Source::Genesis),
                 (None, None) => {
                     let source = view.source.map(|it| it.key.clone());
                     self.join(peer, view, Source::FirstBlock(source.unwrap_or_default()))
-                        .after(earlier([view.source.is_none()]))
+                        .later_if(view.source.is_none())
                 }
             };
             // A peer that is about to get a snapshot must not start with all blocks instead.
@@ -199,9 +215,11 @@ impl<'a> Planner<'a> {
                 .is_some_and(|it| !it.contains(&*peer.msp_id));
             // In a shared channel, the peer's own blocks may be the only ones that show the update.
             let is_outside = is_outside && view.desired.others.is_empty();
-            step = step.after(earlier([is_early, is_outside, is_source_away]));
-            self.has_snapshot |= snapshot.is_some() && step.wait.is_none();
-            self.add_for(peer, step);
+            step = step.later_if(is_early || is_outside || is_source_away);
+            if snapshot.is_some() && step.wait.is_none() {
+                snapshot_wait = Some(Wait::Earlier);
+            }
+            out.plan.add_for(peer, step);
         }
     }
 
@@ -218,70 +236,67 @@ impl<'a> Planner<'a> {
         let is_away = !matches!(self.presence(node, name), Presence::Lacks);
         Step::new(action, Effect::Add, format!("join `{name}`"), &node.key)
             .after(is_away.then(|| Wait::Network(format!("{}: the pod does not run", node.key))))
-            .after(earlier([is_old]))
+            .later_if(is_old)
     }
 
     /// Removes nodes from channels that the files do not give them.
-    pub(super) fn departures(&mut self, views: &[View<'a>]) {
+    pub(super) fn departures(&self, views: &[View<'a>]) -> Departures<'a> {
+        let mut all = Departures::default();
+        let version = self.desired.version;
         for node in self.managed_nodes() {
             let found = self.observed.nodes.get(&node.key);
-            let ledgers = found.into_iter().flat_map(|it| it.ledgers.iter().flatten());
+            let ledgers = found
+                .into_iter()
+                .flat_map(|found| found.ledgers.iter().flatten());
             for (name, _) in ledgers.filter(|(name, _)| !node.channels.contains(name)) {
-                match node.role {
-                    Role::Peer => self.unjoin(node, name),
-                    // Fabric lets orderers keep all channels that the system channel has created.
-                    Role::Orderer if self.has_system_channel() => {}
-                    Role::Orderer => {
-                        let view = views.iter().find(|it| it.name() == name);
-                        if view.is_none() {
-                            self.check_shared(node, name);
-                        }
-                        let is_needed =
-                            view.map(|it| it.comparison.is_none() || it.has_consenter(node));
-                        let step =
-                            leave(node, name).destroying(format!("deletes its ledger of `{name}`"));
-                        self.add(step.because("not in your files").after(earlier(is_needed)));
+                let refusal = match node.role {
+                    Role::Peer if version.features().unjoin => {
+                        all.unjoins.entry(&node.key).or_default().push(name.clone());
+                        None
                     }
+                    Role::Peer => {
+                        let message =
+                            format!("peers of Fabric {version} cannot leave the channel `{name}`");
+                        let help = "keep the channel and its `orgs` in network.yaml, or upgrade to Fabric 2.5";
+                        Some(Problem::new(Code::FK0923, message).help(help))
+                    }
+                    // Fabric lets orderers keep all channels that the system channel has created.
+                    Role::Orderer if self.has_system_channel() => None,
+                    Role::Orderer => {
+                        let view = views.iter().find(|view| view.name() == name);
+                        let is_needed = view.is_some_and(|view| {
+                            view.comparison.is_none() || view.has_consenter(node)
+                        });
+                        let harm = Harm::DeletesLedgers {
+                            channels: vec![name.clone()],
+                        };
+                        let step =
+                            leave(node, name).destroying(harm.of(&[&node.key.qualified(), name]));
+                        all.plan
+                            .add(step.because("not in your files").later_if(is_needed));
+                        self.needed_by_others(node, name).filter(|_| view.is_none())
+                    }
+                };
+                if let Some(refusal) =
+                    refusal.filter(|refusal| !all.plan.refusals.contains(refusal))
+                {
+                    all.plan.refusals.push(refusal);
                 }
             }
         }
+        all
     }
 
     /// Other companies keep a channel that the files no longer have, and need its consenters.
-    fn check_shared(&mut self, orderer: &Node, channel: &str) {
-        let record = self.observed.inventory.records.get(channel);
-        let is_consenter = self
-            .observed
-            .ledger(orderer, channel)
-            .is_some_and(|it| !it.is_passive);
-        let message =
-            format!("other companies use `{channel}`, and your orderers are its consenters");
-        let problem = Problem::new(Code::FK0923, message).help(
-            "keep the channel in network.yaml, and first remove your consenters or these companies from its profile",
-        );
-        if is_consenter
-            && record.is_some_and(|it| it.is_shared)
-            && !self.plan.refusals.contains(&problem)
-        {
-            self.plan.refusals.push(problem);
-        }
-    }
-
-    fn unjoin(&mut self, peer: &'a Node, channel: &str) {
-        let version = self.desired.version;
-        if version.features().unjoin {
-            return self
-                .unjoins
-                .entry(&peer.key)
-                .or_default()
-                .push(channel.to_owned());
-        }
-        let message = format!("peers of Fabric {version} cannot leave the channel `{channel}`");
-        let problem = Problem::new(Code::FK0923, message)
-            .help("keep the channel and its `orgs` in network.yaml, or upgrade to Fabric 2.5");
-        if !self.plan.refusals.contains(&problem) {
-            self.plan.refusals.push(problem);
-        }
+    fn needed_by_others(&self, orderer: &Node, channel: &str) -> Option<Problem> {
+        let record = self.observed.inventory.records.get(channel)?;
+        let ledger = self.observed.ledger(orderer, channel)?;
+        (record.is_shared && !ledger.is_passive).then(|| {
+            let message = format!("other companies use `{channel}`, and your orderers are its consenters");
+            Problem::new(Code::FK0923, message).help(
+                "keep the channel in network.yaml, and first remove your consenters or these companies from its profile",
+            )
+        })
     }
 }
 
@@ -296,10 +311,4 @@ fn leave(orderer: &Node, channel: &str) -> Step {
         format!("leave `{channel}`"),
         &orderer.key,
     )
-}
-
-/// The MSP IDs in a running configuration.
-pub(super) fn members(comparison: &Comparison) -> BTreeSet<&str> {
-    let msps = comparison.running.iter().filter(|it| it.0.is_value("MSP"));
-    msps.map(|(_, it)| it.fact("ID")).collect()
 }

@@ -3,43 +3,16 @@
 //! A consenter cannot vote while it has another key than its channel, so only one changes at a time. The others keep their old
 //! Secrets: if their pods were lost, too many would come back with new keys, and nobody could update the channel.
 
-use super::consenters::too_few;
-use super::{Planner, View, earlier};
-use crate::diag::count;
+use super::draft::Draft;
+use super::planner::{Planner, Rotation};
+use super::view::View;
 use crate::network::Role;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::desired::{Key, Node, ObjectKey, digest};
+use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::Object;
+use crate::reconcile::record::Record;
 use std::collections::BTreeSet;
-
-/// The consenters whose new keys a channel does not have yet.
-#[derive(Default)]
-pub(super) struct Rotation<'a> {
-    /// The one that changes now.
-    turn: Option<&'a Key>,
-    /// Whether that has begun, so that waiting helps nobody.
-    has_begun: bool,
-    /// Those that must keep their old keys for now.
-    held: Vec<&'a Node>,
-}
-
-impl Rotation<'_> {
-    pub fn holds(&self, node: &Node) -> bool {
-        self.held.iter().any(|it| it.key == node.key)
-    }
-
-    pub fn holds_object(&self, object: &ObjectKey) -> bool {
-        let is_of = |node: &&Node| match &*object.kind {
-            "StatefulSet" => object.key == node.key,
-            "Secret" => {
-                object.key.namespace == node.key.namespace
-                    && node.secrets.contains_key(&object.key.name)
-            }
-            _ => false,
-        };
-        self.held.iter().any(is_of)
-    }
-}
 
 fn tls_digest(node: &Node) -> String {
     digest(node.tls_key.as_deref().unwrap_or_default().as_bytes())
@@ -70,6 +43,38 @@ impl<'a> View<'a> {
             }
             (None, _) => false,
         }
+    }
+
+    /// The step that asks for consent if the `next` record lacks revocations. Nodes would lose them
+    /// at their next start.
+    pub(super) fn undo_revocations(&self, next: &Record) -> Option<Step> {
+        let recorded = self.recorded?;
+        let (none, mut hazards) = (BTreeSet::new(), Vec::new());
+        for (msp_id, revoked) in &recorded.revoked {
+            let kept = next.revoked.get(msp_id).unwrap_or(&none);
+            let lost: Vec<_> = revoked.difference(kept).map(String::as_str).collect();
+            if !lost.is_empty() {
+                let harm = Harm::UndoesRevocations {
+                    msp_id: msp_id.clone(),
+                    number: lost.len(),
+                };
+                hazards.push(harm.of(&[self.name(), msp_id, &lost.join(" ")]));
+            }
+        }
+        if hazards.is_empty() {
+            return None;
+        }
+
+        let action = Action::Record(Record {
+            revoked: next.revoked.clone(),
+            revision: recorded.revision.saturating_add(1),
+            ..recorded.clone()
+        });
+        let step = Step::new(action, Effect::Remove, "undo revocations", &self.name());
+        Some(Step {
+            hazards,
+            ..step.because("your `msp/crls` lacks them, so your files may be outdated")
+        })
     }
 }
 
@@ -125,7 +130,7 @@ impl<'a> Planner<'a> {
     /// After the update, a BFT consenter with its old key would store blocks with its own invalid signature. But it must not
     /// be away while others sign the update. Raft changes the channel first, as Fabric's guide says.
     fn restarts_first(&self, view: &View<'a>) -> bool {
-        let quorum = self.quorum(view);
+        let quorum = &view.quorum;
         view.desired.is_bft
             && view.comparison.is_some()
             && quorum.size > quorum.needed
@@ -133,19 +138,22 @@ impl<'a> Planner<'a> {
             && quorum
                 .own
                 .iter()
-                .all(|it| self.desired.signers.contains(&it.msp_id))
+                .all(|it| self.desired.scope.signers.contains(&it.msp_id))
     }
 
     /// Why a channel cannot get the new key of a consenter now.
     pub(super) fn wait_to_replace(&self, node: &Node, view: &View<'a>) -> Option<Wait> {
-        let quorum = self.quorum(view);
+        let quorum = &view.quorum;
         let is_early = self.rotation.turn != Some(&node.key)
             || self.unapplied.contains(&node.key)
             || self.restarts_first(view) && !self.is_current(node);
         let others = quorum.up - usize::from(self.ordering(node, view).is_some());
         let is_safe =
             self.rotation.has_begun || others + 1 >= quorum.size && others >= quorum.needed;
-        earlier([is_early]).or_else(|| (!is_safe).then(|| too_few(view)))
+        match is_early {
+            true => Some(Wait::Earlier),
+            false => (!is_safe).then(|| view.too_few()),
+        }
     }
 
     /// Whether a node can still sign with a key that the files have replaced.
@@ -158,15 +166,15 @@ impl<'a> Planner<'a> {
     }
 
     /// Notes the keys in use, and the revocations in the files.
-    pub(super) fn record_keys(&self, view: &mut View<'a>) {
-        let known = std::mem::take(&mut view.record.keys);
+    pub(super) fn record_keys(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let known = std::mem::take(&mut out.record.keys);
         for &node in view.orderers.iter().chain(&view.peers) {
             let is_current =
                 self.desired.manages(&node.org) && (self.is_new(node) || self.is_current(node));
             let key = is_current
                 .then(|| key_digest(node))
                 .or_else(|| known.get(&node.key.name).cloned());
-            view.record
+            out.record
                 .keys
                 .extend(key.map(|it| (node.key.name.clone(), it)));
         }
@@ -176,44 +184,10 @@ impl<'a> Planner<'a> {
             .iter()
             .filter(|it| self.desired.manages(&it.name))
         {
-            view.record
+            out.record
                 .revoked
                 .insert(org.msp_id.clone(), org.revoked.clone());
         }
-        view.record.revoked.retain(|_, it| !it.is_empty());
-    }
-
-    /// The step that asks for consent if the files lack revocations. Nodes would lose them at their next start.
-    pub(super) fn undo_revocations(&mut self, view: &View<'a>) -> Option<Step> {
-        let mut record = view.recorded?.clone();
-        let (none, mut hazards) = (BTreeSet::new(), Vec::new());
-        for (org, revoked) in &record.revoked {
-            let lost = revoked
-                .difference(view.record.revoked.get(org).unwrap_or(&none))
-                .count();
-            hazards.extend((lost > 0).then(|| {
-                format!(
-                    "makes {} of `{org}` valid again",
-                    count(lost, "revoked certificate")
-                )
-            }));
-        }
-        if hazards.is_empty() {
-            return None;
-        }
-
-        self.undoes_revocations = true;
-        record.revoked.clone_from(&view.record.revoked);
-        record.revision = record.revision.saturating_add(1);
-        let step = Step::new(
-            Action::Record(record),
-            Effect::Remove,
-            "undo revocations",
-            &view.name(),
-        );
-        Some(
-            step.because("your `msp/crls` lacks them, so your files may be outdated")
-                .destroying(hazards.join("; ")),
-        )
+        out.record.revoked.retain(|_, it| !it.is_empty());
     }
 }

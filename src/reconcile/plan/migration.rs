@@ -1,11 +1,14 @@
 //! Changes the consensus type: maintenance mode, the update, a restart of all orderers, and the end
 //! of maintenance mode (fabric `docs/source/raft_bft_migration.md`).
 
-use super::config::Difference;
-use super::{Planner, View, earlier};
+use super::difference::Difference;
+use super::draft::Draft;
+use super::planner::Planner;
+use super::view::View;
 use crate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey, Settings};
 use crate::diag::{Code, Problem};
 use crate::reconcile::action::{Step, Wait};
+use crate::reconcile::hazard::Harm;
 use crate::reconcile::record::Migration;
 use std::collections::BTreeSet;
 
@@ -38,16 +41,23 @@ pub(super) fn is_part(key: &SettingKey) -> bool {
         || matches!(&key.part, Part::Policy(name) if name == "BlockValidation")
 }
 
+impl View<'_> {
+    /// Whether the channel has another consensus type than the files, or that is unknown.
+    pub(super) fn may_have_old_type(&self) -> bool {
+        self.comparison
+            .is_none_or(|comparison| types(comparison).is_some())
+    }
+}
+
 impl<'a> Planner<'a> {
-    /// Refuses what Fabric does not allow, and returns whether a channel may still have its old type.
-    pub(super) fn check_migration(&mut self, views: &[View<'a>]) -> bool {
+    /// The changes of the consensus type that Fabric does not allow.
+    pub(super) fn impossible_migrations(&self, views: &[View<'a>]) -> Vec<Problem> {
         let known = || views.iter().filter_map(|it| Some((it, it.comparison?)));
-        let mut is_migrating = known().count() < views.len();
+        let mut refusals = Vec::new();
         for (view, comparison) in known() {
             let Some((old, new)) = types(comparison) else {
                 continue;
             };
-            is_migrating = true;
             let (before, after) = (
                 consenters(&comparison.running),
                 consenters(&comparison.wanted),
@@ -72,27 +82,24 @@ impl<'a> Planner<'a> {
             };
             let message = format!("`{}` cannot change from `{old}` to `{new}`", view.name());
             let problem = Problem::new(Code::FK0924, message).at(&view.desired.place);
-            self.plan
-                .refusals
-                .push(problem.help(format!("{help} (`fabkube explain upgrade`)")));
+            refusals.push(problem.help(format!("{help} (`fabkube explain upgrade`)")));
         }
-        is_migrating
+        refusals
     }
 
     /// The steps up to the new type in the configuration.
     pub(super) fn begin_migration(
         &self,
-        view: &mut View<'a>,
+        view: &View<'a>,
         differences: &[&Difference<'a>],
+        out: &mut Draft<'a>,
     ) -> Vec<Step> {
-        view.record.migration = Some(Migration::Begun);
-        let orderers = view.orderers.iter();
-        let wait = earlier(orderers.map(|it| self.is_outdated(it) || !self.is_ready(it)));
+        out.record.migration = Some(Migration::Begun);
+        let mut orderers = view.orderers.iter();
+        let is_early = orderers.any(|node| self.is_outdated(node) || !self.is_ready(node));
         let start = self.change_state(view, ConsensusState::Maintenance);
 
-        let mut update = self
-            .update(view, differences)
-            .after(earlier([start.is_some()]));
+        let mut update = self.update(view, differences).later_if(start.is_some());
         update.title = "change the consensus type".to_owned();
         update.details = Vec::from_iter(
             view.comparison
@@ -100,19 +107,20 @@ impl<'a> Planner<'a> {
                 .map(|(old, new)| format!("{old} → {new}")),
         );
         update.interrupts = true;
+        let hazard = Harm::ChangesConsensus.of(&[view.name(), &update.details.concat()]);
         update = update
             .because("all orderers restart, and transactions stop until the end")
-            .destroying("a change of the consensus type cannot be undone");
+            .destroying(hazard);
         start
             .into_iter()
             .chain([update])
-            .map(|it| it.after(wait.clone()))
+            .map(|it| it.later_if(is_early))
             .collect()
     }
 
     /// The steps after it. `wait` is set while other channels still have their old type.
-    pub(super) fn migrate(&mut self, view: &mut View<'a>, wait: Option<Wait>) {
-        let (Some(comparison), Some(migration)) = (view.comparison, view.record.migration.clone())
+    pub(super) fn migrate(&self, view: &View<'a>, wait: Option<Wait>, out: &mut Draft<'a>) {
+        let (Some(comparison), Some(migration)) = (view.comparison, out.record.migration.clone())
         else {
             return;
         };
@@ -127,30 +135,30 @@ impl<'a> Planner<'a> {
         let are_synced = orderers.iter().all(|it| self.synced(it, view).is_some());
         let Some(end) = self.change_state(view, ConsensusState::Normal) else {
             // Peers get no blocks in maintenance mode, so only orderers know that it has ended.
-            view.record.migration.take_if(|_| are_synced);
+            out.record.migration.take_if(|_| are_synced);
             return;
         };
-        view.is_changing = true;
+        out.is_changing = true;
 
         let Migration::Restarting(old) = migration else {
             if wait.is_none() && are_synced {
                 let pods = orderers.iter().filter_map(|it| self.pod(it));
                 let pods = BTreeSet::from_iter(pods.map(|it| it.uid.clone()));
-                view.record.migration = Some(Migration::Restarting(pods));
+                out.record.migration = Some(Migration::Restarting(pods));
             }
-            return self.add(end.after(Some(Wait::Earlier)));
+            return out.plan.add(end.after(Some(Wait::Earlier)));
         };
 
         let mut is_restarting = false;
         for node in orderers {
             if self.pod(node).is_some_and(|it| old.contains(&it.uid)) {
                 is_restarting = true;
-                self.restart_now(node, "it gets the new consensus type");
+                out.migrating.push(node);
             }
         }
-        self.add(
-            end.after(earlier([is_restarting]))
-                .after(self.wait_for_ordering(view)),
+        out.plan.add(
+            end.later_if(is_restarting)
+                .later_if(!view.takes_transactions()),
         );
     }
 

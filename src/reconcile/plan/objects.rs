@@ -1,52 +1,59 @@
 //! Kubernetes objects: applying them, enlarging volumes, and deleting what the files no longer have.
 
-use super::{Planner, View, earlier};
+use super::draft::Plan;
+use super::planner::Planner;
+use super::view::View;
 use crate::channel::Part;
 use crate::diag::{Code, Problem};
 use crate::network::{Role, names, quantity};
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::desired::{Key, ObjectKey, Volume};
+use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Changed, Object, PackageUse};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Labels and annotations of a workload do not affect its pods.
-const POD_TEMPLATE: &str = "spec.template.";
+/// The steps for objects that differ from their manifests.
+pub(super) struct Objects {
+    pub plan: Plan,
+    /// Whether an object changes before any pod may restart.
+    pub are_changing: bool,
+}
 
 impl<'a> Planner<'a> {
-    /// The steps for objects that differ from their manifests.
-    pub(super) fn objects(&mut self) -> Vec<(&'a ObjectKey, Step)> {
-        let Some(objects) = &self.desired.objects else {
-            return Vec::new();
-        };
-        self.volumes();
-        self.check_templates();
-        objects
-            .iter()
-            .filter_map(|it| Some((it, self.object(it)?)))
-            .collect()
-    }
-
     /// Applies namespaces first, and workloads after everything that their pods mount.
-    pub(super) fn apply(&mut self, steps: Vec<(&'a ObjectKey, Step)>) {
-        let (held, steps): (Vec<_>, Vec<_>) = steps
-            .into_iter()
-            .partition(|it| self.rotation.holds_object(it.0));
-        for (_, step) in held {
-            self.add(step.after(Some(Wait::Earlier)));
+    pub(super) fn objects(&self) -> Objects {
+        let mut plan = Plan::default();
+        if self.desired.applies_manifests() {
+            self.volumes(&mut plan);
+            self.check_templates(&mut plan);
         }
 
-        let stage = |it: &ObjectKey| (it.kind != "Namespace", it.is_workload());
-        let first = steps.iter().map(|(it, _)| stage(it)).min();
-        for (object, step) in steps {
-            self.has_object_changes = true;
-            if object.is_workload() {
-                self.busy.insert(&object.key);
+        let mut steps = Vec::new();
+        for object in self.desired.objects() {
+            match self.object(object, &mut plan) {
+                Some(step) if self.rotation.holds_object(object) => {
+                    plan.add(step.after(Some(Wait::Earlier)))
+                }
+                Some(step) => steps.push((object, step)),
+                None => {}
             }
-            self.add(step.after(earlier([Some(stage(object)) > first])));
+        }
+
+        let stage = |object: &ObjectKey| (object.kind != "Namespace", object.is_workload());
+        let first = steps.iter().map(|(object, _)| stage(object)).min();
+        for (object, step) in steps {
+            plan.add(Step {
+                explains: object.is_workload().then(|| object.key.clone()),
+                ..step.later_if(Some(stage(object)) > first)
+            });
+        }
+        Objects {
+            plan,
+            are_changing: first.is_some(),
         }
     }
 
-    fn object(&mut self, object: &'a ObjectKey) -> Option<Step> {
+    fn object(&self, object: &ObjectKey, plan: &mut Plan) -> Option<Step> {
         let (kind, key) = (&object.kind, &object.key);
         let apply = |effect, verb| {
             Step::new(
@@ -72,7 +79,8 @@ impl<'a> Planner<'a> {
                         "correct the setting in values.yaml, or get the rights in `fabkube explain troubleshoot`"
                     }
                 };
-                (self.plan.refusals).push(Problem::new(Code::FK0922, message).help(help));
+                plan.refusals
+                    .push(Problem::new(Code::FK0922, message).help(help));
                 return None;
             }
             Object::Occupied => {
@@ -81,8 +89,7 @@ impl<'a> Planner<'a> {
                     "the address of another company's node would replace the {kind} `{namespace}/{key}`"
                 );
                 let help = "ask that company to use another namespace, or to set a `host` in `expose`, and import its new file";
-                self.plan
-                    .refusals
+                plan.refusals
                     .push(Problem::new(Code::FK0930, message).help(help));
                 return None;
             }
@@ -91,9 +98,6 @@ impl<'a> Planner<'a> {
                 claims,
                 is_unowned,
             }) => {
-                if object.is_workload() && fields.iter().any(|it| it.starts_with(POD_TEMPLATE)) {
-                    self.changing.insert(key);
-                }
                 let mut step = apply(Effect::Change, "update");
                 step.details.clone_from(fields);
                 if claims.is_some() {
@@ -101,7 +105,7 @@ impl<'a> Planner<'a> {
                 }
                 if *is_unowned {
                     step.subject = key.qualified();
-                    step = step.destroying("takes over an object that fabkube has not created");
+                    step = step.destroying(Harm::TakesOver.of(&[kind, &key.qualified()]));
                 }
                 step
             }
@@ -109,8 +113,8 @@ impl<'a> Planner<'a> {
     }
 
     /// A peer that has blocks cannot change its state database, and Kafka's volumes never change.
-    fn check_templates(&mut self) {
-        let volumes = self.desired.volumes.iter();
+    fn check_templates(&self, plan: &mut Plan) {
+        let volumes = self.desired.local.volumes.iter();
         let wanted = BTreeSet::from_iter(volumes.map(|it| (&it.workload, it.name)));
         let inventory = &self.observed.inventory;
         let has_claim = |of: &Key, name| inventory.claims.contains_key(&of.claim(name));
@@ -125,26 +129,23 @@ impl<'a> Planner<'a> {
             };
             if *found != Object::Missing && !wanted.contains(&(key, "data")) {
                 let message = format!("the volumes of `{key}` cannot change");
-                self.refuse_volume(key, message, "restore its `storage`");
+                self.refuse_volume(key, message, "restore its `storage`", plan);
             } else if has_claim(key, "data") && has_couchdb != wanted.contains(&(key, "couchdb")) {
                 let message = format!("the peer `{key}` cannot change its state database");
-                self.refuse_volume(key, message, "restore its `stateDatabase`");
+                self.refuse_volume(key, message, "restore its `stateDatabase`", plan);
             }
         }
     }
 
-    fn volumes(&mut self) {
+    fn volumes(&self, plan: &mut Plan) {
         let desired = self.desired;
-        let managed = desired
-            .workloads
-            .iter()
-            .filter(|it| desired.manages(&it.org));
+        let managed = desired.managed_workloads();
         let managed = BTreeSet::from_iter(managed.map(|it| &it.key));
         for Volume {
             workload,
             name,
             storage,
-        } in &desired.volumes
+        } in &desired.local.volumes
         {
             let key = workload.claim(name);
             let claim = self.observed.inventory.claims.get(&key);
@@ -158,28 +159,28 @@ impl<'a> Planner<'a> {
                 && claim.class != storage.class
             {
                 let message = format!("the volume `{key}` cannot move to the class `{class}`");
-                self.refuse_volume(workload, message, "restore its `storage.className`");
+                self.refuse_volume(workload, message, "restore its `storage.className`", plan);
             } else if quantity(new) < quantity(old) {
                 let message = format!("the volume `{key}` cannot shrink from {old} to {new}");
-                self.refuse_volume(workload, message, &remedy);
+                self.refuse_volume(workload, message, &remedy, plan);
             } else if let Some(reason) = &claim.refusal {
                 let message =
                     format!("the volume `{key}` cannot grow from {old} to {new}: {reason}");
-                self.refuse_volume(workload, message, &remedy);
+                self.refuse_volume(workload, message, &remedy, plan);
             } else if quantity(new) > quantity(old) {
                 let grow = Action::Grow {
                     claim: key.clone(),
                     size: new.clone(),
                 };
                 let step = Step::new(grow, Effect::Change, "enlarge volume", &key);
-                self.add(step.because(format!("{old} → {new}")));
+                plan.add(step.because(format!("{old} → {new}")));
             }
         }
     }
 
     /// Only the first volume is reported: they usually have the same cause.
-    fn refuse_volume(&mut self, workload: &Key, message: String, remedy: &str) {
-        if self.plan.refusals.iter().all(|it| it.code != Code::FK0921) {
+    fn refuse_volume(&self, workload: &Key, message: String, remedy: &str, plan: &mut Plan) {
+        if plan.refusals.iter().all(|it| it.code != Code::FK0921) {
             let mut help = format!("{remedy} in values.yaml");
             // Only a copy may be deleted. Of two consenters, neither can be spared.
             let nodes = &self.desired.nodes;
@@ -193,12 +194,14 @@ impl<'a> Planner<'a> {
                     workload.namespace
                 );
             }
-            (self.plan.refusals).push(Problem::new(Code::FK0921, message).help(help));
+            plan.refusals
+                .push(Problem::new(Code::FK0921, message).help(help));
         }
     }
 
-    /// Deletes objects last, when no channel needs them.
-    pub(super) fn prune(&mut self, views: &[View<'a>]) {
+    /// Deletes objects last, after the `other` steps, when no channel needs them.
+    pub(super) fn prune(&self, views: &[View<'a>], other: &Plan) -> Plan {
+        let mut plan = Plan::default();
         let objects = self.observed.inventory.objects.iter();
         let extra = Vec::from_iter(objects.filter_map(|(object, found)| match found {
             Object::Extra { org, component }
@@ -210,19 +213,20 @@ impl<'a> Planner<'a> {
             _ => None,
         }));
         if extra.is_empty() {
-            return;
+            return plan;
         }
 
         let (uses, named) = (self.package_uses(), self.desired.named_namespaces());
-        let mut is_early = !self.plan.steps.is_empty() || !self.plan.obstacles.is_empty();
+        let mut is_early = !other.steps.is_empty() || !other.obstacles.is_empty();
         let mut steps = Vec::new();
         for (object, component) in extra {
             let key = &object.key;
+            let change = [&*object.kind, &key.qualified()];
             let title = format!("delete {}", object.kind);
             let mut step = Step::new(Action::Delete(object.clone()), Effect::Remove, title, key);
             if object.kind == "StatefulSet" {
-                self.check_consenter(key, views);
-                step = step.destroying("removes a node, but keeps its volumes");
+                self.check_consenter(key, views, &mut plan);
+                step = step.destroying(Harm::RemovesNode.of(&change));
             } else if object.is_workload() && component == names::CHAINCODE {
                 let server = self.observed.workloads.get(key);
                 let users = server.and_then(|it| uses.get(it.package.as_ref()?));
@@ -230,28 +234,27 @@ impl<'a> Planner<'a> {
                     if self.is_replaced(used, views) {
                         is_early = true;
                     } else {
-                        let reason = format!("`{}` still defines its chaincode", used.channel);
-                        step = step.destroying(reason);
+                        let channel = used.channel.clone();
+                        step = step.destroying(Harm::RemovesServer { channel }.of(&change));
                     }
                 }
             }
             if !named.contains(&*key.namespace) {
                 step.subject = key.qualified();
-                step = step.destroying(format!(
-                    "your files do not name the namespace `{}`",
-                    key.namespace
-                ));
+                let namespace = key.namespace.clone();
+                step = step.destroying(Harm::DeletesElsewhere { namespace }.of(&change));
             }
             let step = step.because("not in your files");
             match &**component {
                 // It would undo the changes of this run.
-                names::OPERATOR => self.add(step),
+                names::OPERATOR => plan.add(step),
                 _ => steps.push(step),
             }
         }
         for step in steps {
-            self.add(step.after(earlier([is_early])));
+            plan.add(step.later_if(is_early));
         }
+        plan
     }
 
     fn package_uses(&self) -> BTreeMap<&'a String, Vec<&'a PackageUse>> {
@@ -276,7 +279,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Deleting an orderer that stays a consenter would cost the channel a vote.
-    fn check_consenter(&mut self, orderer: &Key, views: &[View<'a>]) {
+    fn check_consenter(&self, orderer: &Key, views: &[View<'a>], plan: &mut Plan) {
         let prefix = format!("{orderer}.{}.", orderer.namespace);
         for view in views {
             let mut wanted = view.comparison.into_iter().flat_map(|it| &it.wanted);
@@ -290,7 +293,7 @@ impl<'a> Planner<'a> {
                 let problem = Problem::new(Code::FK0923, message).at(&view.desired.place);
                 let help =
                     "also remove it from `Consenters` and `OrdererEndpoints` in configtx.yaml";
-                self.plan.refusals.push(problem.help(help));
+                plan.refusals.push(problem.help(help));
             }
         }
     }

@@ -1,12 +1,14 @@
 //! Installs chaincode packages on peers.
 
-use super::{Planner, earlier};
+use super::draft::Plan;
+use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::desired::Node;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
-    pub(super) fn packages(&mut self) {
+    pub(super) fn packages(&self) -> Plan {
+        let mut plan = Plan::default();
         let selected = self.desired.chaincodes().filter(|it| self.is_selected(it));
         let selected = BTreeSet::from_iter(selected.flat_map(|it| it.packages.values()));
         let has_selection = self.desired.scope.chaincodes.is_some();
@@ -14,9 +16,9 @@ impl Planner<'_> {
             let found = self.observed.nodes.get(&peer.key);
             let wait = match found.and_then(|it| it.packages.as_ref()) {
                 // A restart can bring the builder that the package needs.
-                Some(Ok(_)) => earlier([self.is_outdated(peer)]),
+                Some(Ok(_)) => self.is_outdated(peer).then_some(Wait::Earlier),
                 Some(Err(error)) if !self.is_outdated(peer) => {
-                    self.add_for(peer, Step::waiting(&peer.key, error.to_string()));
+                    plan.add_for(peer, Step::waiting(&peer.key, error.to_string()));
                     continue;
                 }
                 None if self.is_new(peer) => Some(Wait::Earlier),
@@ -32,9 +34,10 @@ impl Planner<'_> {
                 };
                 let label = package.split(':').next().unwrap_or_default();
                 let step = Step::new(action, Effect::Add, format!("install `{label}`"), &peer.key);
-                self.add_for(peer, step.after(wait.clone()));
+                plan.add_for(peer, step.after(wait.clone()));
             }
         }
+        plan
     }
 
     pub(super) fn has_package(&self, peer: &Node, package: &str) -> bool {

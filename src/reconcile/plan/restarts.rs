@@ -1,32 +1,60 @@
 //! Restarts nodes that have old settings: one at a time, first orderers and then peers.
 
-use super::consenters::too_few;
-use super::{Planner, Presence, View, earlier};
+use super::draft::Plan;
+use super::planner::{Planner, Presence};
+use super::view::View;
 use crate::network::Role;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
-use crate::reconcile::desired::Node;
+use crate::reconcile::desired::{Key, Node};
+use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{Ledger, PodState, Runnable};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Why nodes restart, besides old settings.
+pub(super) struct Reasons<'a> {
+    /// The orderers that get a new consensus type. They restart together, whatever the quorum.
+    pub migrating: Vec<&'a Node>,
+    /// The peers whose gateways know removed orderers, and whether they can restart now.
+    pub stale_gateways: BTreeMap<&'a Key, bool>,
+    /// The channels that each peer has to leave.
+    pub unjoins: BTreeMap<&'a Key, Vec<String>>,
+    /// Whether a new pod would not get the right objects yet.
+    pub is_early: bool,
+}
+
 impl<'a> Planner<'a> {
-    pub(super) fn restarts(&mut self, views: &[View<'a>]) {
-        let restarting =
-            BTreeSet::from_iter(self.plan.steps.iter().filter_map(|it| match &it.action {
-                Action::Restart { node, .. } => Some(node.clone()),
-                _ => None,
-            }));
-        let todo = self.managed_nodes().filter(|it| {
-            (self.is_outdated(it)
-                || self.unjoins.contains_key(&it.key)
-                || self.stale_gateways.contains_key(&it.key))
-                && !restarting.contains(&it.key)
+    /// `other` has the steps of the earlier stages.
+    pub(super) fn restarts(&self, views: &[View<'a>], reasons: &Reasons<'a>, other: &Plan) -> Plan {
+        let (mut plan, mut migrating) = (Plan::default(), BTreeSet::new());
+        for node in reasons
+            .migrating
+            .iter()
+            .filter(|node| migrating.insert(&node.key))
+        {
+            let step = self
+                .restart(node, reasons)
+                .because("it gets the new consensus type");
+            plan.add_for(
+                node,
+                Step {
+                    interrupts: true,
+                    ..step
+                },
+            );
+        }
+
+        let todo = self.managed_nodes().filter(|node| {
+            (self.is_outdated(node)
+                || reasons.unjoins.contains_key(&node.key)
+                || reasons.stale_gateways.contains_key(&node.key))
+                && !migrating.contains(&node.key)
         });
         let (held, todo): (Vec<_>, Vec<_>) = todo.partition(|it| self.rotation.holds(it));
         let (mut orderers, peers): (Vec<_>, Vec<_>) =
             todo.into_iter().partition(|it| it.role == Role::Orderer);
         for node in held {
-            let step = self.restart(node).because("it gets a new key");
-            self.add_for(
+            let step = self.restart(node, reasons).because("it gets a new key");
+            plan.add_for(
                 node,
                 Step {
                     wait: Some(Wait::Earlier),
@@ -37,13 +65,10 @@ impl<'a> Planner<'a> {
 
         // A restart and a change of consenters could each keep the quorum, but not together. And an
         // orderer has to leave the system channel before it starts without one.
-        let mut is_taken = !restarting.is_empty()
-            || (self.plan.ready()).any(|it| {
-                matches!(
-                    it.action,
-                    Action::Update { .. } | Action::Join { .. } | Action::Leave { .. }
-                )
-            });
+        let mut is_taken = !migrating.is_empty()
+            || other
+                .ready()
+                .any(|step| step.action.kind().changes_membership());
         let leads = |node: &Node| self.leads(node);
         let works = |node: &Node| {
             views
@@ -53,29 +78,37 @@ impl<'a> Planner<'a> {
         orderers.sort_by_key(|it| (self.is_ready(it), works(it), leads(it)));
         let interrupting = Vec::from_iter(orderers.iter().map(|it| leads(it)));
         for (&node, leads) in orderers.iter().zip(interrupting) {
-            let mut step = self.restart(node);
+            let mut step = self.restart(node, reasons);
             if self.is_ready(node) {
-                step = step.after(earlier([is_taken]));
+                step = step.later_if(is_taken);
                 for view in views
                     .iter()
                     .filter(|it| node.channels.contains(&it.desired.name))
                 {
-                    let quorum = self.quorum(view);
+                    let quorum = &view.quorum;
                     step.interrupts |=
                         leads || view.has_consenter(node) && quorum.size <= quorum.needed;
                     step = step.after(self.wait_for_orderers(node, view));
                 }
             }
             is_taken = true;
-            self.add_for(node, step);
+            plan.add_for(node, step);
         }
 
-        self.restart_peers(peers, earlier([!orderers.is_empty()]), views);
+        let wait = (!orderers.is_empty()).then_some(Wait::Earlier);
+        plan.append(self.restart_peers(peers, wait, views, reasons));
+        plan
     }
 
     /// A gateway that waits for a stopping peer of another org must not stop itself. So peers
     /// restart one at a time, even in different orgs.
-    fn restart_peers(&mut self, peers: Vec<&'a Node>, wait: Option<Wait>, views: &[View<'a>]) {
+    fn restart_peers(
+        &self,
+        peers: Vec<&'a Node>,
+        wait: Option<Wait>,
+        views: &[View<'a>],
+        reasons: &Reasons<'a>,
+    ) -> Plan {
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
         for peer in self.desired.nodes.iter().filter(|it| it.role == Role::Peer) {
             orgs.entry(&peer.org).or_default().push(peer);
@@ -92,21 +125,25 @@ impl<'a> Planner<'a> {
         let away = away.find(|it| it.role == Role::Peer);
         let away = away.map(|it| Wait::Network(format!("{}: the pod is not ready", it.key)));
 
-        let mut is_taken = false;
+        let (mut plan, mut is_taken) = (Plan::default(), false);
         for node in peers {
             let siblings = &orgs[&node.org];
-            let mut step = self.restart(node);
-            let is_changed = self.is_outdated(node) || self.unjoins.contains_key(&node.key);
-            if let Some(wait) = self.stale_gateways.get(&node.key).filter(|_| !is_changed) {
+            let mut step = self.restart(node, reasons);
+            let is_changed = self.is_outdated(node) || reasons.unjoins.contains_key(&node.key);
+            if let Some(is_due) = reasons
+                .stale_gateways
+                .get(&node.key)
+                .filter(|_| !is_changed)
+            {
                 step = step
                     .because("its gateway would keep using removed orderers")
-                    .after(wait.clone());
+                    .later_if(!is_due);
             }
             if self.is_ready(node) {
                 step.interrupts = siblings.len() == 1;
                 step = step
                     .after(wait.clone())
-                    .after(earlier([is_taken]))
+                    .later_if(is_taken)
                     .after(away.clone());
                 if step.wait.is_none() {
                     step.wait = siblings
@@ -115,28 +152,19 @@ impl<'a> Planner<'a> {
                     is_taken = true;
                 }
             }
-            self.add_for(node, step);
+            plan.add_for(node, step);
         }
+        plan
     }
 
-    /// Restarts a node whatever that means for its channels.
-    pub(super) fn restart_now(&mut self, node: &'a Node, reason: &str) {
-        let mut step = self.restart(node).because(reason);
-        step.interrupts = true;
-        let is_same = |it: &Step| it.action == step.action;
-        if !self.plan.steps.iter().any(is_same) {
-            self.add_for(node, step);
-        }
-    }
-
-    fn restart(&self, node: &Node) -> Step {
+    fn restart(&self, node: &Node, reasons: &Reasons<'_>) -> Step {
         let pod = self.pod(node);
-        let unjoin = self.unjoins.get(&node.key).cloned().unwrap_or_default();
+        let unjoin = reasons.unjoins.get(&node.key).cloned().unwrap_or_default();
         let channels = Vec::from_iter(unjoin.iter().map(|it| format!("`{it}`"))).join(", ");
         let action = Action::Restart {
             node: node.key.clone(),
             pod: pod.map(|it| it.uid.clone()).unwrap_or_default(),
-            unjoin,
+            unjoin: unjoin.clone(),
         };
         let mut step = match channels.is_empty() {
             true => Step::new(action, Effect::Change, "restart", &node.key)
@@ -148,13 +176,15 @@ impl<'a> Planner<'a> {
                 &node.key,
             )
             .because("not in your files; the peer restarts for this")
-            .destroying(format!("deletes its ledger of {channels}")),
+            .destroying(
+                Harm::DeletesLedgers { channels: unjoin }.of(&[&node.key.qualified(), &channels]),
+            ),
         };
         if self
             .version(node)
             .is_some_and(|it| it.major == 1 && self.desired.version.major > 1)
         {
-            step = step.destroying("an upgrade from Fabric 1.4 cannot be undone");
+            step = step.destroying(Harm::LeavesFabric1.of(&[&self.desired.version.to_string()]));
         }
 
         let is_changing = self
@@ -169,7 +199,7 @@ impl<'a> Planner<'a> {
                 "{it}: its Secrets have other certificates than your files"
             ))
         });
-        step.after(earlier([self.has_object_changes, self.undoes_revocations]))
+        step.later_if(reasons.is_early)
             .after(other_secrets)
             .after((is_changing || is_stopping).then_some(wait))
     }
@@ -187,10 +217,10 @@ impl<'a> Planner<'a> {
 
     /// Why a channel cannot do without an orderer now.
     fn wait_for_orderers(&self, node: &Node, view: &View<'a>) -> Option<Wait> {
-        let quorum = self.quorum(view);
+        let quorum = &view.quorum;
         let is_own = |it: &&Node| it.key == node.key;
         if view.is_new
-            || !quorum.own.iter().any(is_own)
+            || !quorum.has(node)
             || matches!(self.presence(node, view.name()), Presence::Lacks)
         {
             return None;
@@ -235,7 +265,7 @@ impl<'a> Planner<'a> {
             .up
             .saturating_sub(usize::from(self.ordering(node, view).is_some()));
         let is_needed = left < quorum.needed.min(quorum.size - 1);
-        (managed < quorum.size && quorum.has_leader && is_needed).then(|| too_few(view))
+        (managed < quorum.size && quorum.has_leader && is_needed).then(|| view.too_few())
     }
 
     /// Why another peer of its org cannot serve the clients of a peer now.

@@ -1,8 +1,10 @@
 //! Who signs an update. Agents in several namespaces publish their signatures, and the one that
 //! completes them submits the update.
 
-use super::config::Difference;
-use super::{Planner, View, joins};
+use super::difference::Difference;
+use super::draft::Draft;
+use super::planner::Planner;
+use super::view::View;
 use crate::channel::{Edit, Part, SettingKey};
 use crate::network::Rule;
 use crate::reconcile::action::{Action, Delivery, Effect, Step, Wait};
@@ -12,7 +14,7 @@ use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
     pub(super) fn can_sign(&self, rule: &Rule) -> bool {
-        rule.is_signed_by(|it| self.desired.signers.contains(it))
+        rule.is_signed_by(|it| self.desired.scope.signers.contains(it))
     }
 
     /// An update with the signatures that its `guards` need.
@@ -23,7 +25,7 @@ impl<'a> Planner<'a> {
         guards: impl Iterator<Item = &'a Rule>,
     ) -> Step {
         let guards = Vec::from_iter(guards);
-        let is_own = |it: &str| self.desired.signers.contains(it);
+        let is_own = |it: &str| self.desired.scope.signers.contains(it);
         let published = self.published(view).filter(|it| it.edit == edit);
         let published = BTreeSet::from_iter(published.map(|it| &*it.msp_id));
         let lacking = guards.iter().copied();
@@ -31,7 +33,7 @@ impl<'a> Planner<'a> {
             lacking.filter(|rule| !rule.is_signed_by(|it| is_own(it) || published.contains(&**it)));
         let lacking = Vec::from_iter(lacking);
 
-        let members = view.comparison.map(joins::members).unwrap_or_default();
+        let members = view.members().unwrap_or_default();
         let named = BTreeSet::from_iter(guards.iter().flat_map(|it| it.msp_ids()));
         let signers = named
             .into_iter()
@@ -71,8 +73,8 @@ impl<'a> Planner<'a> {
     /// The signatures that fit these files and the running configuration.
     fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a Signature> {
         let (desired, inventory) = (self.desired, &self.observed.inventory);
-        let all = inventory.signatures_for(view.name(), view.sequence(), &desired.checksum);
-        all.filter(|_| desired.scope.agent.is_some())
+        let all = inventory.signatures_for(view.name(), view.sequence(), &desired.scope.checksum);
+        all.filter(|_| desired.agent().is_some())
     }
 
     /// The orderer of a partner that a setting makes a consenter.
@@ -87,8 +89,13 @@ impl<'a> Planner<'a> {
 
     /// Signs an update that a partner asks for. Only the partner knows when its nodes are ready for
     /// it, so this agent does not submit it.
-    pub(super) fn cosign(&mut self, view: &View<'a>, differences: &[Difference<'a>]) {
-        let is_own = |it: &Signature| self.desired.signers.contains(&it.msp_id);
+    pub(super) fn cosign(
+        &self,
+        view: &View<'a>,
+        differences: &[Difference<'a>],
+        out: &mut Draft<'a>,
+    ) {
+        let is_own = |it: &Signature| self.desired.scope.signers.contains(&it.msp_id);
         let step = self.published(view).find_map(|request| {
             if self
                 .published(view)
@@ -104,7 +111,7 @@ impl<'a> Planner<'a> {
             let step = step.because(format!("{} has signed it", request.msp_id));
             (step.wait.is_none() && !step.signers.is_empty()).then_some(step)
         });
-        self.plan.steps.extend(step);
+        out.plan.steps.extend(step);
     }
 
     /// The guards of a requested update, if it leads to the files. A partner may also remove its own

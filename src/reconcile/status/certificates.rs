@@ -23,6 +23,7 @@ impl Diagnosis<'_> {
         let limit = now + Duration::days(NOTICE_DAYS);
         for certificate in self
             .desired
+            .local
             .certificates
             .iter()
             .filter(|it| it.expires < limit)

@@ -5,6 +5,7 @@ use crate::channel::Membership;
 use crate::diag::{count, first};
 use crate::reconcile::desired::{Channel, Node};
 use crate::reconcile::observed::Ledger;
+use crate::reconcile::quorum::{self, Vote};
 use fabric_client::Error;
 use serde::Serialize;
 
@@ -118,13 +119,13 @@ impl Diagnosis<'_> {
     }
 
     fn quorum(&mut self, channel: &Channel, config: &Membership) -> Option<Quorum> {
-        let (consenters, needed) = (config.consenters.len(), config.quorum()?);
-        let is_consenter = |node: &&Node| {
-            node.tls_key
-                .as_ref()
-                .is_some_and(|key| config.consenters.contains(key))
-        };
-        for node in self.desired.members(channel).filter(|it| !is_consenter(it)) {
+        let needed = config.quorum()?;
+        let quorum = quorum::Quorum::new(self.desired, self.observed, channel, Some(config));
+        for node in self
+            .desired
+            .members(channel)
+            .filter(|node| !quorum.has(node))
+        {
             if channel.consenters.contains(&node.key) && !self.findings.has_error(&node.key.name) {
                 let message = format!(
                     "a consenter in your files, but `{}` does not have its TLS key",
@@ -136,31 +137,35 @@ impl Diagnosis<'_> {
             }
         }
 
-        let (mut up, mut down) = (Vec::new(), Vec::new());
-        for node in self.desired.members(channel).filter(is_consenter) {
-            match self.observed.ledger(node, &channel.name) {
-                Some(ledger) if ledger.is_passive => {
-                    let logs = self
-                        .commands
-                        .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
-                    let message = format!(
-                        "a consenter of `{}` that does not order its blocks",
-                        channel.name
-                    );
-                    self.findings.add(
-                        &node.key,
-                        Cause::Lagging.finding(
-                            message,
-                            format!("wait until it has caught up, or see {logs}"),
-                        ),
-                    );
-                    down.push(&node.key.name);
-                }
-                Some(ledger) => up.push(ledger),
-                None if self.is_hidden(node) => {}
-                None => down.push(&node.key.name),
+        for node in &quorum.own {
+            if self
+                .observed
+                .ledger(node, &channel.name)
+                .is_some_and(|ledger| ledger.is_passive)
+            {
+                let logs = self
+                    .commands
+                    .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
+                let message = format!(
+                    "a consenter of `{}` that does not order its blocks",
+                    channel.name
+                );
+                let help = format!("wait until it has caught up, or see {logs}");
+                self.findings
+                    .add(&node.key, Cause::Lagging.finding(message, help));
             }
         }
+
+        let consenters = quorum.size;
+        let down: Vec<_> = quorum
+            .with(Vote::Missing)
+            .map(|node| &node.key.name)
+            .collect();
+        let up: Vec<_> = (quorum
+            .with(Vote::Reliable)
+            .chain(quorum.with(Vote::Doubtful)))
+        .filter_map(|node| self.observed.ledger(node, &channel.name))
+        .collect();
         let unknown = consenters.saturating_sub(up.len() + down.len());
 
         let knows_no_leader = |it: &&Ledger| match it.is_leader {
@@ -168,7 +173,7 @@ impl Diagnosis<'_> {
             Some(false) if unknown == 0 => true,
             _ => it.has_leader == Some(false),
         };
-        if up.len() + unknown < needed {
+        if quorum.is_lost() {
             let message = format!(
                 "no quorum, so no transaction commits: {needed} of {consenters} consenters are needed, but {} cannot take part",
                 down.len()
@@ -192,18 +197,6 @@ impl Diagnosis<'_> {
             up: up.len(),
             unknown,
         })
-    }
-
-    /// Whether the node may be working, although nothing is known about its ledgers.
-    fn is_hidden(&self, node: &Node) -> bool {
-        let ledgers = self.observed.nodes.get(&node.key).map(|it| &it.ledgers);
-        self.observed.hidden.contains_key(&node.key.namespace)
-            || matches!(
-                ledgers,
-                Some(Err(Error::NoRoute(_)
-                    | Error::Credentials(_)
-                    | Error::Denied(_)))
-            )
     }
 
     /// One anchor peer is enough for all orgs to find each other.

@@ -92,17 +92,12 @@ fn desired() -> Desired {
             without_anchors: Vec::new(),
             place: Default::default(),
         }],
-        certificates: Vec::new(),
+        local: Default::default(),
         version: FabricVersion::new(2, 5, 16),
-        volumes: Vec::new(),
-        objects: None,
         other_namespaces: Default::default(),
-        partner_namespaces: Default::default(),
         former_system_channel: None,
-        signers: Default::default(),
         cluster_domain: String::new(),
         allowed: Default::default(),
-        checksum: String::new(),
         scope: Default::default(),
     }
 }
@@ -325,17 +320,17 @@ fn missing_anchor_peers_explain_missing_endorsers() {
 fn an_expired_certificate_is_reported_once() {
     let mut case = healthy();
     let expires = NOW + time::Duration::DAY;
-    case.desired.certificates.push(desired::Certificate {
+    case.desired.local.certificates.push(desired::Certificate {
         holder: "a.example.com".into(),
         role: EntryRole::Peer,
         expires,
     });
     case.expect("Healthy; CertificateExpiring a.example.com");
 
-    case.desired.certificates[0].expires = NOW;
+    case.desired.local.certificates[0].expires = NOW;
     case.node("a").ledgers = Err(Error::CertificateExpired);
     case.expect("Unhealthy; CertificateExpired a.example.com");
-    case.desired.certificates.clear();
+    case.desired.local.certificates.clear();
     case.expect("Unhealthy; CertificateExpired a");
 }
 

@@ -9,8 +9,9 @@ use crate::reconcile::record::Signature;
 /// The plan is that of the only operator.
 fn operated(change: impl FnOnce(&mut World)) -> Case {
     let mut case = Case::new(change);
-    case.desired.objects = None;
-    case.desired.scope.agent = Some(key("operator"));
+    case.desired.scope.mode = Mode::Agent {
+        bundle: key("operator"),
+    };
     case.observed.inventory.objects.clear();
     case.observed
         .inventory
@@ -23,7 +24,7 @@ fn operated(change: impl FnOnce(&mut World)) -> Case {
 fn with_partners(change: impl FnOnce(&mut World)) -> Case {
     let mut case = operated(change);
     case.desired.scope.orgs = Some(["a".into()].into());
-    case.desired.signers = ["a".into()].into();
+    case.desired.scope.signers = ["a".into()].into();
     case.desired.orgs.extend(["b", "o"].map(|it| Org {
         msp_id: it.into(),
         secret: Key::new(it, "msp"),
@@ -55,14 +56,21 @@ fn a_revert_needs_consent_in_the_files() {
         (0, vec![Code::FK0928])
     );
 
-    case.desired
-        .allowed
-        .insert("takes `cc` back from version 3 to 1".into());
-    assert_eq!(obstacles(&mut case), [Code::FK0928]);
-    case.desired
-        .allowed
-        .insert("takes `cc` back from version 2 to 1".into());
+    // Users have this ID in their files, so it must never change.
+    assert_eq!(case.hazards(), ["downgrade-5874c997aba6"]);
+    case.desired.allowed = case.hazards().into_iter().collect();
     assert_eq!((case.ready().len(), obstacles(&mut case)), (2, vec![]));
+}
+
+#[test]
+fn consent_for_one_revert_does_not_permit_the_next() {
+    let mut second = operated(|world| {
+        revert(world);
+        world.converge();
+        revert(world);
+    });
+    second.desired.allowed = operated(revert).hazards().into_iter().collect();
+    assert_eq!(obstacles(&mut second), [Code::FK0928]);
 }
 
 #[test]
@@ -81,9 +89,7 @@ fn an_operator_removes_nothing_even_with_consent() {
         world.converge();
         world.files.channels.remove("two");
     });
-    case.desired
-        .allowed
-        .insert("deletes its ledger of `two`".into());
+    case.desired.allowed = case.hazards().into_iter().collect();
     assert_eq!(case.ready(), [""; 0]);
     assert!(obstacles(&mut case).contains(&Code::FK0928));
 }
@@ -91,7 +97,7 @@ fn an_operator_removes_nothing_even_with_consent() {
 #[test]
 fn an_operator_with_older_files_does_nothing() {
     let mut case = operated(outdate);
-    case.desired.checksum = "old".into();
+    case.desired.scope.checksum = "old".into();
     assert_eq!(case.refusals(), [Code::FK0929]);
 }
 

@@ -6,7 +6,7 @@ use crate::network::{
     Beginning, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
 };
 use crate::reconcile::Desired;
-use crate::reconcile::desired::{self, Genesis, Key, ObjectKey};
+use crate::reconcile::desired::{self, Genesis, Key, Mode, ObjectKey, Scope};
 use fabric_client::proto::msp::MspPrincipal;
 use fabric_client::proto::policies::SignaturePolicyEnvelope;
 use fabric_client::proto::rpc::lifecycle::{
@@ -206,24 +206,25 @@ impl Files {
                 ..Default::default()
             }],
             workloads: self.workloads().iter().map(workload).collect(),
-            volumes: Vec::new(),
             nodes: self.nodes().iter().map(node).collect(),
             channels: self.channels.iter().map(channel).collect(),
-            certificates: Vec::new(),
-            objects: Some(self.workloads().iter().map(|it| object(it)).collect()),
             other_namespaces: Default::default(),
-            partner_namespaces: Default::default(),
             former_system_channel: None,
-            signers: self
-                .peers
-                .keys()
-                .chain(&["o"])
-                .map(ToString::to_string)
-                .collect(),
             cluster_domain: String::new(),
             allowed: Default::default(),
-            checksum: String::new(),
-            scope: Default::default(),
+            local: Default::default(),
+            scope: Scope {
+                mode: Mode::WithManifests(
+                    self.workloads().iter().map(|name| object(name)).collect(),
+                ),
+                signers: self
+                    .peers
+                    .keys()
+                    .chain(&["o"])
+                    .map(ToString::to_string)
+                    .collect(),
+                ..Scope::default()
+            },
         }
     }
 }

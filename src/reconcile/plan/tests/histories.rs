@@ -100,11 +100,12 @@ impl History {
                 return;
             }
             // Consent for a change outlives the run that got it.
-            if plan
-                .hazards()
+            let mut hazards = plan
+                .steps
                 .iter()
-                .any(|it| it.contains(": one: ") && it.contains("BatchSize"))
-            {
+                .filter(|step| step.subject == "one")
+                .flat_map(|step| &step.hazards);
+            if hazards.any(|hazard| hazard.harm.to_string().contains("BatchSize")) {
                 self.world
                     .channels
                     .entry("one".into())

@@ -19,11 +19,7 @@ impl Case {
                 .unwrap();
             node.tls_key = Some(new.clone());
             node.secrets.insert(secret.clone(), String::new());
-            case.desired
-                .objects
-                .as_mut()
-                .unwrap()
-                .push(object("Secret", &secret));
+            case.add_manifest(object("Secret", &secret));
             for object in [object("Secret", &secret), object("StatefulSet", name)] {
                 let fields = vec!["spec.template.x".into()];
                 case.observed.inventory.objects.insert(
@@ -169,7 +165,7 @@ fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
 #[test]
 fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.desired.signers.remove("o");
+    case.desired.scope.signers.remove("o");
     case.revoke("a");
     let plan = case.plan();
     assert_eq!(

@@ -156,6 +156,13 @@ fn another_package_is_approved_again() {
 }
 
 #[test]
+fn the_approval_of_a_new_member_is_foreseen() {
+    let plan = Case::new(|world| _ = world.files.peers.insert("c", 1)).plan();
+    let approval = "approve `cc` 1 in `one` as sequence 1: c";
+    assert!(plan.changes().any(|step| step.label() == approval));
+}
+
+#[test]
 fn a_member_without_the_package_approves_too() {
     let mut case = Case::new(upgrade);
     case.desired.channels[0].chaincodes[0].packages.remove("b");

@@ -14,7 +14,7 @@ use crate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey};
 use crate::diag::Code;
 use crate::network::{FabricVersion, JoinBy, Storage};
 use crate::reconcile::action::{Action, Source, Step, Wait};
-use crate::reconcile::desired::Volume;
+use crate::reconcile::desired::{Mode, ObjectKey, Volume};
 use crate::reconcile::observed::{self, Claim};
 use crate::reconcile::record::Migration;
 use crate::reconcile::{Desired, Observed};
@@ -94,6 +94,19 @@ impl Case {
             }
         }
         plan(&self.desired, &self.observed)
+    }
+
+    fn add_manifest(&mut self, object: ObjectKey) {
+        self.desired.scope.mode = Mode::WithManifests([self.desired.objects(), &[object]].concat());
+    }
+
+    /// The IDs of all hazards.
+    fn hazards(&mut self) -> Vec<String> {
+        self.plan()
+            .hazards()
+            .iter()
+            .map(|id| id.as_str().to_owned())
+            .collect()
     }
 
     fn ready(&mut self) -> Vec<String> {
@@ -176,7 +189,7 @@ fn volumes_only_grow() {
             size: size.into(),
             class: None,
         };
-        case.desired.volumes.push(Volume {
+        case.desired.local.volumes.push(Volume {
             workload: key("a0"),
             name: "data",
             storage,
@@ -264,7 +277,7 @@ fn a_lost_approval_leads_to_the_next_sequence() {
 #[test]
 fn update_lists_its_required_signers() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.desired.signers.remove("o");
+    case.desired.scope.signers.remove("o");
     let steps = case.plan().steps;
     assert_eq!(
         (&steps[0].wait, &steps[0].others),

@@ -14,7 +14,7 @@ fn service(namespace: &str) -> ObjectKey {
 /// A network whose files have the Service `shop/db`, which exists in this state.
 fn with_manifest(found: Object) -> Case {
     let mut case = Case::running();
-    case.desired.objects.as_mut().unwrap().push(service("shop"));
+    case.add_manifest(service("shop"));
     case.observed
         .inventory
         .objects
@@ -33,13 +33,7 @@ fn taking_over_an_object_needs_consent() {
         is_unowned: true,
         ..Changed::default()
     });
-    let hazards = with_manifest(unowned).plan().hazards();
-    assert!(
-        hazards
-            .first()
-            .unwrap()
-            .starts_with("update Service: shop/db")
-    );
+    assert!(with_manifest(unowned).hazards()[0].starts_with("take-over-"));
 }
 
 #[test]
@@ -53,26 +47,23 @@ fn deleting_outside_of_the_named_namespaces_needs_consent() {
         .inventory
         .objects
         .insert(service("shop"), extra);
-    let hazards = case.plan().hazards();
-    assert!(
-        hazards
-            .first()
-            .unwrap()
-            .starts_with("delete Service: shop/db")
-    );
+    assert!(case.hazards()[0].starts_with("delete-elsewhere-"));
 
     case.desired.other_namespaces.insert("shop".to_owned());
     assert!(case.plan().hazards().is_empty() && case.ready() == ["delete Service: db"]);
 
     // A partner has proposed this namespace, so it may contain another network with this name.
-    case.desired.partner_namespaces.insert("shop".to_owned());
+    case.desired
+        .local
+        .partner_namespaces
+        .insert("shop".to_owned());
     assert!(case.plan().is_empty());
 }
 
 #[test]
 fn steps_for_objects_with_one_name_have_different_ids() {
     let mut case = with_manifest(Object::Missing);
-    case.desired.objects.as_mut().unwrap().push(service("mall"));
+    case.add_manifest(service("mall"));
     case.observed
         .inventory
         .objects

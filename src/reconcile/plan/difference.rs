@@ -1,0 +1,89 @@
+//! One setting that differs between a channel and the files.
+
+use crate::channel::{Part, Setting, SettingKey};
+use crate::network::Rule;
+use crate::reconcile::hazard::{Harm, Hazard};
+use crate::reconcile::record::Origin;
+use std::collections::BTreeSet;
+
+/// A setting that differs.
+pub(super) struct Difference<'a> {
+    pub key: &'a SettingKey,
+    pub running: Option<&'a Setting>,
+    pub wanted: Option<&'a Setting>,
+    pub origin: Origin,
+    /// Who must sign its change.
+    pub guard: &'a Rule,
+}
+
+impl Difference<'_> {
+    /// A line for each fact that differs.
+    pub fn lines(&self) -> Vec<String> {
+        let sides = || self.running.into_iter().chain(self.wanted);
+        let key = match (&self.key.part, sides().next()) {
+            (Part::Group, _) if self.running.is_none() => return vec![format!("+ {}", self.key)],
+            (Part::Group, _) => return vec![format!("- {}", self.key)],
+            (Part::Consenter(_), Some(it)) if self.running.is_none() => {
+                return vec![format!("+ consenter {}", it.fact("address"))];
+            }
+            (Part::Consenter(_), Some(it)) if self.wanted.is_none() => {
+                return vec![format!("- consenter {}", it.fact("address"))];
+            }
+            (Part::Consenter(_), Some(it)) => format!("consenter {}", it.fact("address")),
+            _ => self.key.to_string(),
+        };
+        let names = BTreeSet::from_iter(sides().flat_map(|it| it.facts.keys()));
+        let line = |name: &String| {
+            let [old, new] = [self.running, self.wanted].map(|it| it?.facts.get(name));
+            let words = |text: &str| {
+                Vec::from_iter([&key, name, text].into_iter().filter(|it| !it.is_empty())).join(" ")
+            };
+            Some(match (old, new) {
+                (Some(old), Some(new)) if old != new => {
+                    format!("~ {}", words(&format!("{old} → {new}")))
+                }
+                (None, Some(new)) => format!("+ {}", words(new)),
+                (Some(old), None) => format!("- {}", words(old)),
+                _ => return None,
+            })
+        };
+        names.into_iter().filter_map(line).collect()
+    }
+
+    /// The MSP ID, if only revocations and administrators of an MSP differ.
+    pub fn revoking(&self) -> Option<&str> {
+        let (old, new) = self.running.zip(self.wanted)?;
+        (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
+    }
+
+    /// Why its change in this channel needs consent.
+    pub fn hazards(&self, channel: &str) -> Vec<Hazard> {
+        let key = self.key.to_string();
+        let harms = Setting::hazards(self.key, self.running, self.wanted);
+        let mut harms: Vec<_> = harms.into_iter().map(Harm::Setting).collect();
+        // A longer list overwrites nothing.
+        let is_extended = self.running.zip(self.wanted).is_some_and(|(old, new)| {
+            old.facts
+                .iter()
+                .all(|(name, fact)| new.facts.get(name) == Some(fact))
+        });
+        if harms.is_empty() && !is_extended {
+            harms.extend(overwrites(self.origin, &key));
+        }
+
+        let [old, new] =
+            [self.running, self.wanted].map(|side| side.map_or("", |side| &side.digest));
+        let change = [channel, &key, old, new];
+        harms.into_iter().map(|harm| harm.of(&change)).collect()
+    }
+}
+
+/// Why the origin of a value makes its change destructive.
+pub(super) fn overwrites(origin: Origin, what: &str) -> Option<Harm> {
+    let what = what.to_owned();
+    match origin {
+        Origin::Files | Origin::Channel => None,
+        Origin::Both => Some(Harm::OverwritesChange { what }),
+        Origin::Unknown => Some(Harm::OverwritesUnknown { what }),
+    }
+}
