@@ -529,7 +529,7 @@ fabkube:
 operator:
   # Whether to deploy it. It needs `fabkube.image`, and has the keys of the administrators in its namespace.
   enabled: false
-  # The destructive changes that it may make, as its log names them: ["takes `assets` back from version 1.1 to 1.0"].
+  # The destructive changes that it may make, by the IDs in its messages: [downgrade-5874c997aba6]. Each ID permits one change.
   allow: []
   resources:
     requests: {cpu: 20m, memory: 64Mi}

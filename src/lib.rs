@@ -27,3 +27,5 @@ pub mod cluster;
 pub mod live;
 pub mod pipeline;
 pub mod cli;
+#[cfg(test)]
+mod simulation;

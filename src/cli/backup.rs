@@ -1,7 +1,7 @@
 //! `fabkube backup`: saves and restores the volumes of a running network.
 
 use super::apply::{ask, cancelled, refuse, text};
-use super::live_args::{ClusterArgs, interrupted};
+use super::live_args::{self, ClusterArgs, interrupted};
 use super::progress::Bytes;
 use super::project_args::ProjectArgs;
 use super::table::Table;
@@ -9,13 +9,13 @@ use super::{duration, print, report};
 use crate::cli::terminal::one_line;
 use crate::cluster::{self, Cluster};
 use crate::diag::{Code, Problem, Severity, Silent, count, first};
-use crate::live::Live;
 use crate::live::backup::{Error, Run, Store};
+use crate::live::{Journal, Live};
 use crate::network::backup as settings;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Prepared};
-use crate::reconcile::Desired;
 use crate::reconcile::backup::{self, Index};
 use crate::reconcile::desired::digest;
+use crate::reconcile::{Desired, history};
 use crate::render::Templates;
 use crate::store::Generate;
 use anyhow::anyhow;
@@ -25,7 +25,7 @@ use std::time::Duration;
 use time::OffsetDateTime;
 
 /// How long the pods of a scheduled backup can take to stop or start.
-const TIMEOUT: Duration = Duration::from_secs(600);
+const POD_DEADLINE: Duration = Duration::from_secs(600);
 
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
@@ -152,7 +152,7 @@ impl Command {
                     }
                     Self::List(_) => list(&desired, &store).await,
                     Self::Verify { name, .. } => Ok(verify(&desired, &store, name).await?),
-                    Self::Restore(restore) => restore.run(&live(cluster)?, &store).await,
+                    Self::Restore(restore) => restore.run(&live(cluster)?, &store, args).await,
                 }
             };
             let result = result.await;
@@ -167,7 +167,7 @@ impl Command {
 }
 
 impl Restore {
-    async fn run(&self, live: &Live, store: &Store) -> anyhow::Result<()> {
+    async fn run(&self, live: &Live, store: &Store, args: &ProjectArgs) -> anyhow::Result<()> {
         let Self { name, yes, options } = self;
         let index = store.index(name).await?;
         let targets = backup::targets(&live.desired, &index).map_err(Error::from)?;
@@ -183,7 +183,12 @@ impl Restore {
 
         let bar = Bytes::new();
         Run::new(live, store, options.timeout, &bar)
-            .restore(&index, &targets, interrupted())
+            .restore(
+                &index,
+                &targets,
+                &Journal::new(history::Command::Restore, live_args::commit(args)),
+                interrupted(),
+            )
             .await?;
         drop(bar);
         report::line(format!("restored `{name}`"));
@@ -222,7 +227,7 @@ pub async fn scheduled(
             );
             for name in live
                 .cluster
-                .exclusively(&namespaces, TIMEOUT, |_| {}, work)
+                .exclusively(&namespaces, POD_DEADLINE, |_| {}, work)
                 .await??
             {
                 report::line(format!("deleted `{name}`"));
@@ -235,7 +240,7 @@ pub async fn scheduled(
             live,
             &store,
             &format!("{prefix}{}", duration::timestamp()),
-            TIMEOUT,
+            POD_DEADLINE,
         )
         .await?;
         prune().await
@@ -297,12 +302,7 @@ fn content(index: &Index) -> String {
 fn time(index: &Index) -> String {
     let time =
         OffsetDateTime::from_unix_timestamp(index.created).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    format!(
-        "{} {:02}:{:02} UTC",
-        time.date(),
-        time.hour(),
-        time.minute()
-    )
+    duration::minute(time)
 }
 
 fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {
@@ -313,6 +313,7 @@ fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {
         Error::Store(_) => anyhow!(
             "{text}\n  help: check `backup` in values.yaml, its credentials and its free space (`fabkube explain backup`)"
         ),
+        Error::Interrupted => live_args::interruption("interrupted"),
         Error::Failed(_) => anyhow!("{text}\n  help: run the command again"),
     }
 }

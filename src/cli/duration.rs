@@ -57,6 +57,17 @@ pub fn timeout(text: &str) -> Result<std::time::Duration, &'static str> {
     Ok(std::time::Duration::from_secs(seconds.into()))
 }
 
+/// A time for people: `2026-12-25 21:30 UTC`.
+pub fn minute(time: time::OffsetDateTime) -> String {
+    let time = time.checked_to_offset(time::UtcOffset::UTC).unwrap_or(time);
+    format!(
+        "{} {:02}:{:02} UTC",
+        time.date(),
+        time.hour(),
+        time.minute()
+    )
+}
+
 /// The current time in UTC, for names: `20261225-213000`.
 pub fn timestamp() -> String {
     let now = time::OffsetDateTime::now_utc();

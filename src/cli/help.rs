@@ -7,7 +7,7 @@ use std::fmt::Write;
 const GROUPS: [(&str, &str); 7] = [
     (
         "Run a network",
-        "init plan apply status logs backup destroy",
+        "init plan apply status history logs backup destroy",
     ),
     ("Develop applications", "chaincode connect profile"),
     (

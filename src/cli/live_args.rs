@@ -1,11 +1,12 @@
 //! Options and errors of the commands that talk to the running network.
 
 use super::project_args::ProjectArgs;
-use super::report;
-use super::terminal::one_line;
+use super::terminal::{Text, one_line};
+use super::{Exit, report};
 use crate::cluster::{self, Cluster};
 use crate::crypto::Wallet;
 use crate::diag::{Problems, Severity, Stop};
+use crate::fs::Dir;
 use crate::live::{Caller, Failure, Live};
 use crate::network::Network;
 use crate::pipeline::{self, SelectedCaller, WantedCaller};
@@ -80,6 +81,17 @@ pub async fn terminated() {
         }
     }
     std::future::pending().await
+}
+
+/// Prints a text, and returns the error for the exit code after Ctrl-C.
+pub fn interruption(text: impl Into<Text>) -> anyhow::Error {
+    report::error(text);
+    Exit(130).into()
+}
+
+/// The git commit of a project, for the history.
+pub fn commit(project: &ProjectArgs) -> Option<String> {
+    Dir::named(&project.project(None).dir).ok()?.commit()
 }
 
 impl ClusterArgs {

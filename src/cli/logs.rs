@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode or an organization
+    /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode, an organization, or `operator`
     name: String,
     /// Keep printing new lines, also after pods restart
     #[arg(long)]
@@ -94,6 +94,16 @@ fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Bo
             Content::Source { .. } => found.extend(org.nodes.iter().map(|it| pods_of(it))),
         }
     }
+    let operators = network.operators();
+    let workloads = operators.iter().map(|operator| &operator.workload);
+    for workload in workloads.filter(|workload| name == names::OPERATOR || name == workload.name) {
+        let mut namespaces = network.orgs.iter().map(|org| &*org.namespace);
+        let namespace = namespaces.find(|namespace| *namespace == workload.namespace);
+        found.extend(namespace.map(|namespace| Pods {
+            namespace,
+            selector: workload.selector.clone(),
+        }));
+    }
     if !found.is_empty() {
         return Ok(found);
     }
@@ -103,6 +113,7 @@ fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Bo
         .iter()
         .filter(|it| !it.installs.is_empty());
     let mut known = Vec::from_iter(BTreeSet::from_iter(installed.map(|it| &*it.name)));
+    known.extend(operators.first().map(|_| names::OPERATOR));
     known.extend(network.orgs.iter().map(|it| &*it.short_name));
     known.extend(network.nodes().map(|it| &*it.name));
     let message = format!("no node, organization or installed chaincode is called `{name}`");

@@ -9,6 +9,9 @@ pub struct MessageArgs {
     /// Print errors and warnings only
     #[arg(short, long, global = true)]
     quiet: bool,
+    /// Log each request, decision and wait, as `FABKUBE_LOG=debug` does
+    #[arg(short, long, global = true)]
+    pub verbose: bool,
     /// Color messages; `auto` follows the terminal and NO_COLOR
     #[arg(long, value_name = "WHEN", default_value = "auto", global = true)]
     color: ColorChoice,

@@ -19,10 +19,12 @@ mod formats;
 mod given_file;
 mod graph;
 mod help;
+mod history;
 mod images;
 mod import;
 mod init;
 mod live_args;
+mod log;
 mod logs;
 mod man;
 mod message_args;
@@ -49,6 +51,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use project_args::ProjectArgs;
 use std::io;
 use std::process::ExitCode;
+use tracing_subscriber::filter::LevelFilter;
 
 /// Run a Hyperledger Fabric network on Kubernetes from its crypto-config.yaml and configtx.yaml
 #[derive(Debug, Parser)]
@@ -103,7 +106,10 @@ enum Command {
     /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything could be checked.
     #[command(after_help = "Examples:\n  fabkube status\n  fabkube status --wait --timeout 5m")]
     Status(status::Args),
-    /// Print the log of a node, a chaincode or an organization
+    /// List the last runs of `apply`, the operator and restores, with their changes
+    #[command(after_help = "Examples:\n  fabkube history\n  fabkube history --max 1 -o json")]
+    History(history::Args),
+    /// Print the log of a node, a chaincode, an organization or the operator
     #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets --follow")]
     Logs(logs::Args),
     /// Reach the network from your machine, or debug a chaincode there
@@ -208,12 +214,17 @@ enum Command {
 #[error("exit code {0}")]
 struct Exit(u8);
 
-/// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other companies, 2 anything else. A closed
+/// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other companies, 130 Ctrl-C, 2 anything else. A closed
 /// pipe is 0.
 pub fn main() -> ExitCode {
     let matches = help::grouped(Cli::command()).get_matches();
     let Cli { project, command } = Cli::from_arg_matches(&matches).unwrap_or_else(|it| it.exit());
     project.messages.apply();
+    log::start(match command {
+        _ if project.messages.verbose => LevelFilter::DEBUG,
+        Command::Agent(_) => LevelFilter::INFO,
+        _ => LevelFilter::WARN,
+    });
     let ended = match command {
         Command::Init(args) => args.run(&project),
         Command::Apply(args) => args.run(&project),
@@ -222,6 +233,7 @@ pub fn main() -> ExitCode {
         Command::Render(args) => args.run(&project),
         Command::Check(args) => args.run(&project),
         Command::Status(args) => args.run(&project),
+        Command::History(args) => args.run(&project),
         Command::Logs(args) => args.run(&project),
         Command::Connect(args) => args.run(&project),
         Command::Explain(args) => args.run(),

@@ -38,13 +38,13 @@ impl Cluster {
         Ok(None)
     }
 
-    /// The checksum of a bundle, if it exists and can be read.
+    /// The checksum of a bundle, if it exists.
     pub async fn bundle_checksum(&self, bundle: &Key) -> Result<Option<String>, Error> {
         let maps = collection("v1", "ConfigMap", &bundle.namespace);
         let request =
             maps.get_metadata(&names::bundle_part(&bundle.name, 0), &GetParams::default());
         match self.send::<objects::Data>(request).await {
-            Err(Error::NotFound(_) | Error::Forbidden(_)) => Ok(None),
+            Err(Error::NotFound(_)) => Ok(None),
             found => Ok(found?.metadata.annotations.remove(names::BUNDLE_CHECKSUM)),
         }
     }

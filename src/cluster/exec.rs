@@ -1,12 +1,15 @@
 //! Runs programs in containers: for backups, and for the few tasks that Fabric has no call for.
 
-use super::{Cluster, DEADLINE, Error};
+use super::{Cluster, Error, REQUEST_DEADLINE};
 use crate::reconcile::desired::Key;
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, Shared};
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{AttachParams, AttachedProcess};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::time::timeout;
 
 /// The size of the buffers between two pods.
 const BUFFER: usize = 1 << 20;
@@ -21,12 +24,15 @@ pub struct Script<'a> {
 }
 
 /// How long a stream may stall. Disks can be slow, and a restore first deletes all files.
-const STALL: Duration = Duration::from_secs(600);
+const STALL_LIMIT: Duration = Duration::from_secs(600);
 
 /// The input or the output of a running script.
 pub struct Stream<'a, T> {
     script: Script<'a>,
     process: AttachedProcess,
+    /// Resolves to whether the script has succeeded, or to `None` if the connection breaks first.
+    /// kube does not close the pipes in that case.
+    ended: Shared<BoxFuture<'static, Option<bool>>>,
     pipe: T,
 }
 
@@ -35,29 +41,69 @@ impl<T: AsyncRead + Unpin> Stream<'_, T> {
     pub async fn read(&mut self, size: usize) -> Result<Vec<u8>, Error> {
         let mut bytes = Vec::with_capacity(size);
         let mut limited = (&mut self.pipe).take(size as u64);
-        let read = tokio::time::timeout(STALL, limited.read_to_end(&mut bytes)).await;
-        read.map_err(super::unexpected)?
-            .map_err(super::unexpected)?;
-        Ok(bytes)
+        let broken = async {
+            // After a regular end, the pipe still has its last bytes.
+            if self.ended.clone().await.is_some() {
+                std::future::pending().await
+            }
+        };
+        tokio::select! {
+            Ok(Ok(_)) = timeout(STALL_LIMIT, limited.read_to_end(&mut bytes)) => Ok(bytes),
+            _ = timeout(STALL_LIMIT, broken) => Err(Error::Disconnected(self.script.pod.clone())),
+        }
     }
 }
 
 impl<T: AsyncWrite + Unpin> Stream<'_, T> {
     /// Returns whether the script still reads. If not, [`Self::finish`] says why.
     pub async fn write(&mut self, bytes: &[u8]) -> bool {
-        matches!(
-            tokio::time::timeout(STALL, self.pipe.write_all(bytes)).await,
-            Ok(Ok(()))
-        )
+        tokio::select! {
+            biased;
+            _ = self.ended.clone() => false,
+            written = timeout(STALL_LIMIT, self.pipe.write_all(bytes)) => matches!(written, Ok(Ok(()))),
+        }
     }
 }
 
-impl<T> Stream<'_, T> {
+impl<'a, T> Stream<'a, T> {
+    fn new(
+        script: Script<'a>,
+        mut process: AttachedProcess,
+        pipe: Option<T>,
+    ) -> Result<Self, Error> {
+        let (status, pipe) = (process.take_status().zip(pipe))
+            .ok_or_else(|| super::unexpected("a stream is missing"))?;
+        let ended = status.map(|status| Some(status?.status.as_deref() == Some("Success")));
+        Ok(Self {
+            script,
+            process,
+            ended: ended.boxed().shared(),
+            pipe,
+        })
+    }
+
     /// Waits until the script has succeeded. Its input stays open, because before Kubernetes 1.30,
     /// the end of the input ends the connection.
-    pub async fn finish(self) -> Result<(), Error> {
-        let ended = tokio::time::timeout(STALL, finish(self.script, self.process)).await;
-        ended.map_err(super::unexpected)?
+    pub async fn finish(mut self) -> Result<(), Error> {
+        let pod = self.script.pod;
+        match timeout(STALL_LIMIT, self.ended).await {
+            Ok(Some(true)) => return Ok(()),
+            Ok(Some(false)) => {}
+            Ok(None) | Err(_) => return Err(Error::Disconnected(pod.clone())),
+        }
+
+        let mut reason = String::new();
+        if let Some(stderr) = self.process.stderr() {
+            let _ = timeout(
+                REQUEST_DEADLINE,
+                stderr.take(500).read_to_string(&mut reason),
+            )
+            .await;
+        }
+        Err(Error::Rejected(format!(
+            "a command in `{pod}` failed: {}",
+            reason.trim()
+        )))
     }
 }
 
@@ -69,14 +115,8 @@ impl Cluster {
     ) -> Result<Stream<'a, impl AsyncRead + Unpin + use<>>, Error> {
         let options = AttachParams::default().max_stdout_buf_size(BUFFER);
         let mut process = self.start(script, options).await?;
-        let pipe = process
-            .stdout()
-            .ok_or_else(|| super::unexpected("a stream is missing"))?;
-        Ok(Stream {
-            script,
-            process,
-            pipe,
-        })
+        let pipe = process.stdout();
+        Stream::new(script, process, pipe)
     }
 
     /// Starts a script, for its input. It must know how much to read.
@@ -88,14 +128,26 @@ impl Cluster {
             .stdin(true)
             .max_stdin_buf_size(BUFFER);
         let mut process = self.start(script, options).await?;
-        let pipe = process
-            .stdin()
-            .ok_or_else(|| super::unexpected("a stream is missing"))?;
-        Ok(Stream {
-            script,
-            process,
-            pipe,
-        })
+        let pipe = process.stdin();
+        Stream::new(script, process, pipe)
+    }
+
+    /// Starts a script, and waits for its first byte. Its input ends when the stream is dropped, or
+    /// when this process dies.
+    pub async fn hold<'a>(
+        &self,
+        script: Script<'a>,
+    ) -> Result<Stream<'a, impl Sized + use<>>, Error> {
+        let mut process = self
+            .start(script, AttachParams::default().stdin(true))
+            .await?;
+        let pipe = process.stdout();
+        let mut stream = Stream::new(script, process, pipe)?;
+        if stream.read(1).await?.is_empty() {
+            stream.finish().await?;
+            return Err(Error::Disconnected(script.pod.clone()));
+        }
+        Ok(stream)
     }
 
     /// Returns the output of a short script.
@@ -109,20 +161,23 @@ impl Cluster {
                 .map(|()| String::from_utf8_lossy(&output).into_owned())
         };
         let late = |_| self.unreachable(format!("no answer from `{}`", script.pod));
-        tokio::time::timeout(DEADLINE * 3, run)
-            .await
-            .map_err(late)?
+        timeout(REQUEST_DEADLINE * 3, run).await.map_err(late)?
     }
 
     /// Passes the output of one script to another. It has no deadline, because its data has no limit.
     pub async fn pipe(&self, from: Script<'_>, to: Script<'_>) -> Result<(), Error> {
         let (mut sender, mut receiver) = (self.output_of(from).await?, self.input_of(to).await?);
-        let copied = tokio::io::copy(&mut sender.pipe, &mut receiver.pipe).await;
-        if copied.is_ok() {
-            sender.finish().await?;
+        loop {
+            let bytes = sender.read(BUFFER).await?;
+            if bytes.is_empty() {
+                sender.finish().await?;
+                break;
+            }
+            if !receiver.write(&bytes).await {
+                break;
+            }
         }
-        receiver.finish().await?;
-        copied.map(drop).map_err(super::unexpected)
+        receiver.finish().await
     }
 
     pub(super) async fn start(
@@ -135,27 +190,8 @@ impl Cluster {
         let options = options
             .container(script.container)
             .max_stderr_buf_size(BUFFER);
-        self.in_time(pods.exec(&script.pod.name, command, &options))
+        let what = format!("starting a command in {}", script.pod);
+        self.in_time(&what, pods.exec(&script.pod.name, command, &options))
             .await
     }
-}
-
-async fn finish(script: Script<'_>, mut process: AttachedProcess) -> Result<(), Error> {
-    let status = match process.take_status() {
-        Some(status) => status.await,
-        None => None,
-    };
-    if status.is_some_and(|it| it.status.as_deref() == Some("Success")) {
-        return Ok(());
-    }
-
-    let mut reason = String::new();
-    if let Some(stderr) = process.stderr() {
-        let _ = tokio::time::timeout(DEADLINE, stderr.take(500).read_to_string(&mut reason)).await;
-    }
-    Err(Error::Rejected(format!(
-        "a command in `{}` failed: {}",
-        script.pod,
-        reason.trim()
-    )))
 }

@@ -6,6 +6,10 @@ use futures_util::future::BoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use std::sync::Arc;
+use std::time::Duration;
+
+/// Shorter than the deadline of a call, which would blame the node for a stalled API server.
+const DIAL_DEADLINE: Duration = Duration::from_secs(8);
 
 /// Opens a port-forward for each connection, so it also reaches a pod that was replaced.
 struct Forward {
@@ -30,7 +34,20 @@ impl Cluster {
 impl Dialer for Forward {
     fn dial(&self) -> BoxFuture<'_, fabric_client::Result<Box<dyn Connection>>> {
         Box::pin(async move {
-            let opened = self.pods.portforward(&self.pod, &[self.port]).await;
+            let (what, ports) = (
+                format!("forwarding {}:{}", self.pod, self.port),
+                [self.port],
+            );
+            let opening = self
+                .cluster
+                .in_time(&what, self.pods.portforward(&self.pod, &ports));
+            let late = || {
+                self.cluster
+                    .unreachable("a port-forward gets no answer".to_owned())
+            };
+            let opened = tokio::time::timeout(DIAL_DEADLINE, opening)
+                .await
+                .unwrap_or_else(|_| Err(late()));
             let stream = opened
                 .map_err(|error| self.error(error))?
                 .take_stream(self.port);
@@ -42,18 +59,18 @@ impl Dialer for Forward {
 }
 
 impl Forward {
-    fn error(&self, error: kube::Error) -> Error {
+    fn error(&self, error: super::Error) -> Error {
         let pod = format!(
             "`{}/{}`",
             self.pods.namespace().unwrap_or_default(),
             self.pod
         );
         Error::NoRoute(match error {
-            kube::Error::Api(status) if status.code == 403 => {
+            super::Error::Forbidden(_) => {
                 format!("no permission to `get` and `create` `pods/portforward` for {pod}")
             }
-            kube::Error::Api(status) if status.code == 404 => format!("the pod {pod} does not run"),
-            error => self.cluster.error(error).to_string(),
+            super::Error::NotFound(_) => format!("the pod {pod} does not run"),
+            error => error.to_string(),
         })
     }
 }

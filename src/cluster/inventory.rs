@@ -1,9 +1,10 @@
 //! Compares the objects in the cluster with their manifests, and reads volume claims.
 
 use super::diff::{self, Field};
+use super::labels::{FORMER_OWNER, MANAGER, NETWORK, NOTE, is_kubectl, label, selector};
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, LAST_APPLIED, Manifests, PRUNED, collection};
-use super::write::{MANAGER, Mode, is_kubectl};
-use super::{Cluster, Error, concurrently, objects, records};
+use super::write::Mode;
+use super::{Cluster, Error, concurrently, objects};
 use crate::network::{names, quantity};
 use crate::reconcile::desired::{Key, ObjectKey, Volume};
 use crate::reconcile::observed::{Changed, Claim, Object};
@@ -12,30 +13,21 @@ use kube::api::{GetParams, ListParams, PostParams};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) const NETWORK: &str = "app.kubernetes.io/instance";
-
-/// The label of claims whose StatefulSet fabkube has deleted: the name of the network. Claim
-/// templates cannot change, so they have no such label from the start.
-pub(super) const FORMER_OWNER: &str = "fabkube/network";
-
 const TEMPLATES: &str = "volumeClaimTemplates";
-
-/// Selects everything that fabkube has created for a network.
-pub(super) fn selector(network: &str) -> String {
-    format!("app.kubernetes.io/managed-by=fabkube,{NETWORK}={network}")
-}
-
-pub(super) fn label<'a>(object: &'a Value, name: &str) -> &'a str {
-    object["metadata"]["labels"][name]
-        .as_str()
-        .unwrap_or_default()
-}
 
 /// The namespaces in which to look for a network's objects.
 pub struct Searched<'a> {
     pub all: BTreeSet<&'a str>,
     /// Those in which it has nodes. If its objects cannot be listed there, that is an error.
     pub of_nodes: BTreeSet<&'a str>,
+}
+
+/// The result of a search for a network's objects.
+#[derive(Default)]
+pub struct Found<T> {
+    pub objects: BTreeMap<ObjectKey, T>,
+    /// The optional kinds that the user may not list, and so has probably never created.
+    pub hidden_kinds: BTreeSet<&'static str>,
 }
 
 /// Whose an existing object is.
@@ -83,7 +75,7 @@ impl Cluster {
         namespaces: &Searched<'_>,
         manifests: &Manifests,
     ) -> Result<BTreeMap<ObjectKey, Object>, Error> {
-        let mut found = self.labelled(network, namespaces).await?;
+        let mut found = self.labelled(network, namespaces).await?.objects;
         let mut objects = BTreeMap::new();
         // Nothing can be tried in a namespace that does not exist yet.
         let (outer, inner): (Vec<_>, Vec<_>) =
@@ -120,7 +112,7 @@ impl Cluster {
             if metadata["ownerReferences"].is_null()
                 && metadata["deletionTimestamp"].is_null()
                 && object.kind != EXTERNAL_SECRET
-                && !["flow", records::COMPONENT].contains(&&*component)
+                && !["flow", NOTE].contains(&&*component)
             {
                 let org = label(&found, "org").to_owned();
                 objects.insert(object, Object::Extra { org, component });
@@ -129,12 +121,34 @@ impl Cluster {
         Ok(objects)
     }
 
-    /// The objects of all pruned kinds that have the network's labels.
-    pub(super) async fn labelled(
+    /// The objects with a network's labels, including those of flows, but without its notes. Each
+    /// has its label `component`.
+    pub async fn all_objects(
         &self,
         network: &str,
         namespaces: &Searched<'_>,
-    ) -> Result<BTreeMap<ObjectKey, Value>, Error> {
+    ) -> Result<Found<String>, Error> {
+        let Found {
+            objects,
+            hidden_kinds,
+        } = self.labelled(network, namespaces).await?;
+        let own = objects.into_iter().filter_map(|(key, object)| {
+            let component = label(&object, names::COMPONENT);
+            (component != NOTE && object["metadata"]["ownerReferences"].is_null())
+                .then(|| (key, component.to_owned()))
+        });
+        Ok(Found {
+            objects: own.collect(),
+            hidden_kinds,
+        })
+    }
+
+    /// The objects of all pruned kinds that have the network's labels.
+    async fn labelled(
+        &self,
+        network: &str,
+        namespaces: &Searched<'_>,
+    ) -> Result<Found<Value>, Error> {
         let selection = &ListParams::default().labels(&selector(network));
         let all = namespaces
             .all
@@ -142,33 +156,34 @@ impl Cluster {
             .flat_map(|namespace| PRUNED.map(|kind| (*namespace, kind)));
         let lists = all.map(|(namespace, (kind, version))| async move {
             let path = collection(version, kind, namespace).url_path;
-            let is_needed = namespaces.of_nodes.contains(namespace) && ESSENTIAL.contains(&kind);
-            let items: Vec<Value> = match self.list(path, selection).await {
-                Err(error @ Error::Forbidden(_)) if is_needed => return Err(error),
-                // The cluster lacks this kind, or the user has never been able to create one.
-                Err(Error::NotFound(_) | Error::Forbidden(_)) => Vec::new(),
+            (namespace, kind, self.list::<Value>(path, selection).await)
+        });
+
+        let mut found = Found::default();
+        for (namespace, kind, items) in concurrently(lists).await {
+            let has_nodes = namespaces.of_nodes.contains(namespace);
+            let items = match items {
+                // The cluster lacks this kind.
+                Err(Error::NotFound(_)) => continue,
+                Err(Error::Forbidden(_)) if !has_nodes || !ESSENTIAL.contains(&kind) => {
+                    found.hidden_kinds.insert(kind);
+                    continue;
+                }
                 items => items?,
             };
-            Ok(items.into_iter().map(move |item| {
-                let key = Key {
-                    namespace: namespace.to_owned(),
-                    name: item["metadata"]["name"]
-                        .as_str()
-                        .unwrap_or_default()
-                        .to_owned(),
-                };
-                (
+            for item in items {
+                let key = Key::new(
+                    namespace,
+                    item["metadata"]["name"].as_str().unwrap_or_default(),
+                );
+                found.objects.insert(
                     ObjectKey {
                         kind: kind.to_owned(),
                         key,
                     },
                     item,
-                )
-            }))
-        });
-        let mut found = BTreeMap::new();
-        for list in concurrently(lists).await {
-            found.extend(list?);
+                );
+            }
         }
         Ok(found)
     }

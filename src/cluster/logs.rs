@@ -12,7 +12,7 @@ use std::io;
 use std::time::Duration;
 
 /// How often `follow` looks for new pods.
-const PERIOD: Duration = Duration::from_secs(1);
+const POLL_PERIOD: Duration = Duration::from_secs(1);
 
 /// The pods with these labels in a namespace.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,7 +60,7 @@ impl Cluster {
         let mut streams = FuturesUnordered::from_iter(first);
         loop {
             let mut next = std::pin::pin!(async {
-                tokio::time::sleep(PERIOD).await;
+                tokio::time::sleep(POLL_PERIOD).await;
                 self.processes(logs.pods).await.unwrap_or_default()
             });
             let found = loop {
@@ -125,7 +125,10 @@ impl Cluster {
         let stream = self
             .client
             .request_stream(request.map_err(super::unexpected)?);
-        let (mut stream, mut line) = (std::pin::pin!(self.in_time(stream).await?), Vec::new());
+        let (mut stream, mut line) = (
+            std::pin::pin!(self.in_time("reading a log", stream).await?),
+            Vec::new(),
+        );
         while stream
             .read_until(b'\n', &mut line)
             .await

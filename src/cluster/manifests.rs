@@ -15,8 +15,14 @@ pub(super) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-config
 /// All annotations together may have 256 KiB.
 const LARGEST_COPY: usize = 200 * 1024;
 
-/// The kinds that every network has. Others may never have been permitted.
-pub(super) const ESSENTIAL: [&str; 4] = ["ConfigMap", "Secret", "Service", "StatefulSet"];
+/// The kinds that every user needs. Others may never have been permitted.
+pub(super) const ESSENTIAL: [&str; 5] = [
+    "ConfigMap",
+    "Deployment",
+    "Secret",
+    "Service",
+    "StatefulSet",
+];
 
 /// Only `destroy` deletes this kind. `apply` never renders it, and its Secret would go with it.
 pub(super) const EXTERNAL_SECRET: &str = "ExternalSecret";
@@ -46,6 +52,13 @@ pub(super) const PRUNED: [(&str, &str); 18] = [
 /// Manifests by their object. They contain private keys, and cannot be printed.
 #[derive(Default)]
 pub struct Manifests(pub(super) BTreeMap<ObjectKey, Value>);
+
+#[cfg(test)]
+impl From<BTreeMap<ObjectKey, Value>> for Manifests {
+    fn from(manifests: BTreeMap<ObjectKey, Value>) -> Self {
+        Self(manifests)
+    }
+}
 
 impl Manifests {
     /// Those of `objects` that `is_wanted` accepts. It gets the namespace and the label `org`.

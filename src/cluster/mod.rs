@@ -1,10 +1,14 @@
-//! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline.
+//! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline,
+//! and is repeated after a failure that can pass.
 
 mod agents;
+mod backoff;
 mod diff;
 mod exec;
 mod forward;
+mod history;
 mod inventory;
+mod labels;
 mod lease;
 mod logs;
 mod manifests;
@@ -17,16 +21,19 @@ mod workloads;
 mod write;
 
 pub use agents::EventKind;
+pub use backoff::Backoff;
 pub use exec::{Script, Stream};
-pub use inventory::Searched;
+pub use inventory::{Found, Searched};
 pub use logs::{Logs, Pods};
 pub use manifests::Manifests;
+pub use records::Restore;
 pub use relay::{Relay, RelayEvent};
 pub use tunnel::Tunnel;
-pub use volumes::{HELPER, Restore, StatefulSet};
+pub use volumes::{HELPER, StatefulSet};
 pub use write::Mode;
 
 use crate::reconcile::desired::Key;
+use crate::reconcile::retry::RETRY_LIMIT;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures_util::{StreamExt, stream};
@@ -35,17 +42,19 @@ use kube::client::AuthError;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::core::Request;
 use kube::{Client, Config};
+use rand_core::{OsRng, RngCore};
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::env;
 use std::io::IsTerminal;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use tokio::time::Instant;
+use tracing::debug;
 
 /// The limit for each request to Kubernetes, and for each question to a node.
-pub const DEADLINE: Duration = Duration::from_secs(10);
-
-/// The pauses before a failed read is repeated. kube itself repeats only after 429, 503 and 504.
-const READ_PAUSES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(1)];
+pub const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
 
 /// How many pods or nodes are asked at once.
 pub const CONCURRENCY: usize = 16;
@@ -64,6 +73,8 @@ pub enum Error {
     /// The API server is busy or has failed (429 or 5xx).
     #[error("the cluster cannot answer now: {0}")]
     Unavailable(String),
+    #[error("the connection to `{0}` was lost")]
+    Disconnected(Key),
     #[error("{0}")]
     Forbidden(String),
     #[error("{0}")]
@@ -87,7 +98,13 @@ pub enum Error {
 impl Error {
     /// Whether the same request may succeed later.
     pub fn is_passing(&self) -> bool {
-        matches!(self, Self::Unreachable { .. } | Self::Unavailable(_))
+        matches!(
+            self,
+            Self::Unreachable { .. }
+                | Self::Unavailable(_)
+                | Self::Disconnected(_)
+                | Self::Conflict(_)
+        )
     }
 
     /// The remedy.
@@ -103,7 +120,7 @@ impl Error {
             Self::Forbidden(_) => {
                 "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
             }
-            Self::Conflict(_) | Self::Lease(_) => {
+            Self::Conflict(_) | Self::Lease(_) | Self::Disconnected(_) => {
                 "run the command again; it continues where it stopped"
             }
             Self::Restoring(_) => {
@@ -123,46 +140,73 @@ impl Error {
     }
 }
 
+/// A request, unless its name is invalid.
+type Prepared = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
+
 /// A Kubernetes cluster. Clones share their connections.
 #[derive(Clone)]
 pub struct Cluster {
     /// The name of the context, or `in-cluster`.
     pub context: String,
+    /// Who runs this process: the name of a user, or of a pod.
+    pub user: String,
     server: String,
     client: Client,
     /// The name of this process in Leases.
     holder: String,
+    /// Until the API server has answered once, its address may simply be wrong.
+    has_answered: Arc<AtomicBool>,
 }
 
 impl Cluster {
     /// Reads the kubeconfig, or uses the pod's own account if there is none. Does not connect yet.
     pub async fn new(context: Option<&str>) -> Result<Self, Error> {
         let file = kubeconfig().map_err(no_config)?;
-        let (context, config) = match context.map(str::to_owned).or(file.current_context.clone()) {
-            Some(context) if !context.is_empty() => {
-                let options = KubeConfigOptions {
-                    context: Some(context.clone()),
-                    ..KubeConfigOptions::default()
-                };
-                let config = Config::from_custom_kubeconfig(file, &options).await;
-                (context, config.map_err(no_config)?)
-            }
-            _ => {
-                let missing =
-                    Error::NoConfig("no kubeconfig with a current context was found".to_owned());
-                (
-                    "in-cluster".to_owned(),
-                    Config::incluster().map_err(|_| missing)?,
-                )
-            }
-        };
-        Ok(Self {
+        let (context, mut config) =
+            match context.map(str::to_owned).or(file.current_context.clone()) {
+                Some(context) if !context.is_empty() => {
+                    let options = KubeConfigOptions {
+                        context: Some(context.clone()),
+                        ..KubeConfigOptions::default()
+                    };
+                    let config = Config::from_custom_kubeconfig(file, &options).await;
+                    (context, config.map_err(no_config)?)
+                }
+                _ => {
+                    let missing = Error::NoConfig(
+                        "no kubeconfig with a current context was found".to_owned(),
+                    );
+                    (
+                        "in-cluster".to_owned(),
+                        Config::incluster().map_err(|_| missing)?,
+                    )
+                }
+            };
+        config.default_retry = false;
+        // Without a password that the URL may contain.
+        let server = without_user(&config.cluster_url);
+        Ok(Self::with_client(context, server, log_in(config).await?))
+    }
+
+    /// `server` is the address in messages.
+    pub fn with_client(context: String, server: String, client: Client) -> Self {
+        let variables = [
+            "GITHUB_ACTOR",
+            "GITLAB_USER_LOGIN",
+            "USER",
+            "USERNAME",
+            "HOSTNAME",
+        ];
+        let user = variables.into_iter().find_map(|name| env::var(name).ok());
+        let user = user.unwrap_or("fabkube".to_owned());
+        Self {
             context,
-            holder: lease::holder(),
-            // Without a password that the URL may contain.
-            server: without_user(&config.cluster_url),
-            client: log_in(config).await?,
-        })
+            holder: format!("{user}-{:08x}", OsRng.next_u32()),
+            user,
+            server,
+            client,
+            has_answered: Arc::default(),
+        }
     }
 
     /// The values in a Secret, by key.
@@ -186,30 +230,64 @@ impl Cluster {
         Ok(list.items)
     }
 
-    async fn send<T: DeserializeOwned>(
+    /// Sends a request that has the same effect if it arrives twice.
+    async fn send<T: DeserializeOwned>(&self, request: Prepared) -> Result<T, Error> {
+        parse(&self.repeat(request, Error::is_passing).await?)
+    }
+
+    /// The same for a request with a precondition. [`Error::Conflict`] then says that this does not
+    /// hold, possibly because of an earlier attempt whose answer was lost.
+    async fn send_conditional<T: DeserializeOwned>(&self, request: Prepared) -> Result<T, Error> {
+        let is_passing = |error: &Error| error.is_passing() && !matches!(error, Error::Conflict(_));
+        parse(&self.repeat(request, is_passing).await?)
+    }
+
+    async fn repeat(
         &self,
-        request: Result<http::Request<Vec<u8>>, kube::core::request::Error>,
-    ) -> Result<T, Error> {
+        request: Prepared,
+        is_passing: fn(&Error) -> bool,
+    ) -> Result<String, Error> {
         let request = request.map_err(unexpected)?;
-        // A write may have happened despite its error, so only a new plan can repeat it.
-        let mut pauses = READ_PAUSES
-            .iter()
-            .filter(|_| request.method() == http::Method::GET);
+        let what = format!("{} {}", request.method(), request.uri());
+        let (backoff, mut is_first) = (Backoff::new(RETRY_LIMIT), true);
         loop {
             let answer = self
-                .in_time(self.client.request_text(request.clone()))
+                .in_time(&what, Box::pin(self.client.request_text(request.clone())))
                 .await;
-            match (answer, pauses.next()) {
-                (Err(Error::Unavailable(_)), Some(pause)) => tokio::time::sleep(*pause).await,
-                (answer, _) => return parse(&answer?),
+            let is_worth_it = is_first || self.has_answered.load(Ordering::Relaxed);
+            if !answer.as_ref().is_err_and(is_passing) || !is_worth_it || !backoff.pause().await {
+                return answer;
             }
+            is_first = false;
         }
     }
 
-    async fn in_time<T>(&self, request: impl Future<Output = kube::Result<T>>) -> Result<T, Error> {
-        match tokio::time::timeout(DEADLINE, request).await {
+    /// Waits for one answer, and logs it as `what`. The log has no bodies, because they can contain keys.
+    async fn in_time<T>(
+        &self,
+        what: &str,
+        request: impl Future<Output = kube::Result<T>>,
+    ) -> Result<T, Error> {
+        let begun = Instant::now();
+        let answer = tokio::time::timeout(REQUEST_DEADLINE, request).await;
+        let result = match &answer {
+            Ok(Ok(_)) => "ok".to_owned(),
+            Ok(Err(kube::Error::Api(status))) => format!("status {}", status.code),
+            Ok(Err(_)) => "no connection".to_owned(),
+            Err(_) => "no answer".to_owned(),
+        };
+        debug!(
+            "{}: {result} after {:.0?}",
+            what.trim_end_matches('?'),
+            begun.elapsed()
+        );
+        if let Ok(Ok(_) | Err(kube::Error::Api(_))) = answer {
+            self.has_answered.store(true, Ordering::Relaxed);
+        }
+
+        match answer {
             Ok(answer) => answer.map_err(|error| self.error(error)),
-            Err(_) => Err(self.unreachable(format!("no answer within {DEADLINE:?}"))),
+            Err(_) => Err(self.unreachable(format!("no answer within {REQUEST_DEADLINE:?}"))),
         }
     }
 
@@ -265,7 +343,7 @@ fn without_user(url: &http::Uri) -> String {
 
 /// Runs the exec plug-in, if there is one. In a terminal, it may wait for the user.
 async fn log_in(config: Config) -> Result<Client, Error> {
-    let limit = DEADLINE
+    let limit = REQUEST_DEADLINE
         * if std::io::stdin().is_terminal() {
             30
         } else {

@@ -20,6 +20,14 @@ pub struct Metadata {
     pub labels: Labels,
     pub annotations: BTreeMap<String, String>,
     pub deletion_timestamp: Option<String>,
+    pub owner_references: Vec<Owner>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Owner {
+    pub kind: String,
+    pub name: String,
 }
 
 /// A Secret or a ConfigMap.

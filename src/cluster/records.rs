@@ -1,31 +1,42 @@
-//! Keeps the record of each channel in a ConfigMap, and the signatures of agents in another.
+//! What fabkube notes in ConfigMaps: the record of each channel, the signatures of agents, and the
+//! markers of backups and restores.
 
-use super::inventory::NETWORK;
+use super::labels::{MANAGER, NETWORK, NOTE};
 use super::manifests::collection;
-use super::write::MANAGER;
 use super::{Cluster, Error, objects, unexpected};
 use crate::network::{check_channel_name, names};
 use crate::reconcile::desired::Key;
+use crate::reconcile::observed::Revision;
 use crate::reconcile::record::{Record, Signature};
-use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
+use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::json;
-
-/// The label `app.kubernetes.io/component` of records. They are never rendered or pruned.
-pub(super) const COMPONENT: &str = "record";
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Raise it when an older fabkube would misread a note, or lose a part of it.
 const FORMAT: &str = "1";
 
 const RECORD: &str = "record.json";
 const SIGNATURES: &str = "signatures.json";
+const STOPPED: &str = "stopped.json";
+const RESTORE: &str = "restore";
+
+/// A restore that has begun.
+#[derive(serde::Serialize, serde::Deserialize)]
+pub struct Restore {
+    pub backup: String,
+    /// The StatefulSets whose volumes it replaces.
+    pub sets: BTreeSet<Key>,
+}
 
 /// What fabkube has noted in one namespace, each with the name of its network.
 #[derive(Default)]
 pub struct Notes {
     pub records: Vec<(String, Record)>,
     pub signatures: Vec<(String, Vec<Signature>)>,
+    /// See [`crate::reconcile::observed::Inventory::stopped`].
+    pub stopped: BTreeMap<Key, Revision>,
 }
 
 /// The content of a ConfigMap's file; `None` if it is damaged, or from a newer fabkube.
@@ -42,7 +53,7 @@ impl Cluster {
     /// be read: without it, old files could undo revocations.
     pub async fn notes(&self, namespace: &str) -> Result<Notes, Error> {
         let selector =
-            format!("app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component={COMPONENT}");
+            format!("app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component={NOTE}");
         let path = collection("v1", "ConfigMap", namespace).url_path;
         let selection = ListParams::default().labels(&selector);
 
@@ -58,6 +69,14 @@ impl Cluster {
                 // Its agent signs again.
                 let signatures = parse(&found, SIGNATURES).unwrap_or_default();
                 notes.signatures.push((network, signatures));
+            } else if found.data.contains_key(STOPPED) {
+                // Without it, the nodes only stay stopped until `apply` starts them.
+                let stopped: BTreeMap<String, Revision> =
+                    parse(&found, STOPPED).unwrap_or_default();
+                let stopped = stopped
+                    .into_iter()
+                    .map(|(name, revision)| (Key::new(namespace, &name), revision));
+                notes.stopped.extend(stopped);
             } else if found.data.contains_key(RECORD) {
                 // The channel becomes part of the name of a ConfigMap that fabkube deletes.
                 let record = parse::<Record>(&found, RECORD)
@@ -103,7 +122,7 @@ impl Cluster {
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
-            "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", COMPONENT, None)},
+            "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", NOTE, None)},
             "data": {"format": FORMAT, file: serde_json::to_string(content).map_err(unexpected)?},
         });
         let options = PatchParams::apply(MANAGER).force();
@@ -127,5 +146,78 @@ impl Cluster {
             self.remove(&maps, &name, DeleteParams::default()).await?;
         }
         Ok(())
+    }
+
+    /// Notes the StatefulSets of a namespace that a backup is about to stop, by name.
+    pub async fn mark_stopped(
+        &self,
+        network: &str,
+        namespace: &str,
+        sets: &BTreeMap<&str, Revision>,
+    ) -> Result<(), Error> {
+        let key = Key::new(namespace, &names::stop_marker(network));
+        self.write_note(network, &key, STOPPED, sets).await
+    }
+
+    /// Deletes what a namespace has besides records: the history, and the markers.
+    pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
+        let maps = collection("v1", "ConfigMap", namespace);
+        for name in [names::history, names::stop_marker, names::restore_marker] {
+            self.remove(&maps, &name(network), DeleteParams::default())
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Notes in each namespace that a restore has begun, or with `None` that it has ended. Unlike a
+    /// Lease, this does not expire.
+    pub async fn mark_restore(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+        restore: Option<&Restore>,
+    ) -> Result<(), Error> {
+        for namespace in namespaces {
+            let key = Key::new(namespace, &names::restore_marker(network));
+            let maps = collection("v1", "ConfigMap", namespace);
+            match restore {
+                Some(restore) => self.write_note(network, &key, RESTORE, restore).await?,
+                None => {
+                    self.remove(&maps, &key.name, DeleteParams::default())
+                        .await?
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The note in one of these namespaces.
+    pub async fn unfinished_restore(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<Option<Restore>, Error> {
+        for namespace in namespaces {
+            let maps = collection("v1", "ConfigMap", namespace);
+            let request = maps.get(&names::restore_marker(network), &GetParams::default());
+            match self.send::<objects::Data>(request).await {
+                Err(Error::NotFound(_)) => {}
+                found => {
+                    let key = Key::new(namespace, &names::restore_marker(network));
+                    return parse(&found?, RESTORE).map(Some).ok_or(Error::Record(key));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Fails with [`Error::Restoring`] if there is such a note.
+    pub async fn check_no_restore(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<(), Error> {
+        let found = self.unfinished_restore(network, namespaces).await?;
+        found.map_or(Ok(()), |it| Err(Error::Restoring(it.backup)))
     }
 }

@@ -1,8 +1,8 @@
 //! Sends the peers' calls of a chaincode to the user's machine. The chaincode's pod is replaced by
 //! one with `nc`, and `exec` carries each connection, so the cluster need not reach the machine.
 
+use super::labels::MANAGER;
 use super::manifests::collection;
-use super::write::MANAGER;
 use super::{Cluster, Error, Script};
 use crate::reconcile::desired::Key;
 use futures_util::StreamExt;
@@ -23,7 +23,7 @@ const PROBES: [&str; 3] = ["startupProbe", "readinessProbe", "livenessProbe"];
 /// Waits for one connection at the port `$1`. If a listener without a reader has the port, it ends.
 const LISTEN: &str = r#"nc -l -p "$1" || { killall nc; exit 1; }"#;
 
-const PERIOD: Duration = Duration::from_millis(500);
+const POLL_PERIOD: Duration = Duration::from_millis(500);
 
 /// A chaincode server whose calls go to the user's machine.
 pub struct Relay<'a> {
@@ -98,7 +98,7 @@ impl Cluster {
                     Ok(_) => return,
                     Err(_) => {}
                 }
-                sleep(PERIOD * 2).await;
+                sleep(POLL_PERIOD * 2).await;
             }
         };
         let carry = async {
@@ -165,7 +165,7 @@ impl Cluster {
         };
         let call = accept.await;
         if call.is_none() {
-            sleep(PERIOD).await;
+            sleep(POLL_PERIOD).await;
         }
         call
     }

@@ -2,7 +2,7 @@
 //! begins, so clients can reconnect after a restart.
 
 use super::manifests::collection;
-use super::{Cluster, DEADLINE, objects};
+use super::{Cluster, REQUEST_DEADLINE, objects};
 use crate::network::Upstream;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -40,7 +40,8 @@ impl Cluster {
     async fn carry(&self, mut client: TcpStream, tunnel: &Tunnel<'_>) -> Result<(), String> {
         let _ = client.set_nodelay(true);
         let mut first = Vec::new();
-        let host = tokio::time::timeout(DEADLINE, server_name(&mut client, &mut first)).await;
+        let host =
+            tokio::time::timeout(REQUEST_DEADLINE, server_name(&mut client, &mut first)).await;
         if first.is_empty() {
             return Ok(());
         }
@@ -61,7 +62,7 @@ impl Cluster {
         };
 
         let dialer = self.forward(namespace, pod.clone(), *port);
-        let dialled = tokio::time::timeout(DEADLINE, dialer.dial()).await;
+        let dialled = tokio::time::timeout(REQUEST_DEADLINE, dialer.dial()).await;
         let mut server = dialled
             .map_err(|_| format!("no answer from the pod `{pod}`"))?
             .map_err(|error| error.to_string())?;

@@ -1,33 +1,25 @@
 //! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user and
 //! the placement of the container that owns the volume, so it needs no other image.
 
-use super::inventory::{NETWORK, selector};
+use super::labels::{NETWORK, selector};
 use super::manifests::collection;
-use super::{Cluster, Error, objects};
+use super::{Backoff, Cluster, Error, objects};
 use crate::network::names;
 use crate::reconcile::desired::Key;
+use crate::reconcile::observed::Revision;
 use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams, PostParams};
 use kube::core::Request;
+use rand_core::{OsRng, RngCore};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// The name of a helper's container, and its component. It mounts its volume at `/volume`.
 pub const HELPER: &str = "volume";
 
 /// Ends after `$0` seconds without another process, so that a killed run does not hold a volume.
 const IDLE: &str = r#"trap exit TERM; n=0; while [ $n -lt $0 ]; do sleep 1; set -- /proc/[0-9]*; n=$(($# > 1 ? 0 : n + 1)); done"#;
-
-const PAUSE: Duration = Duration::from_millis(500);
-
-/// A restore that has begun.
-#[derive(Default, serde::Serialize, serde::Deserialize)]
-pub struct Restore {
-    pub backup: String,
-    /// The StatefulSets whose volumes it replaces.
-    pub sets: BTreeSet<Key>,
-}
 
 /// A StatefulSet as the cluster has it.
 pub struct StatefulSet {
@@ -49,9 +41,13 @@ impl StatefulSet {
         self.found["spec"]["replicas"].as_u64().unwrap_or(1)
     }
 
-    /// It grows with each change.
-    pub fn generation(&self) -> u64 {
-        self.found["metadata"]["generation"].as_u64().unwrap_or(0)
+    /// Its generation grows with each change.
+    pub fn revision(&self) -> Revision {
+        let metadata = &self.found["metadata"];
+        Revision {
+            uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
+            generation: metadata["generation"].as_u64().unwrap_or(0),
+        }
     }
 
     /// The names of its claim templates, without that of Docker, which only caches images.
@@ -69,7 +65,7 @@ impl StatefulSet {
         )
     }
 
-    fn helper(&self, volume: &str, claim: &str, idle: Duration) -> Value {
+    fn helper(&self, name: &str, volume: &str, claim: &str, idle: Duration) -> Value {
         let (metadata, template) = (
             &self.found["metadata"],
             &self.found["spec"]["template"]["spec"],
@@ -83,7 +79,7 @@ impl StatefulSet {
             "apiVersion": "v1",
             "kind": "Pod",
             "metadata": {
-                "generateName": format!("{claim:.50}-"),
+                "name": name,
                 "labels": names::labels(network, "fabkube", HELPER, None),
                 "annotations": {"sidecar.istio.io/inject": "false", "linkerd.io/inject": "disabled"},
                 "ownerReferences": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": metadata["name"], "uid": metadata["uid"]}],
@@ -143,10 +139,7 @@ impl Cluster {
         limit: Duration,
         is_done: impl Fn(Option<&objects::Pod>) -> bool,
     ) -> Result<(), Error> {
-        let (pods, until) = (
-            collection("v1", "Pod", &pod.namespace),
-            Instant::now() + limit,
-        );
+        let (pods, backoff) = (collection("v1", "Pod", &pod.namespace), Backoff::new(limit));
         loop {
             let found = match self
                 .send::<objects::Pod>(pods.get(&pod.name, &GetParams::default()))
@@ -158,7 +151,7 @@ impl Cluster {
             if is_done(found.as_ref()) {
                 return Ok(());
             }
-            if Instant::now() > until {
+            if !backoff.pause().await {
                 let event = self
                     .last_event(&pod.namespace, &pod.name, ",type=Warning")
                     .await;
@@ -169,18 +162,18 @@ impl Cluster {
                     "the pod `{pod}` has not started or stopped within {limit:?}{reason}"
                 )));
             }
-            tokio::time::sleep(PAUSE).await;
         }
     }
 
     /// Starts a helper that mounts a claim like the container with this `volume`, and returns its pod.
-    /// It ends by itself when nothing has run in it for `limit`, which also limits its start.
+    /// It may take `limit` to start, and ends when nothing has run in it for `idle`.
     pub async fn mount(
         &self,
         set: &StatefulSet,
         volume: &str,
         claim: &str,
         limit: Duration,
+        idle: Duration,
     ) -> Result<Key, Error> {
         let namespace = &set.key.namespace;
         let claims = self.claims(namespace, &[]).await?;
@@ -190,12 +183,17 @@ impl Cluster {
             )));
         }
 
-        let manifest = set.helper(volume, claim, limit).to_string().into_bytes();
+        // With a generated name, a repeated request would start a second pod.
+        let pod = Key::new(namespace, &format!("{claim:.50}-{:08x}", OsRng.next_u32()));
+        let manifest = set
+            .helper(&pod.name, volume, claim, idle)
+            .to_string()
+            .into_bytes();
         let request = collection("v1", "Pod", namespace).create(&PostParams::default(), manifest);
-        let pod = Key::new(
-            namespace,
-            &self.send::<objects::Pod>(request).await?.metadata.name,
-        );
+        match self.send_conditional::<IgnoredAny>(request).await {
+            Ok(_) | Err(Error::Conflict(_)) => {}
+            Err(error) => return Err(error),
+        }
         let has_started =
             |it: Option<&objects::Pod>| it.is_none_or(|it| it.status.phase != "Pending");
         if let Err(error) = self.wait_for_pod(&pod, limit, has_started).await {
@@ -240,57 +238,5 @@ impl Cluster {
             }
         }
         Ok(())
-    }
-
-    /// Notes in each namespace that a restore has begun, or with `None` that it has ended. Unlike a
-    /// Lease, this does not expire.
-    pub async fn mark_restore(
-        &self,
-        network: &str,
-        namespaces: &BTreeSet<&str>,
-        restore: Option<&Restore>,
-    ) -> Result<(), Error> {
-        for namespace in namespaces {
-            let key = Key::new(namespace, &names::restore_marker(network));
-            let maps = collection("v1", "ConfigMap", namespace);
-            match restore {
-                Some(restore) => self.write_note(network, &key, "restore", restore).await?,
-                None => {
-                    self.remove(&maps, &key.name, DeleteParams::default())
-                        .await?
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// The note in one of these namespaces.
-    pub async fn unfinished_restore(
-        &self,
-        network: &str,
-        namespaces: &BTreeSet<&str>,
-    ) -> Result<Option<Restore>, Error> {
-        for namespace in namespaces {
-            let maps = collection("v1", "ConfigMap", namespace);
-            let request = maps.get(&names::restore_marker(network), &GetParams::default());
-            match self.send::<objects::Data>(request).await {
-                Err(Error::NotFound(_)) => {}
-                found => {
-                    let text = String::from_iter(found?.data.into_values());
-                    return Ok(Some(serde_json::from_str(&text).unwrap_or_default()));
-                }
-            }
-        }
-        Ok(None)
-    }
-
-    /// Fails with [`Error::Restoring`] if there is such a note.
-    pub async fn check_no_restore(
-        &self,
-        network: &str,
-        namespaces: &BTreeSet<&str>,
-    ) -> Result<(), Error> {
-        let found = self.unfinished_restore(network, namespaces).await?;
-        found.map_or(Ok(()), |it| Err(Error::Restoring(it.backup)))
     }
 }

@@ -1,7 +1,9 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
+use super::labels::selector;
 use super::objects::{self, Claim, ContainerStatus, Event};
-use super::{CONCURRENCY, Cluster, Error};
+use super::{CONCURRENCY, Cluster, Error, HELPER};
+use crate::network::names;
 use crate::reconcile::desired::Key;
 use crate::reconcile::observed::{Pod, PodState, Revision, Workload};
 use futures_util::{StreamExt, stream};
@@ -41,6 +43,42 @@ impl Cluster {
             (key, self.workload(namespace, &found, pods).await)
         });
         Ok(all.buffer_unordered(CONCURRENCY).collect().await)
+    }
+
+    /// The running pods with a network's labels, except those of Jobs and Workflows. Each has the
+    /// name of the StatefulSet or Deployment whose pod it is.
+    pub async fn pods(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<BTreeMap<Key, Option<String>>, Error> {
+        let selection = ListParams::default().labels(&selector(network));
+        let path = format!("/api/v1/namespaces/{namespace}/pods");
+        let mut pods = BTreeMap::new();
+        for objects::Pod {
+            metadata, status, ..
+        } in self.list(path, &selection).await?
+        {
+            let is_helper = metadata
+                .labels
+                .get(names::COMPONENT)
+                .is_some_and(|label| label == HELPER);
+            let workload = match metadata.owner_references.first().filter(|_| !is_helper) {
+                None => None,
+                Some(owner) if owner.kind == "StatefulSet" => Some(&*owner.name),
+                Some(owner) if owner.kind == "ReplicaSet" => {
+                    owner.name.rsplit_once('-').map(|(name, _)| name)
+                }
+                Some(_) => continue,
+            };
+            if metadata.deletion_timestamp.is_none() && status.phase == "Running" {
+                pods.insert(
+                    Key::new(namespace, &metadata.name),
+                    workload.map(str::to_owned),
+                );
+            }
+        }
+        Ok(pods)
     }
 
     async fn workload(

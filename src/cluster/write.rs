@@ -1,30 +1,21 @@
 //! Changes and deletes objects.
 
-use super::inventory::{FORMER_OWNER, NETWORK, Searched, label, selector};
+use super::labels::{FORMER_OWNER, MANAGER, NETWORK, is_kubectl, label, selector};
 use super::manifests::{Manifests, annotated, collection};
-use super::{Cluster, DEADLINE, Error, concurrently, objects, records};
+use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects};
 use crate::reconcile::desired::{Key, ObjectKey};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
-
-/// The field manager.
-pub(super) const MANAGER: &str = "fabkube";
+use std::time::Duration;
 
 /// Whether a request has an effect.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
     Write,
     DryRun,
-}
-
-/// Whether an entry of `managedFields` comes from `kubectl apply`.
-pub(super) fn is_kubectl(entry: &Value) -> bool {
-    let manager = entry["manager"].as_str().unwrap_or_default();
-    ["kubectl", "kubectl-client-side-apply"].contains(&manager) && entry["subresource"].is_null()
 }
 
 impl Cluster {
@@ -44,7 +35,7 @@ impl Cluster {
                 &PatchParams::default(),
                 &Patch::Merge(patch),
             );
-            self.send::<IgnoredAny>(request).await?;
+            self.send_conditional::<IgnoredAny>(request).await?;
         }
         self.patch(manifests, object, manifest, Mode::Write)
             .await
@@ -78,15 +69,14 @@ impl Cluster {
             DeleteParams::orphan(),
         )
         .await?;
-        let until = Instant::now() + DEADLINE;
+        let backoff = Backoff::new(REQUEST_DEADLINE);
         while self.get(manifests, object).await?.is_some() {
-            if Instant::now() > until {
+            if !backoff.pause().await {
                 return Err(Error::Conflict(format!(
                     "`{}` is still being deleted",
                     object.key
                 )));
             }
-            tokio::time::sleep(Duration::from_millis(200)).await;
         }
         self.apply(manifests, object).await
     }
@@ -132,12 +122,10 @@ impl Cluster {
             uid: Some(uid.to_owned()),
             resource_version: None,
         });
-        match self
-            .remove(&collection("v1", "Pod", &pod.namespace), &pod.name, options)
-            .await
-        {
-            Err(Error::Conflict(_)) => Ok(()),
-            deleted => deleted,
+        let request = collection("v1", "Pod", &pod.namespace).delete(&pod.name, &options);
+        match self.send_conditional::<IgnoredAny>(request).await {
+            Err(Error::Conflict(_) | Error::NotFound(_)) => Ok(()),
+            deleted => deleted.map(drop),
         }
     }
 
@@ -155,37 +143,23 @@ impl Cluster {
             .map(drop)
     }
 
-    /// The objects with a network's labels, including those of flows, but without its records.
-    /// Each has its label `component`.
-    pub async fn all_objects(
-        &self,
-        network: &str,
-        namespaces: &Searched<'_>,
-    ) -> Result<Vec<(ObjectKey, String)>, Error> {
-        let all = self.labelled(network, namespaces).await?.into_iter();
-        let own = all.filter_map(|(key, object)| {
-            let component = label(&object, "app.kubernetes.io/component");
-            (component != records::COMPONENT && object["metadata"]["ownerReferences"].is_null())
-                .then(|| (key, component.to_owned()))
-        });
-        Ok(own.collect())
-    }
-
     /// Deletes a network's Jobs and Workflows.
     pub async fn delete_jobs(
         &self,
         network: &str,
         namespaces: &BTreeSet<&str>,
     ) -> Result<(), Error> {
-        let deletions = namespaces
-            .iter()
-            .map(|it| self.remove_all(collection("batch/v1", "Job", it), selector(network)));
         for namespace in namespaces {
-            // Most clusters do not have this kind.
+            self.remove_all(collection("batch/v1", "Job", namespace), selector(network))
+                .await?;
             let workflows = collection("argoproj.io/v1alpha1", "Workflow", namespace);
-            let _ = self.remove_all(workflows, selector(network)).await;
+            match self.remove_all(workflows, selector(network)).await {
+                // Most clusters do not have this kind. If a Workflow stays, so do its pods.
+                Err(Error::NotFound(_) | Error::Forbidden(_)) => {}
+                deleted => deleted?,
+            }
         }
-        concurrently(deletions).await.into_iter().collect()
+        Ok(())
     }
 
     /// Waits until a network has no pods in a namespace.
@@ -195,9 +169,9 @@ impl Cluster {
         namespace: &str,
         limit: Duration,
     ) -> Result<(), Error> {
-        let (path, until) = (
+        let (path, backoff) = (
             collection("v1", "Pod", namespace).url_path,
-            Instant::now() + limit,
+            Backoff::new(limit),
         );
         let selection = ListParams::default().labels(&selector(network)).limit(1);
         while !self
@@ -205,12 +179,11 @@ impl Cluster {
             .await?
             .is_empty()
         {
-            if Instant::now() > until {
+            if !backoff.pause().await {
                 return Err(Error::Conflict(format!(
                     "pods in `{namespace}` have not stopped within {limit:?}"
                 )));
             }
-            tokio::time::sleep(Duration::from_secs(1)).await;
         }
         Ok(())
     }

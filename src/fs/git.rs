@@ -30,6 +30,15 @@ impl Dir {
         ended.is_some_and(|ended| ended.status.code() == Some(1))
     }
 
+    /// The short ID of the commit that is checked out; `None` without git.
+    pub fn commit(&self) -> Option<String> {
+        let ended = self.git("rev-parse --short HEAD", OsStr::new("."))?;
+        let text = String::from_utf8(ended.stdout)
+            .ok()
+            .filter(|_| ended.status.success())?;
+        text.lines().next().map(str::to_owned)
+    }
+
     fn below_work_tree(&self) -> Option<&Path> {
         self.real().strip_prefix(self.work_tree()?).ok()
     }

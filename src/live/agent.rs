@@ -1,53 +1,71 @@
-//! The engine in a pod: the operator, which never ends, and flows. Both hold the Lease only while
-//! they make progress, because they may wait for the agents of other namespaces.
+//! The loop in a pod: the operator, which never ends, and flows.
 
-use super::converge::{Memory, network_waits};
 use super::metrics::Metrics;
-use super::{Consent, Deployment, Ending, Event, Live, Route, Run};
-use crate::cluster::{self, Cluster, EventKind, Manifests};
+use super::{Deployment, Engine, Event, Journal, Live, Route, Run, summary};
+use crate::cluster::{Cluster, EventKind, Manifests};
 use crate::crypto::{Credentials, SigningIdentity, Wallet};
 use crate::diag::{Problems, first};
 use crate::fs::Dir;
 use crate::network::agent::KEYS;
-use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::desired::{Key, Mode, Scope, digest};
+use crate::reconcile::history::{Command, Outcome};
+use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::Commands;
-use crate::reconcile::{Bundle, Observed, Plan, plan};
+use crate::reconcile::{Bundle, Plan};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::net::TcpListener;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
 
-/// The pauses between two observations: while steps wait, and while the network equals the files.
-const BUSY: Duration = Duration::from_secs(2);
-const IDLE: Duration = Duration::from_secs(10);
+/// The pause after an ending that can change at any moment.
+const SHORT_PAUSE: Duration = Duration::from_secs(2);
+
+/// The operator's pause while the network equals the files, or only others can change it.
+const IDLE_PAUSE: Duration = Duration::from_secs(10);
 
 /// The operator's pause after a step has failed again and again.
-const BACKOFF: Duration = Duration::from_secs(30);
+const FAILURE_PAUSE: Duration = Duration::from_secs(30);
 
-/// How long an agent waits for the Lease before it observes again.
-const TURN: Duration = Duration::from_secs(30);
+/// Most problems end by themselves within this time, because kubectl applies objects one by one.
+const TIME_TO_SETTLE: Duration = Duration::from_secs(15);
 
-/// How long a restarted node keeps the agents of other namespaces from restarting theirs.
-const RESTART: Duration = Duration::from_secs(120);
-
-/// Most problems end by themselves, because kubectl applies objects one by one.
-const NOTABLE: Duration = Duration::from_secs(15);
-
-/// A line of the log. The operator also writes it as an Event.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
-    pub kind: EventKind,
-    /// One word: `Done`, `Signed`, `Retrying`, `Waiting`, `Blocked`, `PodFailure`, `Failed` or `InSync`.
-    pub reason: &'static str,
-    pub message: String,
+/// The reason of an Event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Reason {
+    Done,
+    Signed,
+    Retrying,
+    Waiting,
+    Blocked,
+    PodFailure,
+    Failed,
+    InSync,
 }
 
-/// Prints an entry.
-pub type Log = fn(&Entry);
+impl Reason {
+    fn kind(self) -> EventKind {
+        match self {
+            Self::Done | Self::Signed | Self::Retrying | Self::Waiting | Self::InSync => {
+                EventKind::Normal
+            }
+            Self::Blocked | Self::PodFailure | Self::Failed => EventKind::Warning,
+        }
+    }
+}
+
+/// A line of the log. The operator also writes it as an Event.
+#[derive(Clone, PartialEq, Eq)]
+struct Line {
+    reason: Reason,
+    message: String,
+}
 
 /// A bundle, and the keys of a pod.
 pub struct Loaded {
@@ -98,18 +116,26 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
         wallets.push(wallet);
     }
 
-    let desired = desired.within(Scope {
+    let own = desired
+        .orgs
+        .iter()
+        .filter(|org| org.secret.namespace == bundle.namespace);
+    let scope = Scope {
+        mode: Mode::Agent {
+            bundle: bundle.clone(),
+        },
+        orgs: Some(own.map(|org| org.name.clone()).collect()),
+        chaincodes: None,
         signers: administrators
             .iter()
             .map(|admin| admin.msp_id().to_owned())
             .collect(),
         checksum: checksum.to_owned(),
-        ..Scope::default()
-    });
+    };
     Ok(Loaded {
         live: Live {
             route: Route::Services,
-            ..Live::new(desired, wallets, cluster.clone())
+            ..Live::new(desired.within(scope), wallets, cluster.clone())
         },
         deployment: Deployment {
             manifests: Manifests::default(),
@@ -120,242 +146,184 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
     })
 }
 
-/// The operator or a flow.
+/// The operator or a flow. It changes only the orgs in the namespace of its bundle.
 pub struct Agent {
     live: Rc<Live>,
     deployment: Deployment,
-    log: Log,
+    command: Command,
     metrics: Metrics,
-    /// The operator's Deployment, which gets Events.
-    events: Option<Key>,
-    /// Entries that are not written yet.
-    entries: RefCell<Vec<Entry>>,
-    /// The entries since the last progress, which are not repeated.
-    written: RefCell<Vec<Entry>>,
+    journal: Journal,
+    /// The lines that are not Events yet.
+    unsent: RefCell<Vec<Line>>,
+    /// What the history should say next: an outcome with its reason.
+    state: Cell<Option<(Outcome, Option<String>)>>,
+    /// Tells [`Self::publish`] that one of these two has changed.
+    news: Notify,
+    /// The lines since the last progress, which are not repeated.
+    said: RefCell<Vec<Line>>,
     /// When a step last succeeded, or the network last equalled the files.
-    progress: Cell<Instant>,
+    last_progress: Cell<Instant>,
 }
 
 impl Agent {
-    /// It changes only the orgs in the namespace of its `bundle`, and these `chaincodes`.
-    pub fn new(
-        loaded: Loaded,
-        bundle: &Key,
-        chaincodes: Option<BTreeSet<String>>,
-        log: Log,
-    ) -> Self {
-        let Loaded {
-            mut live,
-            deployment,
-        } = loaded;
-        let own = live
-            .desired
-            .orgs
-            .iter()
-            .filter(|it| it.secret.namespace == bundle.namespace);
-        live.desired.scope = Scope {
-            orgs: Some(own.map(|it| it.name.clone()).collect()),
-            chaincodes,
-            mode: Mode::Agent {
-                bundle: bundle.clone(),
-            },
-            ..live.desired.scope.clone()
-        };
+    pub fn operator(loaded: Loaded) -> Self {
+        Self::new(loaded, Command::Operator)
+    }
+
+    /// It changes only these `chaincodes`, or all if there is no selection.
+    pub fn flow(mut loaded: Loaded, chaincodes: Option<BTreeSet<String>>) -> Self {
+        loaded.live.desired.scope.chaincodes = chaincodes;
+        Self::new(loaded, Command::Flow)
+    }
+
+    fn new(loaded: Loaded, command: Command) -> Self {
         Self {
-            live: live.into(),
-            deployment,
-            log,
+            live: loaded.live.into(),
+            deployment: loaded.deployment,
+            command,
             metrics: Metrics::default(),
-            events: None,
-            entries: RefCell::default(),
-            written: RefCell::default(),
-            progress: Instant::now().into(),
+            journal: Journal::new(command, None),
+            unsent: RefCell::default(),
+            state: Cell::default(),
+            news: Notify::new(),
+            said: RefCell::default(),
+            last_progress: Instant::now().into(),
         }
     }
 
-    /// Holds the network to the files until `stop` ends. `listener` serves probes and metrics.
-    pub async fn operate(mut self, listener: TcpListener, stop: impl Future) {
-        self.events = self.live.desired.agent().cloned();
-        let passes = async {
-            let mut memory = Memory::default();
+    /// Answers probes and requests for metrics.
+    pub async fn serve(&self, listener: TcpListener) {
+        self.metrics.clone().serve(listener).await;
+    }
+
+    /// Holds the network to the files until `stop` ends.
+    pub async fn operate(&self, stop: impl Future) {
+        let runs = async {
             loop {
-                let pause = match self.pass(&mut memory).await {
-                    Some(Ending::Done | Ending::Refused(_) | Ending::Others(_)) => IDLE,
-                    Some(Ending::Failed { step, reason }) => {
-                        self.note(EventKind::Warning, "Failed", format!("{step}: {reason}"));
-                        memory = Memory::default();
-                        BACKOFF
-                    }
-                    _ => BUSY,
-                };
-                self.flush().await;
-                sleep(pause).await;
+                let ending = self.run(Duration::MAX, |ending| match ending {
+                    Ending::Refused(_) | Ending::Others(_) => Some(IDLE_PAUSE),
+                    Ending::Broken(_) => Some(SHORT_PAUSE),
+                    _ => None,
+                });
+                let ending = ending.await;
+                let (outcome, reason) = summary(&ending);
+                self.set_state(outcome, reason.clone());
+                if let Some(reason) = reason {
+                    self.say(Reason::Failed, reason);
+                    sleep(FAILURE_PAUSE).await;
+                } else {
+                    self.said
+                        .borrow_mut()
+                        .retain(|line| line.reason == Reason::InSync);
+                    self.last_progress.set(Instant::now());
+                    self.say(Reason::InSync, "the network equals the files".to_owned());
+                    sleep(IDLE_PAUSE).await;
+                }
             }
         };
         tokio::select! {
-            () = self.metrics.clone().serve(listener) => {}
-            () = passes => {}
+            biased;
             _ = stop => {}
+            _ = self.publish() => {}
+            _ = runs => {}
         }
-        self.live.cluster.release(&self.leases()).await;
+        self.live.cluster.release(&self.live.leases()).await;
     }
 
-    /// Runs until the network equals the files, or cannot, or `limit` has passed.
-    pub async fn run_once(&self, limit: Duration) -> Ending {
-        let mut memory = Memory::default();
+    /// Runs until the network equals the files, or cannot, or `limit` has passed. Returns `None`
+    /// if `stop` ends first.
+    pub async fn run_once(&self, limit: Duration, stop: impl Future) -> Option<Ending> {
         let has_partners = self.live.desired.partners().next().is_some();
-        let passes = async {
-            loop {
-                let ending = self.pass(&mut memory).await;
-                self.flush().await;
-                match ending {
-                    Some(Ending::Refused(_)) if self.progress.get().elapsed() < NOTABLE => {}
-                    Some(Ending::Others(_)) if has_partners => {}
-                    Some(ending) => return ending,
-                    None => {}
-                }
-                sleep(BUSY).await;
-            }
+        let run = self.run(limit, |ending| match ending {
+            Ending::Refused(_) if !self.is_lasting() => Some(SHORT_PAUSE),
+            Ending::Others(_) if has_partners => Some(SHORT_PAUSE),
+            _ => None,
+        });
+        let ending = tokio::select! {
+            ending = run => Some(ending),
+            _ = stop => None,
         };
-        let ending = timeout(limit, passes).await;
-        self.live.cluster.release(&self.leases()).await;
-        ending.unwrap_or(Ending::TimedOut(memory.plan, Vec::new()))
+        self.live.cluster.release(&self.live.leases()).await;
+        let (outcome, reason) = ending
+            .as_ref()
+            .map_or((Outcome::Interrupted, None), summary);
+        self.journal.end(&self.live, outcome, reason).await;
+        ending
     }
 
-    /// All agents share the Lease of the first namespace.
-    fn leases(&self) -> BTreeSet<&str> {
-        let desired = &self.live.desired;
-        let first = desired.orgs.first().map(|it| &*it.secret.namespace);
-        first.into_iter().chain([desired.home()]).collect()
-    }
-
-    /// Observes the network, and takes all steps that can run now. `None` if it has to wait.
-    async fn pass(&self, memory: &mut Memory) -> Option<Ending> {
-        let (live, deployment) = (&self.live, &self.deployment);
+    /// One run of the loop. It continues after errors of the cluster, and after each ending for
+    /// which `pause_after` has a pause.
+    async fn run(
+        &self,
+        timeout: Duration,
+        pause_after: impl Fn(&Ending) -> Option<Duration>,
+    ) -> Ending {
         let run = Run {
-            live,
-            deployment,
+            outside: &Engine {
+                live: &self.live,
+                deployment: &self.deployment,
+                journal: &self.journal,
+            },
+            // An agent's plans hold back what needs consent.
             consent: &Consent::All,
-            timeout: TURN,
+            timeout,
+            begun: Instant::now(),
             commands: &Commands::default(),
             report: &|event| self.report(event),
         };
-        let pass = async {
-            let (mut observed, plan) = self.observe(memory).await?;
-            if plan.refusals.is_empty() && plan.ready().next().is_some() {
-                let (leases, steps) = (self.leases(), self.steps(&run, memory));
-                observed = live
-                    .cluster
-                    .exclusively(&leases, TURN, |_| {}, steps)
-                    .await??;
-            }
-            Ok::<_, cluster::Error>(observed)
-        };
-        let observed = match pass.await {
-            Ok(observed) => observed,
-            Err(error) => {
-                self.note_lasting("Waiting", error.to_string());
-                return None;
-            }
-        };
-
-        if memory.plan.is_empty() {
-            self.written.borrow_mut().retain(|it| it.reason == "InSync");
-            self.progress.set(Instant::now());
-            self.note(
-                EventKind::Normal,
-                "InSync",
-                "the network equals the files".to_owned(),
-            );
-            return Some(Ending::Done);
+        let mut progress = Progress::default();
+        while run.begun.elapsed() < timeout {
+            let pause = match run.converge(&mut progress).await {
+                Ok(ending) => match pause_after(&ending) {
+                    Some(pause) => pause,
+                    None => return ending,
+                },
+                Err(error) => {
+                    self.explain_wait(Reason::Waiting, vec![error.to_string()]);
+                    SHORT_PAUSE
+                }
+            };
+            sleep(pause).await;
         }
-        self.explain(&memory.plan);
-        if !memory.plan.refusals.is_empty() {
-            return Some(Ending::Refused(memory.plan.clone()));
-        }
-        let (broken, idle) = (
-            run.check_pods(&observed, memory),
-            self.progress.get().elapsed(),
-        );
-        memory.ineffective().or_else(|| memory.ending(broken, idle))
-    }
-
-    async fn observe(&self, memory: &mut Memory) -> Result<(Observed, Plan), cluster::Error> {
-        let (live, deployment) = (&self.live, &self.deployment);
-        let observed = live.survey(deployment).await?;
-        let plan = plan(&live.desired, &observed);
-        self.metrics.update(&live.desired, &observed, &plan);
-        memory.plan = plan.clone();
-        Ok((observed, plan))
-    }
-
-    /// With the Lease. Returns the last observation.
-    async fn steps(&self, run: &Run<'_>, memory: &mut Memory) -> Result<Observed, cluster::Error> {
-        let Live {
-            cluster, desired, ..
-        } = &**run.live;
-        cluster
-            .check_no_restore(&desired.name, &self.leases())
-            .await?;
-        let mut restarted: Option<Instant> = None;
-        loop {
-            let (observed, plan) = self.observe(memory).await?;
-            if !plan.refusals.is_empty() || memory.ineffective().is_some() {
-                return Ok(observed);
-            }
-            if plan
-                .ready()
-                .any(|it| matches!(it.action, Action::Restart { .. }))
-            {
-                restarted = Some(Instant::now());
-            }
-
-            if run.execute(&plan, &observed, memory).await {
-                self.progress.set(Instant::now());
-                self.flush().await;
-            } else if restarted.is_some_and(|it| it.elapsed() < RESTART)
-                && network_waits(&plan).next().is_some()
-            {
-                sleep(BUSY / 2).await;
-            } else {
-                return Ok(observed);
-            }
-        }
+        progress.timed_out()
     }
 
     fn report(&self, event: Event<'_>) {
         match event {
+            Event::Planned(observed, plan) => {
+                self.metrics.update(&self.live.desired, observed, plan);
+                self.explain(plan);
+            }
             Event::Done(steps) => {
-                for step in steps.iter().filter(|it| it.effect < Effect::Wait) {
-                    let mut message = step.label();
-                    if !step.reason.is_empty() {
-                        message += &format!(" ({})", step.reason);
+                for step in steps {
+                    self.last_progress.set(Instant::now());
+                    if step.is_change() {
+                        let reason = if step.only_signs() {
+                            Reason::Signed
+                        } else {
+                            Reason::Done
+                        };
+                        self.said.borrow_mut().clear();
+                        self.set_state(Outcome::Unfinished, None);
+                        self.say(
+                            reason,
+                            match &*step.reason {
+                                "" => step.label(),
+                                why => format!("{} ({why})", step.label()),
+                            },
+                        );
                     }
-                    let reason = if step.only_signs() { "Signed" } else { "Done" };
-                    let kind = EventKind::Normal;
-                    self.entries.borrow_mut().push(Entry {
-                        kind,
-                        reason,
-                        message,
-                    });
-                    self.written.borrow_mut().clear();
                 }
             }
             Event::Failed(step, reason) => {
-                self.note(
-                    EventKind::Normal,
-                    "Retrying",
-                    format!("{}: {reason}", step.label()),
-                );
+                self.say(Reason::Retrying, format!("{}: {reason}", step.label()))
             }
-            Event::Fault(it) => {
-                let message = format!(
-                    "{}: {}; {}",
-                    first(3, it.subjects.iter()),
-                    it.message,
-                    it.help
+            Event::Fault(finding) => {
+                let subjects = first(3, finding.subjects.iter());
+                self.say(
+                    Reason::PodFailure,
+                    format!("{subjects}: {}; {}", finding.message, finding.help),
                 );
-                self.note(EventKind::Warning, "PodFailure", message);
             }
             Event::Locked(_) | Event::Waiting(_) => {}
         }
@@ -363,13 +331,18 @@ impl Agent {
 
     /// Says why nothing happens.
     fn explain(&self, plan: &Plan) {
-        for problem in plan.refusals.iter().chain(&plan.obstacles) {
+        let problems = plan.refusals.iter().chain(&plan.obstacles).map(|problem| {
             let help = problem.help.as_deref().unwrap_or_default();
-            self.note_lasting(
-                "Blocked",
-                format!("{}: {}; {help}", problem.code, problem.message),
-            );
+            format!("{}: {}; {help}", problem.code, problem.message)
+        });
+        let problems: Vec<_> = problems.collect();
+        if !problems.is_empty() {
+            return self.explain_wait(Reason::Blocked, problems);
         }
+        if plan.ready().next().is_some() {
+            return;
+        }
+
         let reason = |step: &Step| match step.wait.as_ref()? {
             Wait::Network(reason) => Some(reason.clone()),
             Wait::Others => Some(format!(
@@ -379,57 +352,77 @@ impl Agent {
             )),
             Wait::Earlier => None,
         };
-        let mut reasons = BTreeSet::from_iter(plan.steps.iter().filter_map(reason));
-        if reasons.is_empty() && plan.obstacles.is_empty() {
+        let mut reasons: BTreeSet<_> = plan.steps.iter().filter_map(reason).collect();
+        if reasons.is_empty() {
             reasons.extend(plan.changes().map(Step::label));
         }
         if !reasons.is_empty() {
-            self.note_lasting("Waiting", first(3, reasons.iter()));
+            self.explain_wait(Reason::Waiting, vec![first(3, reasons.iter())]);
         }
     }
 
-    fn note_lasting(&self, reason: &'static str, message: String) {
-        let kind = if reason == "Blocked" {
-            EventKind::Warning
-        } else {
-            EventKind::Normal
-        };
-        if self.progress.get().elapsed() > NOTABLE {
-            self.note(kind, reason, message);
+    fn is_lasting(&self) -> bool {
+        self.last_progress.get().elapsed() > TIME_TO_SETTLE
+    }
+
+    fn explain_wait(&self, reason: Reason, messages: Vec<String>) {
+        if self.is_lasting() {
+            let outcome = if reason == Reason::Blocked {
+                Outcome::Blocked
+            } else {
+                Outcome::Waiting
+            };
+            self.set_state(outcome, Some(messages.join("\n")));
+            messages
+                .into_iter()
+                .for_each(|message| self.say(reason, message));
         }
     }
 
-    /// Adds an entry, unless it repeats one since the last progress.
-    fn note(&self, kind: EventKind, reason: &'static str, message: String) {
-        let (entry, mut written) = (
-            Entry {
-                kind,
-                reason,
-                message,
-            },
-            self.written.borrow_mut(),
-        );
-        if written.contains(&entry) {
+    fn set_state(&self, outcome: Outcome, reason: Option<String>) {
+        self.state.set(Some((outcome, reason)));
+        self.news.notify_one();
+    }
+
+    /// Logs a line, unless it repeats one since the last progress.
+    fn say(&self, reason: Reason, message: String) {
+        let (line, mut said) = (Line { reason, message }, self.said.borrow_mut());
+        if said.contains(&line) {
             return;
         }
-        // Messages can differ in each pass, for months.
-        if written.len() >= 100 {
-            written.clear();
+        // Messages can differ in each round, for months.
+        if said.len() >= 100 {
+            said.clear();
         }
-        written.retain(|it| it.reason != "InSync");
-        written.push(entry.clone());
-        self.entries.borrow_mut().push(entry);
+        said.retain(|line| line.reason != Reason::InSync);
+        said.push(line.clone());
+
+        match reason.kind() {
+            EventKind::Normal => info!("{reason:?}: {}", line.message),
+            EventKind::Warning => warn!("{reason:?}: {}", line.message),
+        }
+        if self.command == Command::Operator {
+            self.unsent.borrow_mut().push(line);
+            self.news.notify_one();
+        }
     }
 
-    async fn flush(&self) {
-        for entry in self.entries.take() {
-            (self.log)(&entry);
-            if let Some(deployment) = &self.events {
-                let cluster = &self.live.cluster;
-                // The log has it too.
-                let _ = cluster
-                    .event(deployment, entry.kind, entry.reason, &entry.message)
-                    .await;
+    /// Writes the operator's Events and its history, without holding up its steps.
+    async fn publish(&self) -> Infallible {
+        let live = &self.live;
+        loop {
+            self.news.notified().await;
+            if let Some((outcome, reason)) = self.state.take() {
+                self.journal.write(live, outcome, reason).await;
+            }
+            for Line { reason, message } in self.unsent.take() {
+                if let Some(deployment) = live.desired.agent() {
+                    // The log has it too.
+                    let _ = live
+                        .cluster
+                        .event(deployment, reason.kind(), &format!("{reason:?}"), &message)
+                        .await;
+                }
             }
         }
     }

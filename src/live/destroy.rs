@@ -1,10 +1,9 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use crate::cluster::{Error, Searched, concurrently};
+use crate::cluster::{Error, Found, Searched, concurrently};
 use crate::diag::Problem;
 use crate::reconcile::desired::{Key, ObjectKey};
-
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -24,6 +23,8 @@ pub struct Teardown {
     pub unproven_claims: Vec<Key>,
     /// The same for namespaces.
     pub former_namespaces: Vec<String>,
+    /// The kinds that could not be searched for.
+    pub hidden_kinds: BTreeSet<&'static str>,
     namespaces: BTreeSet<String>,
     /// The channels that have a record.
     records: Vec<String>,
@@ -38,7 +39,11 @@ impl Live {
             Err(refusal) => return Ok(Err(refusal)),
         };
 
-        let objects = self.deletable().await?;
+        let Found {
+            objects,
+            hidden_kinds,
+        } = self.deletable().await?;
+        let objects: Vec<_> = objects.into_keys().collect();
         // The others only get redirections.
         let mut all = desired.named_namespaces();
         all.retain(|namespace| desired.can_own(namespace, ""));
@@ -80,19 +85,21 @@ impl Live {
             objects,
             claims,
             unproven_claims,
+            hidden_kinds,
         }))
     }
 
     /// The objects of this project in the namespaces that the files name.
-    async fn deletable(&self) -> Result<Vec<ObjectKey>, Error> {
+    async fn deletable(&self) -> Result<Found<String>, Error> {
         let desired = &self.desired;
         let namespaces = Searched {
             all: desired.named_namespaces(),
             of_nodes: desired.managed_namespaces(),
         };
         let mut all = self.cluster.all_objects(&desired.name, &namespaces).await?;
-        all.retain(|(object, component)| desired.can_own(&object.key.namespace, component));
-        Ok(all.into_iter().map(|(object, _)| object).collect())
+        all.objects
+            .retain(|object, component| desired.can_own(&object.key.namespace, component));
+        Ok(all)
     }
 
     /// Deletes the objects, and waits until their pods are gone.
@@ -115,21 +122,23 @@ impl Live {
         let work = async {
             cluster.delete_jobs(network, &namespaces).await?;
             // A run that held the Lease before may have added some.
-            delete(&self.deletable().await?).await?;
+            let mut objects: BTreeSet<_> = self.deletable().await?.objects.into_keys().collect();
+            objects.extend(teardown.objects.iter().cloned());
+            delete(&objects.into_iter().collect::<Vec<_>>()).await?;
             for namespace in &namespaces {
                 cluster
                     .wait_for_no_pods(network, namespace, timeout)
                     .await?;
             }
             if volumes == Volumes::Delete {
-                delete(&teardown.claims).await?;
-                cluster.mark_restore(network, &namespaces, None).await?;
-                for (namespace, channel) in namespaces
-                    .iter()
-                    .flat_map(|it| teardown.records.iter().map(move |of| (it, of)))
-                {
-                    cluster.delete_record(network, namespace, channel).await?;
+                for namespace in &namespaces {
+                    cluster.delete_notes(network, namespace).await?;
+                    for channel in &teardown.records {
+                        cluster.delete_record(network, namespace, channel).await?;
+                    }
                 }
+                // They go last, because they show the next run that something is left.
+                delete(&teardown.claims).await?;
             }
             Ok(())
         };

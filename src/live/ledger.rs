@@ -13,13 +13,13 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// After the first node has answered, others get this long to show a higher ledger.
-const GRACE: Duration = Duration::from_millis(300);
+const TIME_TO_ANSWER: Duration = Duration::from_millis(300);
 
 /// How long `follow` waits for a node to return.
-const OUTAGE: Duration = Duration::from_secs(120);
+const TIME_TO_RETURN: Duration = Duration::from_secs(120);
 
 /// The pause before a step is tried again.
-pub(super) const PAUSE: Duration = Duration::from_secs(1);
+pub(super) const POLL_PERIOD: Duration = Duration::from_secs(1);
 
 /// A failed call, with the node that was called.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -96,11 +96,11 @@ impl Caller {
         while !range.is_empty() {
             let source = match self.source(missing).await {
                 Ok(source) => source,
-                Err(failure) if missing.is_some() || seen.elapsed() > OUTAGE => {
+                Err(failure) if missing.is_some() || seen.elapsed() > TIME_TO_RETURN => {
                     return Err(failure.into());
                 }
                 Err(_) => {
-                    tokio::time::sleep(PAUSE).await;
+                    tokio::time::sleep(POLL_PERIOD).await;
                     continue;
                 }
             };
@@ -122,8 +122,8 @@ impl Caller {
                     }
                     // The channel is idle, or the node is frozen. The next round finds out.
                     Err(Error::Timeout(_)) if range.start >= source.height => {}
-                    Err(error) if error.is_transient() && seen.elapsed() < OUTAGE => {
-                        tokio::time::sleep(PAUSE).await;
+                    Err(error) if error.is_transient() && seen.elapsed() < TIME_TO_RETURN => {
+                        tokio::time::sleep(POLL_PERIOD).await;
                         break;
                     }
                     Err(error) => return Err(at(source.node)(error).into()),
@@ -153,7 +153,7 @@ impl Caller {
             }
         };
 
-        let until = tokio::time::Instant::now() + GRACE;
+        let until = tokio::time::Instant::now() + TIME_TO_ANSWER;
         while let Ok(Some(answer)) = tokio::time::timeout_at(until, answers.next()).await {
             if let Ok(source) = answer
                 && source.height > best.height

@@ -5,27 +5,36 @@ mod agent;
 pub mod backup;
 mod converge;
 mod destroy;
+mod engine;
 mod execute;
+mod journal;
 mod ledger;
 mod metrics;
 mod observe;
+mod outside;
+mod running;
 mod transactions;
 
-pub use agent::{Agent, Entry, Loaded, Log, load};
-pub use converge::{Consent, Ending, Event, Run};
+pub use agent::{Agent, Loaded, load};
+pub use converge::{Event, Run};
 pub use destroy::{Teardown, Volumes};
-pub use execute::Proposals;
+pub use engine::Engine;
+pub use execute::{Error as StepError, Executor, Proposals};
+pub use journal::{Journal, summary};
 pub use ledger::{Caller, Failure};
-pub use observe::observe;
+pub use outside::{Objects, Outside};
 pub use transactions::Outcome;
 
-use crate::cluster::{self, Cluster, DEADLINE, Manifests};
+use crate::channel::Wanted;
+use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};
 use crate::crypto::{Credentials, SigningIdentity, Wallet};
 use crate::network::{Listener, addresses};
+use crate::reconcile::action::Step;
 use crate::reconcile::desired::{Key, Node, Org, Security};
 use crate::reconcile::record::Record;
-use crate::reconcile::{Desired, Payload};
+use crate::reconcile::{Desired, Observed, Payload};
 use fabric_client::{Endpoint, Error, Orderer, Peer, Result, Tls};
+use futures_util::future::LocalBoxFuture;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
@@ -37,8 +46,50 @@ pub struct Live {
     /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
+    pub nodes: Box<dyn Nodes>,
     route: Route,
     sessions: RefCell<BTreeMap<Key, Session>>,
+}
+
+/// The peers and orderers behind the cluster. Only simulations replace them.
+pub trait Nodes {
+    /// Adds the answers of the running nodes. Channels with an entry in `configs` also get the
+    /// facts that only a plan needs.
+    fn observe<'a>(
+        &'a self,
+        live: &'a Live,
+        configs: &'a BTreeMap<String, Wanted>,
+        observed: &'a mut Observed,
+    ) -> LocalBoxFuture<'a, ()>;
+
+    /// Takes a step that is a call to nodes.
+    fn execute<'a>(
+        &'a self,
+        executor: &'a Executor<'_>,
+        step: &'a Step,
+    ) -> LocalBoxFuture<'a, std::result::Result<(), StepError>>;
+}
+
+/// Fabric's own peers and orderers.
+struct Fabric;
+
+impl Nodes for Fabric {
+    fn observe<'a>(
+        &'a self,
+        live: &'a Live,
+        configs: &'a BTreeMap<String, Wanted>,
+        observed: &'a mut Observed,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(observe::ask_nodes(live, configs, observed))
+    }
+
+    fn execute<'a>(
+        &'a self,
+        executor: &'a Executor<'_>,
+        step: &'a Step,
+    ) -> LocalBoxFuture<'a, std::result::Result<(), StepError>> {
+        Box::pin(executor.call_nodes(step))
+    }
 }
 
 /// How connections reach nodes.
@@ -80,9 +131,20 @@ impl Live {
             desired,
             wallets,
             cluster,
+            nodes: Box::new(Fabric),
             route: Route::PortForwards,
             sessions: RefCell::default(),
         }
+    }
+
+    /// The namespaces whose Leases this run needs. All agents share that of the first namespace.
+    pub fn leases(&self) -> BTreeSet<&str> {
+        let desired = &self.desired;
+        if desired.agent().is_none() {
+            return desired.managed_namespaces();
+        }
+        let first = desired.orgs.first().map(|org| &*org.secret.namespace);
+        first.into_iter().chain([desired.home()]).collect()
     }
 
     /// Fails if a restore is unfinished in a namespace that this run may change.
@@ -203,7 +265,7 @@ impl Live {
             dialer,
             host: node.host.clone(),
             tls,
-            timeout: DEADLINE,
+            timeout: REQUEST_DEADLINE,
         })
     }
 }

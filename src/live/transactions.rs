@@ -1,6 +1,6 @@
 //! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
 
-use super::ledger::{Caller, Failure, PAUSE, Source, at};
+use super::ledger::{Caller, Failure, POLL_PERIOD, Source, at};
 use crate::network::Role;
 use crate::reconcile::desired::Node;
 use fabric_client::{
@@ -9,7 +9,7 @@ use fabric_client::{
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.
-const DISCOVERY: Duration = Duration::from_secs(30);
+const TIME_TO_DISCOVER: Duration = Duration::from_secs(30);
 
 /// A transaction that was sent to the orderers.
 pub struct Outcome {
@@ -53,7 +53,7 @@ impl Caller {
         let gateway = self.gateway(timeout).await?;
         let proposal = invocation.sign(&*self.user).map_err(at(gateway.node))?;
 
-        let until = Instant::now() + DISCOVERY.min(timeout);
+        let until = Instant::now() + TIME_TO_DISCOVER.min(timeout);
         let mut waiting = Some("waiting until the peer has found enough endorsers");
         let transaction = loop {
             let endorsed = match gateway.peer.prepare(&proposal).await {
@@ -66,7 +66,7 @@ impl Caller {
                     ..
                 }) if Instant::now() < until => {
                     waiting.take().map(note);
-                    tokio::time::sleep(PAUSE).await;
+                    tokio::time::sleep(POLL_PERIOD).await;
                 }
                 endorsed => break endorsed?,
             }
@@ -121,7 +121,7 @@ impl Caller {
             let peer = gateway
                 .peer
                 .clone()
-                .with_timeout(left.clamp(PAUSE, crate::cluster::DEADLINE));
+                .with_timeout(left.clamp(POLL_PERIOD, crate::cluster::REQUEST_DEADLINE));
             match peer
                 .wait_for_commit(transaction, first.min(gateway.height))
                 .await
@@ -138,7 +138,7 @@ impl Caller {
                 }
                 commit => return commit.map_err(at(gateway.node)),
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(POLL_PERIOD).await;
             gateway = self.gateway(timeout).await.unwrap_or(gateway);
         }
     }

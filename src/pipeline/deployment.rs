@@ -1,6 +1,6 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
-use super::{Founding, Generated, RunOptions, bundle, generate, objects};
+use super::{Founding, Generated, RunOptions, bundle, generate, generate_for, objects};
 use crate::cluster::Manifests;
 use crate::crypto::{self, Wallet};
 use crate::diag::{Code, Problem, Problems, Progress, Stop};
@@ -58,6 +58,15 @@ pub fn deployment(
     options: DeploymentOptions<'_>,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
+    deployment_of(None, options, problems)
+}
+
+/// The same for the network of an earlier call, if there is one. Its files are not read again.
+pub fn deployment_of(
+    network: Option<Network>,
+    options: DeploymentOptions<'_>,
+    problems: &mut Problems,
+) -> Result<Prepared, Stop> {
     let project = options.project;
     let keys = options.applied_by.secrets().keys();
     let run = RunOptions {
@@ -72,7 +81,11 @@ pub fn deployment(
     };
     // With `--deny-warnings`, warnings stop the run only after all stages have reported theirs.
     let mut found = Problems::new();
-    let prepared = generate(run, &mut found).and_then(|it| prepare(it, options, &mut found));
+    let generated = match network {
+        Some(network) => generate_for(run, network, &mut found),
+        None => generate(run, &mut found),
+    };
+    let prepared = generated.and_then(|generated| prepare(generated, options, &mut found));
     problems.append(found);
     problems.stop_on_errors()?;
     prepared

@@ -22,7 +22,7 @@ pub use certificates::{
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization};
 pub use connect::{LocalUser, WantedUser};
 pub use deployment::{
-    AppliedBy, DeploymentOptions, Prepared, deployment, save_block, unsaved_blocks,
+    AppliedBy, DeploymentOptions, Prepared, deployment, deployment_of, save_block, unsaved_blocks,
 };
 pub use first_blocks::{channel_keys, fresh_block, replace_block};
 pub use live::{SelectedCaller, WantedCaller, wallets};
@@ -208,6 +208,15 @@ pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Gene
         options.purpose,
         problems,
     )?;
+    generate_for(options, network, problems)
+}
+
+/// The same for a network that has been read already.
+fn generate_for(
+    options: RunOptions<'_>,
+    network: Network,
+    problems: &mut Problems,
+) -> Result<Generated, Stop> {
     check_begins_with_block(&network, options.project, problems)?;
     let store = Store::open(&options.project.artifacts_store(), options.policy.generate)?;
     let Provisioned {

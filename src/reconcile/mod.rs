@@ -6,10 +6,13 @@ pub mod backup;
 mod bundle;
 pub mod desired;
 pub mod hazard;
+pub mod history;
 pub mod observed;
 pub mod plan;
+pub mod progress;
 mod quorum;
 pub mod record;
+pub mod retry;
 pub mod status;
 
 pub use bundle::{Bundle, Payload};

@@ -1,6 +1,7 @@
 //! What was seen in the cluster and at the nodes. A failed question never means "absent".
 
 use super::desired::{self, Key, ObjectKey};
+use super::history;
 use super::record::{Record, Signature};
 use crate::channel::{Comparison, Current};
 use crate::diag::Problem;
@@ -27,8 +28,21 @@ pub struct Observed {
     pub channels: BTreeMap<String, Channel>,
     /// The outdated nodes whose Secrets have other certificates than the files.
     pub other_secrets: BTreeSet<Key>,
-    /// Empty for the status.
+    /// For the status, it has only [`Inventory::stopped`].
     pub inventory: Inventory,
+    /// Empty for a plan.
+    pub activity: Activity,
+}
+
+/// What else happens in the network's namespaces. It only explains the status.
+#[derive(Clone, Debug, Default)]
+pub struct Activity {
+    /// The run that holds the Lease, by namespace.
+    pub holders: BTreeMap<String, String>,
+    /// What the operator has last written into the history, by namespace.
+    pub operators: BTreeMap<String, history::Entry>,
+    /// The running pods with the network's labels, each with the name of its workload.
+    pub pods: BTreeMap<Key, Option<String>>,
 }
 
 /// What only a plan needs of Kubernetes.
@@ -262,6 +276,30 @@ pub struct Node {
     pub admin_error: Option<fabric_client::Error>,
     /// Failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
+}
+
+impl Node {
+    /// The errors of all questions to it that have failed.
+    pub fn errors(&mut self) -> Vec<&mut fabric_client::Error> {
+        let mut errors = Vec::new();
+        match &mut self.ledgers {
+            Err(error) => errors.push(error),
+            Ok(ledgers) => {
+                for ledger in ledgers.values_mut() {
+                    match ledger {
+                        Err(error) => errors.push(error),
+                        Ok(ledger) => errors.extend(
+                            ledger
+                                .chaincodes
+                                .values_mut()
+                                .filter_map(|fact| fact.as_mut().err()),
+                        ),
+                    }
+                }
+            }
+        }
+        errors
+    }
 }
 
 /// The definitions that use each installed package, by its ID. In Fabric 1.4, the ID is

@@ -35,10 +35,10 @@ pub struct Store {
 }
 
 /// How long a run waits for another one: longer than generating keys takes.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIME_TO_GET_CLAIM: Duration = Duration::from_secs(120);
 
 /// The time between two flushes to disk while files are added: longer than a small network takes.
-const KEEP: Duration = Duration::from_millis(100);
+const FLUSH_PERIOD: Duration = Duration::from_millis(100);
 
 impl Drop for Store {
     fn drop(&mut self) {
@@ -200,7 +200,7 @@ impl Store {
             if let Some(claim) = self.dir.claim()? {
                 return Ok(Some(claim));
             }
-            if begun.elapsed() > PATIENCE {
+            if begun.elapsed() > TIME_TO_GET_CLAIM {
                 let problem = Problem::new(
                     Code::FK0603,
                     format!(
@@ -257,7 +257,7 @@ impl Store {
         std::thread::scope(|scope| {
             let keeper = scope.spawn(move || {
                 // The system reports each failure only once, so none can be ignored.
-                while worked.recv_timeout(KEEP) == Err(RecvTimeoutError::Timeout) {
+                while worked.recv_timeout(FLUSH_PERIOD) == Err(RecvTimeoutError::Timeout) {
                     self.dir.keep()?;
                 }
                 self.dir.keep()

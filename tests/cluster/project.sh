@@ -160,7 +160,7 @@ operator_warns() {
 }
 
 warned() {
-    operator_log | jq -rR 'fromjson? | select(.level == "warning").message' | grep "$1" &&
+    operator_log | grep " WARN .*$1" &&
         kubectl get events -A --field-selector "type=Warning,involvedObject.name=$network-operator" | grep "$1"
 }
 

@@ -2,6 +2,7 @@
 //! specific modules, and no function takes a tuple.
 
 use crate::support::{read, root};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// The modules in dependency order, excluding `main.rs` and `lib.rs`.
@@ -44,12 +45,13 @@ const ALLOWED_MODULES: &[(&str, &[&str])] = &[
     ("p384", &["crypto"]),
     ("ring", &["crypto"]),
     ("prost", &["channel"]),
+    ("tracing_subscriber", &["cli"]),
     ("minijinja", &["render"]),
     ("include_dir", &["render", "cli"]),
     ("similar", &["output"]),
-    ("kube", &["cluster"]),
+    ("kube", &["cluster", "simulation"]),
     ("k8s_openapi", &["cluster"]),
-    ("tokio", &["cluster", "live", "cli"]),
+    ("tokio", &["cluster", "live", "cli", "simulation"]),
     ("clap", &["cli"]),
     ("indicatif", &["cli"]),
     ("anyhow", &["cli"]),
@@ -116,6 +118,48 @@ fn every_module_is_listed() {
         })
         .collect();
     assert_eq!(listed, LAYERS);
+}
+
+/// Only imports of the form `super::file` and `crate::module::file` are seen.
+#[test]
+fn the_files_of_the_engine_have_no_import_cycles() {
+    let name = |path: &Path| {
+        let path = path.with_extension("");
+        let path = path.strip_prefix("src").unwrap().to_str().unwrap();
+        path.trim_end_matches("/mod").replace('/', "::")
+    };
+    let mut imports = BTreeMap::<String, BTreeSet<String>>::new();
+    let is_checked = |line: &&Line| {
+        ["cluster", "reconcile", "live"].contains(&&*line.module)
+            && !name(&line.path).contains("tests")
+    };
+    for line in lines().iter().filter(is_checked) {
+        let own = name(&line.path);
+        let parent = own.rsplit_once("::").map_or("", |(parent, _)| parent);
+        let used = line.text.strip_prefix("use ").unwrap_or_default();
+        let used = used.replace("super", parent).replace("crate::", "");
+        imports.entry(own).or_default().insert(used);
+    }
+
+    // A file may use the types of the module that it is in.
+    let uses = |file: &str, other: &str| {
+        let is_it = |used: &String| {
+            used.strip_prefix(other)
+                .is_some_and(|rest| rest.starts_with([':', ';']))
+        };
+        !file.starts_with(other) && imports[file].iter().any(is_it)
+    };
+    let mut left: Vec<_> = imports.keys().collect();
+    while let Some(index) = left
+        .iter()
+        .position(|file| !left.iter().any(|other| uses(file, other)))
+    {
+        left.remove(index);
+    }
+    assert!(
+        left.is_empty(),
+        "these are in a cycle, or depend on one: {left:?}"
+    );
 }
 
 /// Whether a line of code uses `word` as a whole word, in a path or an import.

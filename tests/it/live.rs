@@ -2,12 +2,10 @@
 
 use crate::support::Project;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::process::Command;
-use std::sync::Mutex;
 
 /// The address of an API server that gives the same answer to every request.
 fn server(status: u16, body: &'static str) -> String {
@@ -211,7 +209,7 @@ fn destroy_fails_if_it_cannot_see_the_secrets() {
         run_in(&project, &server, "{}", "destroy --yes")
     };
     expect(&destroy("/secrets"), '2', "failure 403");
-    expect(&destroy("/ingresses"), '0', "nothing to delete");
+    expect(&destroy("/ingresses"), '0', "such objects stay: Ingress");
 }
 
 #[test]
@@ -229,17 +227,44 @@ fn only_destroy_deletes_external_secrets() {
 }
 
 #[test]
-fn a_read_survives_a_failure_of_the_api_server() {
-    let seen = Mutex::new(BTreeSet::new());
-    let flaky = empty_except(move |request| {
-        let is_first = seen.lock().unwrap().insert(request.to_owned());
-        (is_first && request.starts_with("GET")).then(|| failure(500))
-    });
-    expect(&run(&flaky, "{}", "plan"), '0', "to add");
-    let broken = empty_except(|_| Some(failure(502)));
-    expect(
-        &run(&broken, "{}", "plan"),
-        '2',
-        "cannot answer now: failure 502",
+fn verbose_logs_each_request_but_no_secret() {
+    let project = Project::sample_with_stores();
+    let ran = run_in(
+        &project,
+        &empty_except(|_| None),
+        "{token: hunter2}",
+        "plan -v",
     );
+    expect(&ran, '0', "PATCH /api/v1/namespaces/fabric?");
+    // `LS0tLS1CRUdJTi` is the beginning of PEM in base64.
+    assert!(
+        !ran.contains("hunter2") && !ran.contains("LS0tLS1CRUdJTi"),
+        "{ran}"
+    );
+}
+
+#[test]
+fn the_plan_begins_with_fabric_and_lists_new_keys() {
+    let ran = run_in(&Project::sample(), &empty_except(|_| None), "{}", "plan");
+    let lines = [
+        "+ join `mychannel`",
+        "+ generate keys",
+        "+ create StatefulSet",
+    ];
+    let positions = lines.map(|line| ran.find(line).unwrap_or_else(|| panic!("{ran}")));
+    assert!(positions.is_sorted(), "{ran}");
+}
+
+#[test]
+fn history_lists_runs_with_their_changes() {
+    let entry = json!({
+        "time": "2026-01-02T03:04:05Z", "command": "apply", "who": "ann", "commit": "abc1234",
+        "changes": ["restart: o1\nforged"], "outcome": "failed", "reason": "timed out",
+    });
+    let server = empty_except(move |request| {
+        let data = json!({"data": {"run-1": entry.to_string(), "run-2": "{"}});
+        request.ends_with("/sample-history").then_some((200, data))
+    });
+    let expected = "2026-01-02 03:04 UTC  apply    failed   abc1234  ann\n    restart: o1 forged\n    reason: timed out\n";
+    expect(&run(&server, "{}", "history"), '0', expected);
 }

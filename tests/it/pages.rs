@@ -49,6 +49,7 @@ pages! {
     pivt "docs/pivt.md"
     populate "docs/populate.md"
     production "docs/production.md"
+    reconciler "docs/reconciler.md"
     security "docs/security.md"
     settings "docs/settings.md"
     takeover "docs/takeover.md"

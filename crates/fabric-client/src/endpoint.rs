@@ -5,13 +5,14 @@ use futures_util::future::BoxFuture;
 use sha2::{Digest, Sha256};
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+use tracing::debug;
 
 /// A stream of bytes to and from a node.
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -140,7 +141,19 @@ impl Endpoint {
     }
 
     pub(crate) async fn in_time<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
+        let begun = Instant::now();
         let ended = tokio::time::timeout(self.timeout, call).await;
-        ended.map_err(|_| Error::Timeout(self.timeout))?
+        let ended = ended.unwrap_or(Err(Error::Timeout(self.timeout)));
+
+        let (host, elapsed) = (&self.host, begun.elapsed());
+        match &ended {
+            Ok(_) => debug!("{host} has answered after {elapsed:.0?}"),
+            Err(error) if error.is_transient() => {
+                debug!("{host} has failed after {elapsed:.0?}: {error}")
+            }
+            // A chaincode's error can quote private data.
+            Err(_) => debug!("{host} has refused after {elapsed:.0?}"),
+        }
+        ended
     }
 }

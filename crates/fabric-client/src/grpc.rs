@@ -46,6 +46,7 @@ impl Grpc {
     where
         R: Message + Default + 'static,
     {
+        tracing::debug!("calling {method} at {}", self.endpoint.host);
         let channel = self.channel().get_or_insert_with(|| self.connect()).clone();
         let mut client =
             tonic::client::Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);

@@ -37,10 +37,16 @@ impl Http {
 
     pub async fn send(&mut self, request: Builder, body: Vec<u8>) -> Result<Answer> {
         let Self { endpoint, idle } = self;
-        let request = request
+        let request: Request<Full<Bytes>> = request
             .header("host", &endpoint.host)
             .body(body.into())
             .map_err(|error| Error::Refused(error.to_string()))?;
+        tracing::debug!(
+            "calling {} {} at {}",
+            request.method(),
+            request.uri(),
+            endpoint.host
+        );
         let failed = |error: hyper::Error| Error::from_transport(&error);
 
         let call = async {

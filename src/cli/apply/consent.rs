@@ -2,15 +2,14 @@
 
 use super::{Args, Target, refuse, text};
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::terminal::{self, ask};
-use crate::cli::{print, report};
+use crate::cli::{print, report, terminal};
 use crate::diag::{Code, Problem, Stop, count};
-use crate::live::Consent;
 use crate::reconcile::Plan;
+use crate::reconcile::progress::Consent;
 
 impl Args {
     /// Shows a plan, and gets the consent for it.
-    pub(super) fn confirm(
+    pub(super) async fn confirm(
         &self,
         target: &Target,
         plan: &Plan,
@@ -28,7 +27,7 @@ impl Args {
             return Ok(Consent::Nothing);
         }
         let destructive = plan.steps.iter().filter(|step| !step.hazards.is_empty());
-        self.ask(Question::Plan, destructive.count(), args)?;
+        self.ask(Question::Plan, destructive.count(), args).await?;
         Ok(match self.allow_destructive {
             true => Consent::All,
             false => Consent::Only(hazards),
@@ -40,7 +39,7 @@ impl Args {
     }
 
     /// Fails unless the options or the user accept what was printed.
-    pub(super) fn ask(
+    pub(super) async fn ask(
         &self,
         question: Question,
         hazards: usize,
@@ -76,9 +75,11 @@ impl Args {
                     ),
                 );
             }
-            ask(&format!(
+            ask(format!(
                 "This {what} is destructive. Type `yes` to {verb} it: "
-            ))? == "yes"
+            ))
+            .await?
+                == "yes"
         } else if self.is_accepted() {
             true
         } else if is_terminal {
@@ -87,7 +88,7 @@ impl Args {
                 verb[..1].to_uppercase(),
                 &verb[1..]
             );
-            ["y", "yes"].contains(&&*ask(&question)?.to_lowercase())
+            ["y", "yes"].contains(&&*ask(question).await?.to_lowercase())
         } else {
             return refuse(
                 "cannot ask without a terminal".to_owned(),
@@ -96,6 +97,11 @@ impl Args {
         };
         is_accepted.then_some(()).ok_or_else(cancelled)
     }
+}
+
+/// Waits on another thread, so that Ctrl-C is noticed meanwhile.
+async fn ask(question: String) -> anyhow::Result<String> {
+    Ok(tokio::task::spawn_blocking(move || terminal::ask(&question)).await??)
 }
 
 /// What needs consent.

@@ -5,14 +5,14 @@ pub mod destroy;
 pub mod plan;
 mod progress;
 mod proposals;
+mod target;
 pub(super) mod text;
 mod watch;
 
 pub(super) use super::terminal::ask;
 pub(super) use consent::cancelled;
 
-use super::chaincode::build;
-use super::live_args::ClusterArgs;
+use super::live_args::{self, ClusterArgs, interrupted};
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
@@ -21,25 +21,27 @@ use super::{Exit, duration, print, report, status};
 use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
-use crate::diag::{Problem, Problems, Severity, Stop, first};
-use crate::live::{Deployment, Ending, Live, Proposals, Run};
+use crate::diag::{Problem, Severity, Stop, count, first};
+use crate::live::{self, Engine, Journal, Proposals, Run};
 use crate::lock::LockFile;
-use crate::network::Network;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Founding, Prepared};
 use crate::project::Project;
 use crate::reconcile::action::{Action, Step, Wait};
-use crate::reconcile::desired::Key;
+use crate::reconcile::history::{Command, Outcome};
+use crate::reconcile::progress::{Consent, Ending, Progress};
 use crate::reconcile::status::Commands;
 use crate::reconcile::{self, Observed, Plan};
+use crate::render::Templates;
 use crate::store::Generate;
 use anyhow::anyhow;
 use consent::Question;
 use progress::Printer;
 use proposals::Waiting;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::rc::Rc;
 use std::time::Duration;
+use target::Target;
+use tokio::time::Instant;
 
 /// The options that `plan` and `apply` share.
 #[derive(Debug, clap::Args)]
@@ -83,31 +85,42 @@ pub struct Args {
     scope: Scope,
 }
 
-/// The files, and access to their network.
-struct Target {
-    network: Network,
-    live: Rc<Live>,
-    deployment: Deployment,
-    /// Whether keys or blocks exist only in memory.
-    is_rehearsed: bool,
+/// Everything that was read from the files. They are not read again, so what was shown is what runs.
+struct Files {
+    templates: Templates,
+    /// With missing keys and blocks only in memory.
+    prepared: Prepared,
 }
 
 impl Scope {
-    fn prepare(
-        &self,
-        project: &Project,
+    /// Writes nothing.
+    fn read(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Files> {
+        args.reported(|problems| {
+            let (templates, bar) = (self.templates.load(problems)?, Bar::new());
+            let options = self.options(project, Generate::InMemory, &templates, &bar);
+            let prepared = pipeline::deployment(options, problems)?;
+            Ok(Files {
+                templates,
+                prepared,
+            })
+        })
+    }
+
+    fn options<'a>(
+        &'a self,
+        project: &'a Project,
         generate: Generate,
-        problems: &mut Problems,
-    ) -> Result<Prepared, Stop> {
-        let templates = self.templates.load(problems)?;
-        let options = DeploymentOptions {
+        templates: &'a Templates,
+        progress: &'a Bar,
+    ) -> DeploymentOptions<'a> {
+        DeploymentOptions {
             project,
             generate: if self.frozen {
                 Generate::Never
             } else {
                 generate
             },
-            templates: &templates,
+            templates,
             applied_by: if self.skip_manifests {
                 AppliedBy::Others
             } else {
@@ -119,68 +132,17 @@ impl Scope {
                 Founding::Own
             },
             org: self.org.as_deref(),
-            progress: &Bar::new(),
-        };
-        pipeline::deployment(options, problems)
+            progress,
+        }
     }
 }
 
 impl Target {
-    fn new(prepared: Prepared, cluster: Cluster) -> Self {
-        let Prepared {
-            generated,
-            wallets,
-            desired,
-            deployment,
-        } = prepared;
-        Self {
-            is_rehearsed: !generated.material.made().is_empty()
-                || !generated.artifacts.made().is_empty(),
-            network: generated.network,
-            live: Rc::new(Live::new(desired, wallets, cluster)),
-            deployment,
-        }
-    }
-
-    async fn plan(&self) -> anyhow::Result<Plan> {
-        self.live.check_no_restore().await?;
-        let observed = self.live.survey(&self.deployment).await?;
-        Ok(reconcile::plan(&self.live.desired, &observed))
-    }
-
     /// Fails if the cluster has another network.
     async fn survey_own(&self, args: &ProjectArgs) -> anyhow::Result<Observed> {
         let observed = self.live.survey(&self.deployment).await?;
         let refusal = reconcile::other_network(&self.live.desired, &observed);
-        refusal.map_or(Ok(observed), |it| Err(refuse(args, &[it])))
-    }
-
-    /// Builds the images of chaincodes that do not run yet.
-    async fn build(&self, output: Output) -> anyhow::Result<()> {
-        let Live {
-            cluster, desired, ..
-        } = &*self.live;
-        let managed = desired.managed_workloads();
-        let managed = BTreeSet::from_iter(managed.map(|it| &it.key));
-        let mut servers = Vec::from_iter(build::built_servers(&self.network));
-        servers.retain(|it| managed.contains(&Key::from(&it.workload)));
-
-        let mut found = BTreeMap::new();
-        for namespace in BTreeSet::from_iter(servers.iter().map(|it| &it.namespace)) {
-            found.extend(cluster.workloads(namespace).await?);
-        }
-        servers.retain(|server| {
-            let found = found.get(&Key::from(&server.workload));
-            !found.is_some_and(|it| {
-                it.image == server.image.reference && it.is_ready() && !it.is_changing
-            })
-        });
-        build::images(servers.into_iter(), &cluster.context, output)?;
-        Ok(())
-    }
-
-    fn heading(&self) -> String {
-        text::heading(&self.live.desired, &self.live.cluster.context)
+        refusal.map_or(Ok(observed), |refusal| Err(refuse(args, &[refusal])))
     }
 }
 
@@ -190,62 +152,84 @@ impl Args {
         if self.watch {
             return watch::run(self, project, args);
         }
-        let prepared = self.rehearse(project, args)?;
-        let apply = async |cluster| self.apply(prepared, cluster, project, args).await;
+        let files = self.scope.read(project, args)?;
+        let apply = async |cluster| self.apply(files, cluster, args, interrupted()).await;
         self.scope.cluster.run(args, apply)
     }
 
-    /// Nothing is written before the plan is accepted.
-    fn rehearse(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Prepared> {
-        args.reported(|problems| self.scope.prepare(project, Generate::InMemory, problems))
-    }
-
+    /// Applies the files until `stop` ends. It then releases the Lease, and says what is left.
     async fn apply(
         &self,
-        prepared: Prepared,
+        files: Files,
         cluster: Cluster,
-        project: &Project,
+        args: &ProjectArgs,
+        stop: impl Future,
+    ) -> anyhow::Result<()> {
+        let mut target = Target::new(files.prepared, cluster);
+        let mut state = State {
+            journal: Journal::new(Command::Apply, live_args::commit(args)),
+            progress: Progress::default(),
+            summary: (Outcome::Failed, None),
+        };
+        let ended = tokio::select! {
+            biased;
+            _ = stop => None,
+            ended = self.ask_and_apply(&mut target, &files.templates, &mut state, args) => Some(ended),
+        };
+
+        let live = &target.live;
+        let Some(ended) = ended else {
+            live.cluster.release(&live.leases()).await;
+            state.journal.end(live, Outcome::Interrupted, None).await;
+            return Err(state.interruption());
+        };
+        let (outcome, reason) = state.summary;
+        state.journal.end(live, outcome, reason).await;
+        ended
+    }
+
+    /// Nothing is written before the plan is accepted.
+    async fn ask_and_apply(
+        &self,
+        target: &mut Target,
+        templates: &Templates,
+        state: &mut State,
         args: &ProjectArgs,
     ) -> anyhow::Result<()> {
+        let project = &args.project(None);
         let given = proposals::read(&self.scope.proposal, args)?;
-        let mut target = Target::new(prepared, cluster.clone());
-        let mut waiting = self.sign(&target, given, args).await?;
-        let mut plan = target.plan().await?;
-        let mut consent = self.confirm(&target, &plan, args)?;
-        if !plan.is_empty() || target.is_rehearsed {
-            target = Target::new(self.generate(project, args)?, cluster);
+        let mut waiting = self.sign(target, given, args).await?;
+        let (mut plan, unbuilt) = target.plan().await?;
+        let mut consent = self.confirm(target, &plan, args).await?;
+        if !plan.is_empty() {
+            self.generate(target, templates, args)?;
             // While the user edits, only errors are of interest.
-            let output = if self.watch {
-                Output::OnFailure
-            } else {
-                Output::Always
-            };
-            target.build(output).await?;
+            target.build(
+                &unbuilt,
+                if self.watch {
+                    Output::OnFailure
+                } else {
+                    Output::Always
+                },
+            )?;
+            plan.steps.retain(|step| step.action != Action::Prepare);
         }
 
         let commands = &self.scope.cluster.commands(args);
         while !plan.is_empty() {
-            let printer = Printer::new();
-            let run = Run {
-                live: &target.live,
-                deployment: &target.deployment,
-                consent: &consent,
-                timeout: self.timeout,
-                commands,
-                report: &|event| printer.show(event),
-            };
-            let ending = run.converge(&plan).await;
-            drop(printer);
-            plan = match ending? {
+            plan = match self
+                .converge(target, plan, &consent, state, commands)
+                .await?
+            {
                 Ending::Done => break,
                 Ending::Unconfirmed(plan) => plan,
                 Ending::Others(plan) => {
-                    proposals::write(&target, &plan, &mut waiting, args).await?;
+                    proposals::write(target, &plan, &mut waiting, args).await?;
                     return Err(wait_for_others(&plan, &waiting));
                 }
                 ending => return Err(explain(ending, args, commands, self.timeout)),
             };
-            consent = self.confirm(&target, &plan, args)?;
+            consent = self.confirm(target, &plan, args).await?;
         }
 
         for channel in pipeline::unsaved_blocks(project, &target.network)? {
@@ -269,6 +253,37 @@ impl Args {
         Ok(())
     }
 
+    /// One run of the loop, which begins with a plan that the user has accepted.
+    async fn converge(
+        &self,
+        target: &Target,
+        plan: Plan,
+        consent: &Consent,
+        state: &mut State,
+        commands: &Commands,
+    ) -> anyhow::Result<Ending> {
+        let printer = Printer::new();
+        let run = Run {
+            outside: &Engine {
+                live: &target.live,
+                deployment: &target.deployment,
+                journal: &state.journal,
+            },
+            consent,
+            timeout: self.timeout,
+            begun: Instant::now(),
+            commands,
+            report: &|event| printer.show(event),
+        };
+        state.progress = Progress::new(plan);
+        let ending = run.converge(&mut state.progress).await;
+        state.summary = match &ending {
+            Ok(ending) => live::summary(ending),
+            Err(error) => (Outcome::Failed, Some(error.to_string())),
+        };
+        Ok(ending?)
+    }
+
     /// Shows the proposals of others, and signs them with consent. Returns those that still lack signatures.
     async fn sign(
         &self,
@@ -282,7 +297,8 @@ impl Args {
             let proposals = Proposals::new(&target.live, &target.deployment, &observed);
             if let Some(review) = proposals::review(&proposals, &proposal, args).await? {
                 let _ = print(proposals::text(&proposal, &review));
-                self.ask(Question::Proposal, review.hazards.len(), args)?;
+                self.ask(Question::Proposal, review.hazards.len(), args)
+                    .await?;
                 waiting.extend(proposals::sign(&proposals, proposal, args).await?);
             }
         }
@@ -290,9 +306,19 @@ impl Args {
     }
 
     /// Writes new keys, blocks and the lock file.
-    fn generate(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Prepared> {
+    fn generate(
+        &self,
+        target: &mut Target,
+        templates: &Templates,
+        args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
+        let project = &args.project(None);
         let prepared = args.reported(|problems| {
-            let prepared = self.scope.prepare(project, Generate::Missing, problems);
+            let bar = Bar::new();
+            let options = self
+                .scope
+                .options(project, Generate::Missing, templates, &bar);
+            let prepared = pipeline::deployment_of(Some(target.network.clone()), options, problems);
             // The rehearsal has reported the others.
             problems.retain(|it| it.severity == Severity::Error);
             prepared
@@ -307,7 +333,34 @@ impl Args {
                 file.display()
             ));
         }
-        Ok(prepared)
+        // Without new keys, nothing that is sent may come from this second look at the stores.
+        if !target.rehearsed.is_empty() {
+            *target = Target::new(prepared, target.live.cluster.clone());
+        }
+        Ok(())
+    }
+}
+
+/// What is known about a run when it ends or is interrupted.
+struct State {
+    journal: Journal,
+    progress: Progress,
+    /// See [`live::summary`].
+    summary: (Outcome, Option<String>),
+}
+
+impl State {
+    /// Says what is done and what is left, and returns the error for the exit code.
+    fn interruption(&self) -> anyhow::Error {
+        let left = text::visible(&self.progress.plan);
+        let done = count(self.journal.count(), "change");
+        let mut text = Text::from(format!("\ninterrupted after {done}"));
+        if !left.is_empty() {
+            text.push("; the last plan had these steps left:\n")
+                .push(text::steps(&left));
+            text.push("  help: apply again to continue");
+        }
+        live_args::interruption(text)
     }
 }
 
@@ -362,9 +415,9 @@ pub(super) fn explain(
             }
             Stop::Reported.into()
         }
-        Ending::Failed { step, reason } => anyhow!(
-            "a step keeps failing: {step}: {}\n  help: {} shows what works; correct the cause, and apply again",
-            one_line(&reason),
+        Ending::Failed { .. } | Ending::Ineffective(_) => anyhow!(
+            "a step keeps failing: {}\n  help: {} shows what works; correct the cause, and apply again",
+            one_line(&live::summary(&ending).1.unwrap_or_default()),
             commands.status()
         ),
         Ending::Others(plan) => wait_for_others(&plan, &[]),

@@ -7,7 +7,6 @@ use crate::diag::{Problem, Stop};
 use crate::live::Proposals;
 use crate::reconcile::Plan;
 use crate::reconcile::action::{Effect, Step};
-use crate::store::Generate;
 use clap::ValueEnum;
 use serde_json::json;
 
@@ -33,12 +32,10 @@ enum Format {
 
 impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
-        let project = &args.project(None);
-        let prepared =
-            args.reported(|problems| self.scope.prepare(project, Generate::InMemory, problems))?;
+        let files = self.scope.read(&args.project(None), args)?;
         let given = proposals::read(&self.scope.proposal, args)?;
         self.scope.cluster.run(args, async |cluster| {
-            let target = Target::new(prepared, cluster);
+            let target = Target::new(files.prepared, cluster);
             for proposal in &given {
                 let observed = target.survey_own(args).await?;
                 let proposals = Proposals::new(&target.live, &target.deployment, &observed);
@@ -46,7 +43,7 @@ impl Args {
                     print(proposals::text(proposal, &review))?;
                 }
             }
-            let plan = target.plan().await?;
+            let (plan, _) = target.plan().await?;
             let printed = print(match self.output {
                 Format::Text => text::text(&plan, &target.heading()),
                 Format::Markdown => text::markdown(&plan, &target.heading()).into(),

@@ -5,14 +5,14 @@ use crate::cli::terminal::one_line;
 use crate::cli::{report, status};
 use crate::diag::{first, more};
 use crate::live::Event;
-use crate::reconcile::action::{Effect, Step};
+use crate::reconcile::action::Step;
 use indicatif::{ProgressBar, ProgressStyle};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 /// Without a terminal, a wait is printed when it has lasted this long. Most are brief.
-const NOTABLE: Duration = Duration::from_secs(3);
+const NOTABLE_WAIT: Duration = Duration::from_secs(3);
 
 pub fn locked(holder: &str) -> String {
     format!(
@@ -32,7 +32,7 @@ pub struct Printer {
 
 impl Printer {
     pub fn new() -> Self {
-        let spinner = match report::is_quiet() {
+        let spinner = match report::is_quiet() || tracing::enabled!(tracing::Level::DEBUG) {
             true => ProgressBar::hidden(),
             false => ProgressBar::new_spinner(),
         };
@@ -51,9 +51,9 @@ impl Printer {
     pub fn show(&self, event: Event<'_>) {
         match event {
             Event::Locked(holder) => self.line(&locked(holder)),
+            Event::Planned(..) => {}
             Event::Done(steps) => {
-                let visible =
-                    Vec::from_iter(steps.iter().copied().filter(|it| it.effect < Effect::Wait));
+                let visible = Vec::from_iter(steps.iter().copied().filter(|it| it.is_change()));
                 for group in text::groups(&visible, |one, other| {
                     (&one.title, &one.reason) == (&other.title, &other.reason)
                 }) {
@@ -103,7 +103,7 @@ impl Printer {
         }
         if !self.spinner.is_hidden() {
             self.spinner.set_message(line);
-        } else if waiting.1.elapsed() >= NOTABLE {
+        } else if waiting.1.elapsed() >= NOTABLE_WAIT {
             self.once(line.clone(), &line);
         }
     }

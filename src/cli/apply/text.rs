@@ -3,7 +3,7 @@
 use crate::cli::report;
 use crate::cli::terminal::{Text, one_line};
 use crate::diag::{count, first};
-use crate::reconcile::action::{Effect, Step};
+use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::{Desired, Plan};
 use anstyle::AnsiColor;
 use std::collections::BTreeSet;
@@ -21,10 +21,18 @@ pub fn heading(desired: &Desired, context: &str) -> String {
     )
 }
 
-/// The steps that users see. A refused plan has none.
+/// The steps that users see, with those of Fabric first. A refused plan has none.
 pub fn visible(plan: &Plan) -> Vec<&Step> {
     let steps = plan.steps.iter().filter(|_| plan.refusals.is_empty());
-    steps.filter(|it| it.effect != Effect::None).collect()
+    let mut steps: Vec<_> = steps.filter(|step| step.effect != Effect::None).collect();
+    steps.sort_by_key(|step| {
+        (
+            !step.is_change(),
+            step.action.kind().changes_object(),
+            step.action == Action::Prepare,
+        )
+    });
+    steps
 }
 
 /// With colors.

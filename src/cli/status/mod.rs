@@ -10,7 +10,8 @@ use super::terminal::{self, Text, one_line};
 use super::{duration, print, report};
 use crate::cluster;
 use crate::diag::Stop;
-use crate::live::{self, Live};
+use crate::input::watch::Watch;
+use crate::live::Live;
 use crate::reconcile::Desired;
 use crate::reconcile::status::{Cause, Commands, Health, Status};
 use anyhow::anyhow;
@@ -21,11 +22,11 @@ use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// The pause between two observations.
-const INTERVAL: Duration = Duration::from_secs(2);
+const POLL_PERIOD: Duration = Duration::from_secs(2);
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Keep running, and show the status again whenever it changes
+    /// Keep running, and show the status again whenever it or your files change
     #[arg(short, long, conflicts_with = "wait")]
     watch: bool,
     /// Wait until the network is healthy
@@ -56,6 +57,10 @@ struct Monitor {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let mut files = Watch::default();
+        if self.watch {
+            files.restart(&project.project(None));
+        }
         let (network, wallets) = live_args::load(project)?;
         self.cluster.run(project, async |cluster| {
             let monitor = Monitor {
@@ -66,7 +71,7 @@ impl Args {
             let until = Instant::now() + self.timeout;
             let mut status = monitor.status().await?;
             if self.watch {
-                return monitor.watch(status).await;
+                return monitor.watch(status, files, project).await;
             }
             if self.wait && timeout_at(until, monitor.wait(&mut status)).await.is_err() {
                 report::error(format!(
@@ -88,7 +93,7 @@ impl Args {
 
 impl Monitor {
     async fn status(&self) -> Result<Status, cluster::Error> {
-        let observed = live::observe(&self.live).await?;
+        let observed = self.live.examine().await?;
         Ok(Status::new(
             &self.live.desired,
             &observed,
@@ -100,7 +105,7 @@ impl Monitor {
     /// The next status. A cluster that has answered before may come back.
     async fn next(&self) -> Status {
         loop {
-            sleep(INTERVAL).await;
+            sleep(POLL_PERIOD).await;
             match self.status().await {
                 Ok(status) => return status,
                 Err(error) => report::error(format!("warning: {}", one_line(&error.to_string()))),
@@ -125,7 +130,12 @@ impl Monitor {
         }
     }
 
-    async fn watch(&self, mut status: Status) -> anyhow::Result<()> {
+    async fn watch(
+        mut self,
+        mut status: Status,
+        mut files: Watch,
+        project: &ProjectArgs,
+    ) -> anyhow::Result<()> {
         let mut shown = Text::default();
         loop {
             let text = self.text(&status)?;
@@ -135,6 +145,14 @@ impl Monitor {
                 }
                 print(text.clone())?;
                 shown = text;
+            }
+            if files.change().is_some() {
+                files.restart(&project.project(None));
+                // While the files have errors, which `load` prints, the last good ones count.
+                if let Ok((network, wallets)) = live_args::load(project) {
+                    self.live =
+                        Live::new(Desired::new(&network, &wallets), wallets, self.live.cluster);
+                }
             }
             status = self.next().await;
         }

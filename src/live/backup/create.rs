@@ -2,7 +2,8 @@
 
 use super::archive::PART;
 use super::store::script;
-use super::{Error, INDEX, Run};
+use super::{Error, HELPER_IDLE_LIMIT, INDEX, Run};
+use crate::cluster::{self, Backoff, StatefulSet};
 use crate::diag::{Code, Problem, first};
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Part, Volume};
@@ -10,10 +11,9 @@ use crate::reconcile::desired::{Key, Workload};
 use futures_util::stream;
 use rand_core::{OsRng, RngCore};
 use std::cell::Cell;
-use std::future::pending;
 use std::time::Duration;
 use time::OffsetDateTime;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 /// `lost+found` belongs to the file system. tar refuses to write an archive without any file.
 const PACK: &str = r#"cd /volume; set --
@@ -24,7 +24,15 @@ const PACK: &str = r#"cd /volume; set --
 const END: &[u8] = b"end of volume";
 
 /// How long a failed backup tries to start its node.
-const RECOVERY: Duration = Duration::from_secs(120);
+const TIME_TO_RECOVER: Duration = Duration::from_secs(120);
+
+/// One volume of a stopped StatefulSet.
+struct Mounted<'a> {
+    set: &'a StatefulSet,
+    /// Of its claim template.
+    name: &'a str,
+    claim: &'a str,
+}
 
 impl<'a> Run<'a> {
     /// Saves the network under a new name. `stop` interrupts it.
@@ -32,7 +40,9 @@ impl<'a> Run<'a> {
         backup::check_orderers(&self.live.desired)?;
         // Runs with the same name must not mix their parts.
         let run = &format!("{:08x}", OsRng.next_u32());
-        let result = self.exclusively(self.save(name, run), stop).await;
+        let result = self
+            .until(stop, self.exclusively(Box::pin(self.save(name, run))))
+            .await;
         if result.is_err() {
             if !self.stopped.borrow().is_empty() {
                 self.recover().await;
@@ -52,11 +62,12 @@ impl<'a> Run<'a> {
             self.start().await
         };
         let attempts = async {
-            while self.exclusively(start(), pending::<()>()).await.is_err() {
-                sleep(Duration::from_secs(2)).await;
+            let backoff = Backoff::new(TIME_TO_RECOVER);
+            while self.exclusively(start()).await.is_err() {
+                backoff.pause().await;
             }
         };
-        if timeout(RECOVERY, attempts).await.is_err() {
+        if timeout(TIME_TO_RECOVER, attempts).await.is_err() {
             let nodes = first(3, self.stopped.borrow().iter().map(|it| &it.key.name));
             self.report
                 .note(&format!("cannot start {nodes} again: run `fabkube apply`"));
@@ -118,27 +129,29 @@ impl<'a> Run<'a> {
     }
 
     async fn copy(&self, sets: &[&'a Workload], run: &str, index: &mut Index) -> Result<(), Error> {
-        let cluster = &self.live.cluster;
         for (wanted, set) in sets.iter().zip(self.stop(sets).await?) {
             for ordinal in 0..wanted.stateful_pods {
                 for name in set.volumes() {
                     let claim = set.claim(name, ordinal).name;
                     let mut folder = format!("{run}/{}-{claim}", index.volumes.len());
-                    let pod = cluster.mount(&set, name, &claim, self.timeout).await?;
-                    let mut parts = self.pack(&pod, &claim, &index.name, &folder).await?;
-                    // Busy machines can lose the end of a stream, and still report success.
-                    if parts.is_none() {
+                    let volume = Mounted {
+                        set: &set,
+                        name,
+                        claim: &claim,
+                    };
+                    let mut parts = self.pack(&volume, &index.name, &folder).await;
+                    if let Err(Error::Cluster(error)) = &parts
+                        && (error.is_passing() || matches!(error, cluster::Error::NotFound(_)))
+                    {
+                        self.report.note(&format!("trying again: {error}"));
                         folder += "-again";
-                        parts = self.pack(&pod, &claim, &index.name, &folder).await?;
+                        parts = self.pack(&volume, &index.name, &folder).await;
                     }
-                    let incomplete = format!("the archive of `{claim}` has arrived incomplete");
-                    let parts = parts.ok_or(Error::Failed(incomplete))?;
-                    cluster.unmount(&pod, self.timeout).await?;
                     index.volumes.push(Volume {
                         owner: wanted.owner(ordinal),
                         name: name.to_owned(),
                         folder,
-                        parts,
+                        parts: parts?,
                     });
                 }
             }
@@ -147,14 +160,29 @@ impl<'a> Run<'a> {
         self.start().await
     }
 
-    /// `None` if the archive has arrived incomplete.
+    /// Copies a volume into a folder of the backup, through a new helper.
     async fn pack(
+        &self,
+        volume: &Mounted<'_>,
+        backup: &str,
+        folder: &str,
+    ) -> Result<Vec<Part>, Error> {
+        let (cluster, Mounted { set, name, claim }) = (&self.live.cluster, volume);
+        let pod = cluster
+            .mount(set, name, claim, self.timeout, HELPER_IDLE_LIMIT)
+            .await?;
+        let parts = self.read_archive(&pod, claim, backup, folder).await;
+        cluster.unmount(&pod, self.timeout).await?;
+        parts
+    }
+
+    async fn read_archive(
         &self,
         pod: &Key,
         claim: &str,
         backup: &str,
         folder: &str,
-    ) -> Result<Option<Vec<Part>>, Error> {
+    ) -> Result<Vec<Part>, Error> {
         let cluster = &self.live.cluster;
         let size = cluster
             .exec(script(pod, "du -sk /volume 2>/dev/null || true", &[]))
@@ -182,6 +210,10 @@ impl<'a> Run<'a> {
             .write_parts(backup, folder, parts, self.report)
             .await?;
         output.finish().await?;
-        Ok(has_end.get().then_some(parts))
+        // Busy machines can lose the end of a stream, and still report success.
+        match has_end.get() {
+            true => Ok(parts),
+            false => Err(cluster::Error::Disconnected(pod.clone()).into()),
+        }
     }
 }

@@ -7,17 +7,21 @@ mod store;
 
 pub use store::Store;
 
-use super::{Live, observe};
-use crate::cluster::{self, Cluster, StatefulSet};
+use super::Live;
+use crate::cluster::{self, Backoff, Cluster, StatefulSet};
 use crate::diag::{Code, Problem};
 use crate::reconcile::Observed;
 use crate::reconcile::desired::{Key, Workload};
+use crate::reconcile::retry::RETRY_LIMIT;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// The name of a backup's index in its folder.
 const INDEX: &str = "index.json";
+
+/// A helper ends after this time without a command, so that a dead run does not hold a volume.
+const HELPER_IDLE_LIMIT: Duration = Duration::from_secs(90);
 
 /// Why a backup or a restore has failed.
 #[derive(Debug, thiserror::Error)]
@@ -32,6 +36,8 @@ pub enum Error {
     /// A pod did not do what it should.
     #[error("{0}")]
     Failed(String),
+    #[error("interrupted")]
+    Interrupted,
 }
 
 impl From<Problem> for Error {
@@ -85,11 +91,10 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Runs `work` as the only writer, unless the cluster has another network. `stop` interrupts it.
+    /// Runs `work` as the only writer, unless the cluster has another network.
     async fn exclusively<T>(
         &self,
         work: impl Future<Output = Result<T, Error>>,
-        stop: impl Future,
     ) -> Result<T, Error> {
         let (live, namespaces) = (self.live, self.live.desired.managed_namespaces());
         let claims = self.claims().await?;
@@ -105,13 +110,23 @@ impl<'a> Run<'a> {
                 .await?;
             work.await
         };
+        live.cluster
+            .exclusively(&namespaces, self.timeout, on_wait, work)
+            .await?
+    }
+
+    /// Runs `work` until `stop` ends.
+    async fn until<T>(
+        &self,
+        stop: impl Future,
+        work: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
         tokio::select! {
-            result = live.cluster.exclusively(&namespaces, self.timeout, on_wait, work) => result?,
-            _ = stop => {
-                live.cluster.release(&namespaces).await;
-                Err(Error::Failed("interrupted".to_owned()))
-            }
+            result = work => return result,
+            _ = stop => {}
         }
+        self.live.cluster.release(&self.live.leases()).await;
+        Err(Error::Interrupted)
     }
 
     /// The claims of all StatefulSets. Fails if one of these is not deployed.
@@ -128,6 +143,23 @@ impl<'a> Run<'a> {
     /// Stops all pods of some StatefulSets, and returns these as they are then.
     async fn stop(&self, sets: &[&'a Workload]) -> Result<Vec<StatefulSet>, Error> {
         let (cluster, mut found) = (&self.live.cluster, Vec::new());
+        // With this marker, the next holder of the Lease starts them if this run dies.
+        let mut markers = BTreeMap::<_, BTreeMap<_, _>>::new();
+        for set in sets {
+            let before = cluster.stateful_set(&set.key).await?;
+            let mut after = before.revision();
+            after.generation += u64::from(before.replicas() > 0);
+            markers
+                .entry(&set.key.namespace)
+                .or_default()
+                .insert(&*set.key.name, after);
+        }
+        for (namespace, marker) in &markers {
+            cluster
+                .mark_stopped(&self.live.desired.name, namespace, marker)
+                .await?;
+        }
+
         for set in sets {
             self.stopped.borrow_mut().push(set);
             cluster.scale(&set.key, 0).await?;
@@ -145,7 +177,7 @@ impl<'a> Run<'a> {
     /// A copy is worthless if its pod has run meanwhile.
     async fn check_untouched(&self, set: &StatefulSet) -> Result<(), Error> {
         let now = self.live.cluster.stateful_set(&set.key).await?;
-        match now.generation() == set.generation() && now.replicas() == 0 {
+        match now.revision() == set.revision() && now.replicas() == 0 {
             true => Ok(()),
             false => Err(Error::Failed(format!(
                 "somebody else has changed or started `{}` meanwhile; pause Argo CD or Flux, or let them ignore `spec.replicas`",
@@ -171,23 +203,22 @@ impl<'a> Run<'a> {
         &self,
         check: impl Fn(&Observed) -> Result<T, String>,
     ) -> Result<(T, Observed), Error> {
-        let (begun, mut is_told) = (Instant::now(), false);
+        let (backoff, mut is_told) = (Backoff::new(self.timeout), false);
         loop {
-            let observed = observe(self.live).await?;
+            let observed = self.live.observe(&BTreeMap::new()).await?;
             let reason = match check(&observed) {
                 Ok(result) => return Ok((result, observed)),
                 Err(reason) => reason,
             };
-            if begun.elapsed() > self.timeout {
+            if !backoff.pause().await {
                 return Err(Error::Failed(format!(
                     "{reason}, after {:?}; `fabkube status` shows why",
                     self.timeout
                 )));
             }
-            if begun.elapsed() > Duration::from_secs(20) && !std::mem::replace(&mut is_told, true) {
+            if backoff.elapsed() > RETRY_LIMIT && !std::mem::replace(&mut is_told, true) {
                 self.report.note(&format!("waiting: {reason}"));
             }
-            tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
 }

@@ -1,12 +1,13 @@
 //! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
 
 use super::store::script;
-use super::{Error, Run};
-use crate::cluster::{self, Restore};
-use crate::live::observe;
+use super::{Error, HELPER_IDLE_LIMIT, Run};
+use crate::cluster::{self, Backoff, Restore};
+use crate::live::{Journal, observe};
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Target, Volume};
 use crate::reconcile::desired::Key;
+use crate::reconcile::history::Outcome;
 use futures_util::TryStreamExt;
 use std::pin::pin;
 
@@ -21,6 +22,7 @@ impl<'a> Run<'a> {
         &self,
         index: &Index,
         targets: &[Target<'a>],
+        journal: &Journal,
         stop: impl Future,
     ) -> Result<(), Error> {
         let restore = Restore {
@@ -35,9 +37,19 @@ impl<'a> Run<'a> {
                 targets,
             )?;
             self.store.verify(index, self.report).await?;
+            for target in targets {
+                journal.add(&format!("restore `{}`", index.name), &target.set.key.name);
+            }
+            journal.begin(self.live).await;
             self.replace(index, targets, &restore).await
         };
-        let result = self.exclusively(work, stop).await;
+        let result = self.until(stop, self.exclusively(Box::pin(work))).await;
+        let (outcome, reason) = match &result {
+            Ok(()) => (Outcome::Done, None),
+            Err(Error::Interrupted) => (Outcome::Interrupted, None),
+            Err(error) => (Outcome::Failed, Some(error.to_string())),
+        };
+        journal.end(self.live, outcome, reason).await;
         if result.is_err() && !self.stopped.borrow().is_empty() {
             self.report
                 .note("the nodes stay stopped until you run the restore again");
@@ -107,7 +119,9 @@ impl<'a> Run<'a> {
                     let volume = volume.unwrap_or(&empty);
                     self.report.begin(&format!("{verb} {claim}"), volume.size());
 
-                    let pod = cluster.mount(set, name, &claim, self.timeout).await?;
+                    let pod = cluster
+                        .mount(set, name, &claim, self.timeout, HELPER_IDLE_LIMIT)
+                        .await?;
                     self.unpack(&pod, index, volume, &target.without_logs)
                         .await?;
                     cluster.unmount(&pod, self.timeout).await?;
@@ -132,7 +146,7 @@ impl<'a> Run<'a> {
         let cluster = &self.live.cluster;
         for target in targets {
             let set = cluster.stateful_set(&target.set.key).await?;
-            let until = tokio::time::Instant::now() + self.timeout;
+            let backoff = Backoff::new(self.timeout);
             loop {
                 let found = cluster.claims(&set.key.namespace, &[]).await?;
                 let lacks = |ordinal| {
@@ -142,14 +156,13 @@ impl<'a> Run<'a> {
                 if !(0..target.set.stateful_pods).any(lacks) {
                     break;
                 }
-                if tokio::time::Instant::now() > until {
+                cluster.scale(&set.key, target.set.stateful_pods).await?;
+                if !backoff.pause().await {
                     return Err(Error::Failed(format!(
                         "Kubernetes has not created the volumes of `{}`",
                         set.key
                     )));
                 }
-                cluster.scale(&set.key, target.set.stateful_pods).await?;
-                tokio::time::sleep(std::time::Duration::from_secs(1)).await;
             }
         }
         Ok(())

@@ -25,7 +25,7 @@ use std::time::Duration;
 const LARGEST: usize = 256 << 20;
 
 /// How long the helper of a claim waits between two parts. Nodes restart meanwhile.
-const IDLE: Duration = Duration::from_secs(3600);
+const HELPER_LIMIT: Duration = Duration::from_secs(3600);
 
 /// An open store.
 pub struct Store(Kind);
@@ -129,7 +129,7 @@ impl Store {
                 })?;
                 let set = super::stateful_set(&cluster, &node.key).await?;
                 let pod = cluster
-                    .mount(&set, "data", name, IDLE)
+                    .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
                     .await
                     .map_err(failed)?;
                 return Ok(Self(Kind::Claim(cluster.into(), pod)));

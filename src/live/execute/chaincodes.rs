@@ -12,16 +12,16 @@ use fabric_client::{Commit, Invocation, Peer, ValidationCode};
 use std::time::Duration;
 
 /// For calls in which a peer can build a chaincode with Docker. Peers have the same limit.
-const BUILD: Duration = Duration::from_secs(300);
+const BUILD_DEADLINE: Duration = Duration::from_secs(300);
 
 /// For other calls, and for each commit.
-const CALL: Duration = Duration::from_secs(20);
+const CALL_DEADLINE: Duration = Duration::from_secs(20);
 
 impl Executor<'_> {
     pub(super) async fn install(&self, node: &Node, id: &str) -> Result<(), Error> {
         let package = self.deployment.payload.packages.get(id);
         let package = package.ok_or_else(|| Error::Outdated(format!("unknown package `{id}`")))?;
-        let peer = self.peer(node, BUILD)?;
+        let peer = self.peer(node, BUILD_DEADLINE)?;
         match self.live.desired.version.features().lifecycle {
             true => done(node, peer.install(package.clone()).await)?,
             false => done(node, peer.install_legacy(package).await)?,
@@ -50,19 +50,19 @@ impl Executor<'_> {
         let legacy = || channel::instantiation(definition.clone(), chaincode.language, arguments());
 
         let (invocation, timeout) = match call {
-            Call::Approve => (Invocation::approve(channel, definition), CALL),
+            Call::Approve => (Invocation::approve(channel, definition), CALL_DEADLINE),
             Call::Commit | Call::CommitWithOthers => {
-                (Invocation::commit(channel, definition), CALL)
+                (Invocation::commit(channel, definition), CALL_DEADLINE)
             }
-            Call::Instantiate => (Invocation::instantiate(channel, &legacy()), BUILD),
-            Call::Upgrade => (Invocation::upgrade(channel, &legacy()), BUILD),
+            Call::Instantiate => (Invocation::instantiate(channel, &legacy()), BUILD_DEADLINE),
+            Call::Upgrade => (Invocation::upgrade(channel, &legacy()), BUILD_DEADLINE),
             Call::Init => {
                 let init = Invocation {
                     arguments: arguments(),
                     is_init: true,
                     ..Invocation::new(channel, &chaincode.name, &[])
                 };
-                (init, BUILD)
+                (init, BUILD_DEADLINE)
             }
         };
         if matches!(call, Call::Init | Call::CommitWithOthers) {
@@ -100,7 +100,7 @@ impl Executor<'_> {
             .get(channel)
             .map_or(0, |it| it.height);
         let commit = self
-            .peer(first, CALL)?
+            .peer(first, CALL_DEADLINE)?
             .wait_for_commit(transaction, height)
             .await;
         Ok(valid(first, commit.map_err(at(first))?)?)

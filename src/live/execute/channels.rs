@@ -1,7 +1,7 @@
 //! Joins and leaves channels.
 
 use super::{Error, Executor, done};
-use crate::cluster::DEADLINE;
+use crate::cluster::REQUEST_DEADLINE;
 use crate::live::ledger::{Failure, at};
 use crate::network::{Listener, Role};
 use crate::reconcile::action::Source;
@@ -35,7 +35,10 @@ impl Executor<'_> {
             Role::Peer => {
                 // A new ledger creates several databases.
                 let peer = self.live.own_peer(node).map_err(at(node))?;
-                done(node, peer.with_timeout(DEADLINE * 3).join(&block).await)?;
+                done(
+                    node,
+                    peer.with_timeout(REQUEST_DEADLINE * 3).join(&block).await,
+                )?;
             }
         }
         Ok(())

@@ -20,6 +20,16 @@ use crate::reconcile::desired::{Key, Node};
 use fabric_client::Transaction;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a deleted peer may take to stop. Kubernetes kills it after 30 seconds.
+const TIME_TO_STOP: Duration = Duration::from_secs(60);
+
+/// Asks a peer to leave the channels `$2`… at its next start, by files in the folder `$1`. They
+/// only stay if the container is stopped, which kills this script. If fabkube dies before that, the
+/// input ends, so that no later restart deletes a ledger without consent.
+const MARK_UNJOINS: &str = r#"dir=$1; shift; mkdir -p "$dir"; rm -f "$dir"/*; trap 'rm -f "$dir"/*' EXIT
+    for channel; do touch "$dir/$channel"; done; echo; timeout 90 cat"#;
 
 /// Why an action failed.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -31,29 +41,30 @@ pub enum Error {
     /// The plan no longer fits the network.
     #[error("{0}")]
     Outdated(String),
+    #[error("it has not ended within {0:?}")]
+    Late(Duration),
 }
 
 impl Error {
     /// Whether it is likely to go away.
     pub fn is_transient(&self) -> bool {
         match self {
-            Self::Cluster(cluster::Error::Conflict(_)) => true,
             Self::Cluster(error) => error.is_passing(),
             Self::Node(failure) => failure.error.is_transient(),
-            Self::Outdated(_) => true,
+            Self::Outdated(_) | Self::Late(_) => true,
         }
     }
 }
 
 /// Runs the actions that were planned from one observation.
-pub(super) struct Executor<'a> {
+pub struct Executor<'a> {
     pub live: &'a Rc<Live>,
     pub deployment: &'a Deployment,
     pub observed: &'a Observed,
 }
 
 impl Executor<'_> {
-    pub async fn run(&self, step: &Step) -> Result<(), Error> {
+    pub(super) async fn run(&self, step: &Step) -> Result<(), Error> {
         let (cluster, manifests) = (&self.live.cluster, &self.deployment.manifests);
         match &step.action {
             Action::Apply(object) => cluster.apply(manifests, object).await?,
@@ -63,6 +74,22 @@ impl Executor<'_> {
             Action::Restart { node, pod, unjoin } => {
                 self.restart(self.node(node)?, pod, unjoin).await?
             }
+            Action::Start { workload, pods } => self.start(workload, *pods).await?,
+            Action::Record(record) => self.live.write_record(record).await?,
+            Action::Prepare | Action::Wait => {}
+            Action::Join { .. }
+            | Action::Leave { .. }
+            | Action::Create { .. }
+            | Action::Update { .. }
+            | Action::Install { .. }
+            | Action::Chaincode { .. } => self.live.nodes.execute(self, step).await?,
+        }
+        Ok(())
+    }
+
+    /// See [`super::Nodes::execute`].
+    pub(super) async fn call_nodes(&self, step: &Step) -> Result<(), Error> {
+        match &step.action {
             Action::Join {
                 node,
                 channel,
@@ -101,9 +128,12 @@ impl Executor<'_> {
                     endorsers.iter().map(|it| self.node(it)).collect();
                 self.call(channel, *call, definition, &endorsers?).await?;
             }
-            Action::Record(record) => self.live.write_record(record).await?,
-            Action::Start { workload, pods } => cluster.scale(workload, *pods).await?,
-            Action::Prepare | Action::Wait => {}
+            other => {
+                return Err(Error::Outdated(format!(
+                    "{:?} is not a call to nodes",
+                    other.kind()
+                )));
+            }
         }
         Ok(())
     }
@@ -121,21 +151,45 @@ impl Executor<'_> {
     }
 
     async fn restart(&self, node: &Node, uid: &str, unjoin: &[String]) -> Result<(), Error> {
-        let pod = &node.pod();
-        for channel in unjoin {
-            let text = r#"mkdir -p "$1"; touch "$1/$2""#;
-            let arguments = &[Paths::STANDARD.unjoin, channel];
-            self.live
-                .cluster
-                .exec(Script {
-                    pod,
-                    container: Role::Peer.as_str(),
-                    text,
-                    arguments,
-                })
+        let (cluster, pod) = (&self.live.cluster, &node.pod());
+        if unjoin.is_empty() {
+            return Ok(cluster.delete_pod(pod, uid).await?);
+        }
+
+        let channels = unjoin.iter().map(String::as_str);
+        let arguments: Vec<_> = [Paths::STANDARD.unjoin]
+            .into_iter()
+            .chain(channels)
+            .collect();
+        let script = Script {
+            pod,
+            container: Role::Peer.as_str(),
+            text: MARK_UNJOINS,
+            arguments: &arguments,
+        };
+        let markers = cluster.hold(script).await?;
+        cluster.delete_pod(pod, uid).await?;
+        // The next plan shows whether the peer has left.
+        let _ = tokio::time::timeout(TIME_TO_STOP, markers.finish()).await;
+        Ok(())
+    }
+
+    /// Starts a StatefulSet after a dead backup, whose helper may still hold its volumes.
+    async fn start(&self, workload: &Key, pods: usize) -> Result<(), Error> {
+        let Live {
+            cluster, desired, ..
+        } = &**self.live;
+        let claims = self.observed.inventory.claims.keys();
+        let claims = claims.filter(|claim| {
+            claim.namespace == workload.namespace && workload.is_owner_of(&claim.name)
+        });
+        // Agents may not delete the helper, but it soon ends without its backup.
+        if desired.agent().is_none() {
+            cluster
+                .unmount_all(&desired.name, &claims.cloned().collect(), TIME_TO_STOP)
                 .await?;
         }
-        Ok(self.live.cluster.delete_pod(pod, uid).await?)
+        Ok(cluster.scale(workload, pods).await?)
     }
 
     /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.

@@ -11,7 +11,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 /// How long a proposal waits for another run.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIME_TO_GET_LEASE: Duration = Duration::from_secs(600);
 
 /// Reads, signs and submits proposals.
 pub struct Proposals<'a>(Executor<'a>);
@@ -51,13 +51,12 @@ impl<'a> Proposals<'a> {
         Ok(self
             .current(&proposal.channel)
             .await?
-            .1
             .review(proposal, wanted))
     }
 
     /// Adds the signatures of the project's administrators that still count, and returns the new standing.
     pub async fn sign(&self, proposal: &mut Signable) -> Result<Standing, Error> {
-        let (_, current) = self.current(&proposal.channel).await?;
+        let current = self.current(&proposal.channel).await?;
         let Executor {
             live, deployment, ..
         } = self.0;
@@ -89,18 +88,17 @@ impl<'a> Proposals<'a> {
         namespaces.retain(|it| observed.workloads.keys().any(|key| key.namespace == *it));
         let work = async {
             live.check_no_restore().await?;
-            let (sequence, _) = self.current(&proposal.channel).await?;
             self.0
-                .send(&proposal.channel, sequence, proposal.content(), &[])
+                .send(&proposal.channel, proposal.content(), &[])
                 .await
         };
         live.cluster
-            .exclusively(&namespaces, PATIENCE, on_wait, work)
+            .exclusively(&namespaces, TIME_TO_GET_LEASE, on_wait, work)
             .await?
     }
 
-    /// The newest configuration, with its sequence.
-    async fn current(&self, channel: &str) -> Result<(u64, Current), Error> {
+    /// The newest configuration.
+    async fn current(&self, channel: &str) -> Result<Current, Error> {
         let nodes = [Role::Orderer, Role::Peer]
             .into_iter()
             .flat_map(|it| self.0.serving(it, channel));
@@ -109,6 +107,6 @@ impl<'a> Proposals<'a> {
             Error::Outdated(format!("none of your nodes serves the channel `{channel}`"))
         })?;
         let config = self.0.config(node, channel).await?;
-        Ok((config.sequence, Current::new(channel, config)))
+        Ok(Current::new(channel, config))
     }
 }

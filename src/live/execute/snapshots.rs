@@ -2,7 +2,7 @@
 
 use super::{Error, Executor, done};
 use crate::cluster::Script;
-use crate::live::ledger::{PAUSE, at};
+use crate::live::ledger::{POLL_PERIOD, at};
 use crate::network::{Paths, Role};
 use crate::reconcile::desired::Node;
 
@@ -17,7 +17,7 @@ impl Executor<'_> {
         let peer = self.live.own_peer(node).map_err(at(node))?;
         let wait_for_import = async || {
             while peer.is_joining_by_snapshot().await.map_err(at(node))? {
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(POLL_PERIOD).await;
             }
             let channels = peer.channels().await.map_err(at(node))?;
             Ok::<_, Error>(channels.iter().any(|it| it == channel))
@@ -81,7 +81,7 @@ impl Executor<'_> {
             .iter())
         .any(|it| *it <= height)
         {
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(POLL_PERIOD).await;
         }
 
         let folder = format!(

@@ -1,18 +1,15 @@
 //! Creates and updates channels.
 
 use super::{Error, Executor};
-use crate::channel::{Current, Edit};
-use crate::cluster::DEADLINE;
-use crate::diag::Problems;
+use crate::channel::{Current, Edit, Signable, Standing};
+use crate::cluster::{Backoff, REQUEST_DEADLINE};
+use crate::diag::{Place, Problems};
 use crate::live::ledger::{Failure, at};
 use crate::network::{Beginning, Role};
 use crate::reconcile::desired::Node;
 use crate::reconcile::record::Signature;
 use fabric_client::proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
 use fabric_client::{Position, Signer, Transaction};
-use std::time::{Duration, Instant};
-
-const PAUSE: Duration = Duration::from_millis(200);
 
 /// A computed update.
 pub(super) struct Update<'a> {
@@ -60,9 +57,18 @@ async fn until_admitted<S, T>(
     result
 }
 
-/// A node denies access after an update that removes its organization.
-fn shows_update(answer: &Result<Config, Failure>, sequence: u64) -> bool {
-    (answer.as_ref()).map_or_else(is_denied, |it| it.sequence >= sequence)
+/// Whether the answer to a request for a channel's configuration shows that it has an update. A
+/// higher sequence is no proof, because another update may have come first.
+fn shows_update(answer: Result<Config, Failure>, update: &Signable) -> bool {
+    match answer {
+        Ok(config) => matches!(
+            Current::new(&update.channel, config).review(update, None),
+            Standing::Done
+        ),
+        // The node has just given this administrator the configuration that the update changes. So
+        // the update has removed its organization, or replaced the administrator.
+        Err(failure) => is_denied(&failure),
+    }
 }
 
 fn is_denied(failure: &Failure) -> bool {
@@ -91,7 +97,10 @@ impl Executor<'_> {
                 .await
         };
         create.await.map_err(at(node))?;
-        self.wait_for_config(node, channel, 0).await
+        self.wait_for_config(node, channel, |answer| {
+            answer.is_ok() || answer.is_err_and(|failure| is_denied(&failure))
+        })
+        .await
     }
 
     /// The encoded update, unless the configuration has changed since it was observed.
@@ -164,18 +173,22 @@ impl Executor<'_> {
             config_update: update.bytes.clone(),
             signatures,
         };
-        self.send(update.channel, update.sequence, &signed, update.signers)
-            .await
+        self.send(update.channel, &signed, update.signers).await
     }
 
     /// Submits an update with these signatures, and waits until the channel has it.
     pub(super) async fn send(
         &self,
         channel: &str,
-        sequence: u64,
         update: &ConfigUpdateEnvelope,
         senders: &[String],
     ) -> Result<(), Error> {
+        let sent = Signable::from_bytes(
+            &update.config_update,
+            Place::option(channel),
+            &mut Problems::new(),
+        );
+        let sent = sent.map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
         let all = Vec::from_iter(self.live.desired.scope.signers.iter().cloned());
         let senders = self.signers(senders).into_iter().chain(self.signers(&all));
@@ -187,7 +200,7 @@ impl Executor<'_> {
                 .await
         };
         let node = until_admitted(senders, submit).await?;
-        self.wait_for_config(node, channel, sequence.saturating_add(1))
+        self.wait_for_config(node, channel, |answer| shows_update(answer, &sent))
             .await
     }
 
@@ -196,19 +209,18 @@ impl Executor<'_> {
         &self,
         node: &Node,
         channel: &str,
-        sequence: u64,
+        has_update: impl Fn(Result<Config, Failure>) -> bool,
     ) -> Result<(), Error> {
-        let until = Instant::now() + DEADLINE;
-        while Instant::now() < until {
-            if shows_update(&self.config(node, channel).await, sequence) {
-                return Ok(());
+        let backoff = Backoff::new(REQUEST_DEADLINE);
+        while !has_update(self.config(node, channel).await) {
+            if !backoff.pause().await {
+                return Err(Error::Outdated(format!(
+                    "`{}` does not have the update yet",
+                    node.key
+                )));
             }
-            tokio::time::sleep(PAUSE).await;
         }
-        Err(Error::Outdated(format!(
-            "`{}` does not have the update yet",
-            node.key.name
-        )))
+        Ok(())
     }
 
     pub(super) async fn config(&self, node: &Node, channel: &str) -> Result<Config, Failure> {
@@ -241,6 +253,7 @@ impl Executor<'_> {
 mod tests {
     use super::*;
     use fabric_client::Error::{Denied, Refused};
+    use fabric_client::proto::configtx::{ConfigGroup, ConfigValue};
     use futures_util::FutureExt;
 
     #[test]
@@ -260,10 +273,38 @@ mod tests {
     }
 
     #[test]
-    fn denied_access_after_removing_yourself_counts_as_success() {
-        let shows = |error| shows_update(&Err(failure_of("one", error)), 1);
-        assert!(shows(Denied(String::new())));
-        assert!(!shows(Refused(String::new())));
-        assert!(!shows_update(&Ok(Config::default()), 1));
+    fn another_update_does_not_count_as_this_one() {
+        let group = |version, value: u8| {
+            let value = ConfigValue {
+                version,
+                value: vec![8, value],
+                ..Default::default()
+            };
+            let values = [("BlockDataHashingStructure".to_owned(), value)]
+                .into_iter()
+                .collect();
+            Some(ConfigGroup {
+                values,
+                ..Default::default()
+            })
+        };
+        // An encoded `ConfigUpdate` that writes the value of `group(1, 7)`.
+        let field =
+            |number: u8, bytes: &[u8]| [&[number << 3 | 2, bytes.len() as u8], bytes].concat();
+        let value = [vec![8, 1], field(2, &[8, 7])].concat();
+        let entry = [field(1, b"BlockDataHashingStructure"), field(2, &value)].concat();
+        let update = [field(1, b"one"), field(2, &[]), field(3, &field(3, &entry))].concat();
+        let update = Signable::from_bytes(&update, Place::default(), &mut Problems::new()).unwrap();
+
+        let shows = |answer| shows_update(answer, &update);
+        let config = |value| {
+            Ok(Config {
+                sequence: 1,
+                channel_group: group(1, value),
+            })
+        };
+        assert!(shows(config(7)) && !shows(config(8)));
+        assert!(shows(Err(failure_of("one", Denied(String::new())))));
+        assert!(!shows(Err(failure_of("one", Refused(String::new())))));
     }
 }

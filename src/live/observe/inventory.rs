@@ -53,12 +53,9 @@ impl Live {
             Ok(inventory)
         };
         let (observed, mut inventory) =
-            tokio::try_join!(super::network(self, &deployment.payload.configs), inventory)?;
+            tokio::try_join!(self.observe(&deployment.payload.configs), inventory)?;
 
-        let managed = desired.managed_namespaces();
-        if let Some((_, reason)) = observed.hidden.iter().find(|it| managed.contains(&**it.0)) {
-            return Err(cluster::Error::Forbidden(reason.clone()));
-        }
+        check_visible(desired, &observed)?;
         inventory.signatures.retain(|signature| {
             let found = observed.channels.get(&signature.channel);
             let compared = found.and_then(|found| found.comparison.as_ref()?.as_ref().ok());
@@ -102,6 +99,7 @@ impl Live {
         &self,
     ) -> Result<Result<Observed, Problem>, cluster::Error> {
         let mut observed = super::objects(self).await?;
+        check_visible(&self.desired, &observed)?;
         observed.inventory = self.inventory().await?;
         Ok(other_network(&self.desired, &observed).map_or(Ok(observed), Err))
     }
@@ -137,6 +135,7 @@ impl Live {
         for answer in concurrently(answers).await {
             let (namespace, (claims, notes)) = answer?;
             inventory.claims.extend(claims);
+            inventory.stopped.extend(notes.stopped);
             for (network, record) in notes.records {
                 match network == desired.name {
                     true => records.push((namespace, record)),
@@ -180,14 +179,24 @@ impl Live {
         let operators = readable(desired).map(|it| Key::new(it, &name));
         let keys = BTreeSet::from_iter(operators.chain(desired.agent().cloned()));
         let answers = keys.into_iter().map(|key| async move {
-            Ok(self
-                .cluster
-                .bundle_checksum(&key)
-                .await?
-                .map(|it| (key, it)))
+            let is_needed =
+                desired.agent().is_some() || desired.managed_namespaces().contains(&*key.namespace);
+            match self.cluster.bundle_checksum(&key).await {
+                Err(cluster::Error::Forbidden(_)) if !is_needed => Ok(None),
+                checksum => Ok(checksum?.map(|checksum| (key, checksum))),
+            }
         });
         let answers = concurrently(answers).await.into_iter();
         answers.filter_map(Result::transpose).collect()
+    }
+}
+
+/// A run must see all that it may change.
+fn check_visible(desired: &Desired, observed: &Observed) -> Result<(), cluster::Error> {
+    let mut managed = desired.managed_namespaces().into_iter();
+    match managed.find_map(|namespace| observed.hidden.get(namespace)) {
+        Some(reason) => Err(cluster::Error::Forbidden(reason.clone())),
+        None => Ok(()),
     }
 }
 

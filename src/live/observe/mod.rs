@@ -3,6 +3,7 @@
 mod channel;
 pub(super) mod inventory;
 mod node;
+mod status;
 
 use super::Live;
 use crate::channel::Wanted;
@@ -14,28 +15,34 @@ use crate::reconcile::desired::{Key, digest};
 use futures_util::{StreamExt, stream};
 use node::Probe;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// How long nodes get to reach the highest ledger. In a busy channel, heights always differ.
-const CATCH_UP: Duration = Duration::from_secs(3);
+const TIME_TO_CATCH_UP: Duration = Duration::from_secs(3);
 
-/// Observes the network. Fails only if the cluster does not
-/// answer; all other failures are part of the observation.
-pub async fn observe(live: &Live) -> Result<Observed, cluster::Error> {
-    network(live, &BTreeMap::new()).await
+impl Live {
+    /// Observes the network. Fails only if the cluster does not answer; all other failures are part
+    /// of the observation.
+    pub(super) async fn observe(
+        &self,
+        configs: &BTreeMap<String, Wanted>,
+    ) -> Result<Observed, cluster::Error> {
+        let mut observed = objects(self).await?;
+        if !self.desired.orgs.iter().any(|org| observed.is_foreign(org)) {
+            self.nodes.observe(self, configs, &mut observed).await;
+        }
+        Ok(observed)
+    }
 }
 
-/// The same. Channels with an entry in `configs` also get the facts that only a plan needs.
-async fn network(
+/// See [`super::Nodes::observe`].
+pub(super) async fn ask_nodes(
     live: &Live,
     configs: &BTreeMap<String, Wanted>,
-) -> Result<Observed, cluster::Error> {
+    observed: &mut Observed,
+) {
     let desired = &live.desired;
-    let mut observed = objects(live).await?;
-    if desired.orgs.iter().any(|org| observed.is_foreign(org)) {
-        return Ok(observed);
-    }
-
     let running = desired.nodes.iter().filter_map(|node| {
         let pod = observed.workloads.get(&node.key)?.pods.first()?;
         pod.is_running.then(|| Probe::new(live, node, pod))
@@ -52,7 +59,7 @@ async fn network(
         let highest = heights.entry(channel.clone()).or_default();
         *highest = ledger.height.max(*highest);
     }
-    let (heights, until) = (&heights, Instant::now() + CATCH_UP);
+    let (heights, until) = (&heights, Instant::now() + TIME_TO_CATCH_UP);
     concurrently(probes.iter_mut().map(|probe| async move {
         probe.catch_up(heights, until).await;
         probe.ask_genesis().await;
@@ -70,7 +77,6 @@ async fn network(
     observed
         .nodes
         .extend(probes.into_iter().map(|it| (it.node.key.clone(), it.found)));
-    Ok(observed)
 }
 
 /// What Kubernetes knows.

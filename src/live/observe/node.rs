@@ -6,12 +6,12 @@ use crate::network::{FabricVersion, Listener, Role};
 use crate::reconcile::observed::{
     Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
 };
-use crate::reconcile::{Desired, desired};
+use crate::reconcile::{Desired, desired, retry};
 use fabric_client::{
     Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
 };
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use tokio::time::Instant;
 
 type Ledgers = BTreeMap<String, Fact<Ledger>>;
 
@@ -177,7 +177,7 @@ impl<'a> Probe<'a> {
                         .last_warning(&pod.namespace, &pod.name, node.role.as_str());
                 return self.found.details.extend(warning.await);
             }
-            tokio::time::sleep(Duration::from_millis(200)).await;
+            tokio::time::sleep(retry::pause(Default::default())).await;
 
             let (Ok(client), Ok(ledgers)) = (&mut self.client, &mut self.found.ledgers) else {
                 return;

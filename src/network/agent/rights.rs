@@ -92,11 +92,17 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
         [names::record, names::signatures].map(|name| name(&network.name, &it.name))
     });
 
+    let authorities = network.orgs_in(namespace).flat_map(|org| &org.fabric_ca);
+    let stateful = (nodes().map(|node| &node.name)).chain(authorities.map(|ca| &ca.workload.name));
+
     let mut rules = observe();
     rules.extend([
         Rule::new("", "secrets", "get").only(roots(network.orgs_in(namespace)).chain(of_nodes)),
         Rule::new("", "pods", "delete").only(nodes().map(|it| format!("{}-0", it.name))),
-        Rule::new("", "configmaps", "create patch").only(notes),
+        Rule::new("", "configmaps", "create patch")
+            .only(notes.chain([names::history(&network.name)])),
+        // To start what a dead backup has stopped.
+        Rule::new("apps", "statefulsets/scale", "patch").only(stateful.cloned()),
     ]);
     match agent.kind {
         Kind::Operator { .. } => rules.extend([
@@ -145,6 +151,7 @@ pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
         rules.extend([
             Rule::new("", "secrets", "get")
                 .only(roots(network.orgs_in(namespace)).chain(credentials)),
+            Rule::new("", "configmaps", "create patch").only([names::stop_marker(&network.name)]),
             Rule::new("", "pods", "get create delete"),
             Rule::new("", "pods/exec", "get create"),
             Rule::new("apps", "statefulsets", "get"),

@@ -5,9 +5,6 @@ use crate::reconcile::plan::tests::Case;
 fn saved() -> (Case, Index) {
     let mut case = Case::running();
     case.desired.workloads.truncate(case.desired.nodes.len());
-    for (set, node) in case.desired.workloads.iter_mut().zip(&case.desired.nodes) {
-        (set.stateful_pods, set.component) = (1, node.role.as_str().into());
-    }
 
     let mut index = Index::new("monday", &case.desired, 0);
     index.log_users = log_users(&case.desired, &case.observed);

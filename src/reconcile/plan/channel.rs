@@ -9,7 +9,7 @@ use crate::reconcile::desired::{Key, Node};
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
 use fabric_client::Error;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps of all channels, and what follows from them for restarts.
 #[derive(Default)]
@@ -109,15 +109,25 @@ impl<'a> Planner<'a> {
     /// Waits for the nodes and the leader of a channel.
     fn health(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let (name, quorum) = (view.name(), &view.quorum);
+        // Those that the files no longer have may also be needed to admit a new member.
+        let own: BTreeSet<_> = self
+            .desired
+            .nodes
+            .iter()
+            .map(|node| &*node.msp_id)
+            .collect();
+        let mut companies = view.desired.others.clone();
+        let running = view.members().into_iter().flatten();
+        companies.extend(running.filter(|id| !own.contains(id)).map(str::to_owned));
         // Other orderers fetch blocks only now and then.
         for &node in quorum.own.iter().chain(&view.peers) {
             let found = self.observed.nodes.get(&node.key);
             let reason = match found.and_then(|it| it.ledgers.as_ref().ok()?.get(name)) {
                 _ if !self.desired.manages(&node.org) => continue,
-                Some(Err(Error::Denied(_))) if !view.desired.others.is_empty() => {
+                Some(Err(Error::Denied(_))) if !companies.is_empty() => {
                     let mut step =
                         Step::waiting(&node.key, format!("is not a member of `{name}` yet"));
-                    step.others = view.desired.others.iter().cloned().collect();
+                    step.others = companies.iter().cloned().collect();
                     out.plan.add_for(node, step);
                     continue;
                 }

@@ -154,8 +154,18 @@ impl<'a> Planner<'a> {
             };
             // A partner removes its lost consenter, and adds it again.
             let is_replaced = wanted.is_some() && self.partner_consenter(view, key).is_some();
-            let has_new_key =
-                matches!(&key.part, Part::Consenter(key) if comparison.replaced.contains(key));
+            // If the files drop a consenter before it has got its new key, the record has it under that.
+            let is_recorded = |digest| {
+                recorded.is_some_and(|record| {
+                    record
+                        .values
+                        .values()
+                        .flatten()
+                        .any(|known| known == digest)
+                })
+            };
+            let has_new_key = matches!(&key.part, Part::Consenter(key)
+                if comparison.replaced.contains(key) || wanted.is_none() && old.is_some_and(is_recorded));
             let origin =
                 if view.is_new || is_lost(key) || has_new_key || is_replaced && running.is_none() {
                     Origin::Files

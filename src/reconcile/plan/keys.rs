@@ -90,25 +90,30 @@ impl<'a> Planner<'a> {
             orderers.partition(|&node| ordered(node).any(|it| it.has_old_key(node)));
 
         let has_begun = |node: &'a Node| {
-            let is_applied = |name: &String| {
-                let key = Key::new(&node.key.namespace, name);
-                let object = ObjectKey {
-                    kind: "Secret".to_owned(),
-                    key,
-                };
-                self.observed.inventory.objects.get(&object) == Some(&Object::Same)
-            };
-            let is_known = |it: &View<'a>| {
-                it.comparison.is_some() && it.has_consenter(node) && !it.has_old_key(node)
+            let is_known = |view: &View<'a>| {
+                view.comparison.is_some() && view.has_consenter(node) && !view.has_old_key(node)
             };
             self.is_current(node)
-                || node.secrets.keys().any(is_applied)
-                || ordered(node).any(is_known)
+                || ordered(node).any(|view| is_known(view) || self.is_evicted(node, view))
         };
-        let next = held
-            .iter()
-            .copied()
-            .min_by_key(|&it| (!has_begun(it), self.is_ready(it), self.leads(it)));
+        // Its next pod would have the new key. But this pod still votes, so the quorum still counts.
+        let has_new_secret = |node: &Node| {
+            node.secrets.keys().any(|name| {
+                let object = ObjectKey {
+                    kind: "Secret".to_owned(),
+                    key: Key::new(&node.key.namespace, name),
+                };
+                self.observed.inventory.objects.get(&object) == Some(&Object::Same)
+            })
+        };
+        let next = (held.iter().copied()).min_by_key(|&node| {
+            (
+                !has_begun(node),
+                !has_new_secret(node),
+                self.is_ready(node),
+                self.leads(node),
+            )
+        });
         // The previous one looks healthy until it restarts.
         let is_busy = others
             .iter()
@@ -125,6 +130,12 @@ impl<'a> Planner<'a> {
             has_begun,
             held,
         }
+    }
+
+    /// Whether a consenter has no vote left to lose, usually because it already runs with its new key.
+    fn is_evicted(&self, node: &Node, view: &View<'a>) -> bool {
+        let ledger = self.observed.ledger(node, view.name());
+        view.has_old_key(node) && ledger.is_some_and(|ledger| ledger.is_passive)
     }
 
     /// After the update, a BFT consenter with its old key would store blocks with its own invalid signature. But it must not
@@ -146,7 +157,7 @@ impl<'a> Planner<'a> {
         let quorum = &view.quorum;
         let is_early = self.rotation.turn != Some(&node.key)
             || self.unapplied.contains(&node.key)
-            || self.restarts_first(view) && !self.is_current(node);
+            || self.restarts_first(view) && !self.is_current(node) && !self.is_evicted(node, view);
         let others = quorum.up - usize::from(self.ordering(node, view).is_some());
         let is_safe =
             self.rotation.has_begun || others + 1 >= quorum.size && others >= quorum.needed;

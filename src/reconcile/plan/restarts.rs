@@ -219,10 +219,12 @@ impl<'a> Planner<'a> {
     fn wait_for_orderers(&self, node: &Node, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let is_own = |it: &&Node| it.key == node.key;
-        if view.is_new
-            || !quorum.has(node)
-            || matches!(self.presence(node, view.name()), Presence::Lacks)
-        {
+        let has_no_vote = match self.presence(node, view.name()) {
+            Presence::Has(ledger) => ledger.is_passive,
+            Presence::Lacks => true,
+            Presence::New | Presence::Unknown => false,
+        };
+        if view.is_new || !quorum.has(node) || has_no_vote {
             return None;
         }
 

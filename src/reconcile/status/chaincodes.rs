@@ -2,8 +2,8 @@
 
 use super::{Cause, Diagnosis};
 use crate::diag::first;
-use crate::reconcile::desired::{Chaincode, Channel};
-use crate::reconcile::observed::{self, Definition, Runnable, Workload};
+use crate::reconcile::desired::{Chaincode, Channel, Node};
+use crate::reconcile::observed::{self, Definition, PackageUse, Runnable, Workload};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -65,6 +65,9 @@ impl Diagnosis<'_> {
         found: &observed::Chaincode,
     ) {
         let committed = found.committed.as_ref().filter(|it| it.is(chaincode));
+        if let (None, Some(other)) = (committed, &found.committed) {
+            self.packages_of_other(channel, chaincode, other);
+        }
         // After the commit, only orgs that run the chaincode need their approval.
         let matters = |org: &&String| committed.is_none() || chaincode.orgs.contains(org);
         let approvals = committed
@@ -111,6 +114,31 @@ impl Diagnosis<'_> {
                     .insert_str(0, "if your files are the newer ones, ");
             }
             self.findings.add(&chaincode.name, finding);
+        }
+    }
+
+    /// Until the definition in the files is committed, clients need the `other` one.
+    fn packages_of_other(&mut self, channel: &Channel, chaincode: &Chaincode, other: &Definition) {
+        let is_it =
+            |used: &PackageUse| used.channel == channel.name && used.chaincode == chaincode.name;
+        let runs = |node: &&Node| {
+            chaincode.orgs.contains(&node.msp_id)
+                && other.approvals.get(&node.msp_id) == Some(&true)
+                && self.observed.ledger(node, &channel.name).is_some()
+        };
+        for node in self.desired.members(channel).filter(runs) {
+            if let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages
+                && !packages.values().flatten().any(is_it)
+            {
+                let message = format!(
+                    "the package of `{}` {}, which `{}` runs, is not installed",
+                    chaincode.name, other.version, channel.name
+                );
+                self.findings.add(
+                    &node.key,
+                    Cause::NoPackage.finding(message, self.run_apply()),
+                );
+            }
         }
     }
 

@@ -32,6 +32,7 @@ pub enum Severity {
 pub enum Cause {
     OtherNetwork,
     NotDeployed,
+    OperatorBlocked,
     CertificateExpired,
     NoQuorum,
     NoImage,
@@ -56,6 +57,8 @@ pub enum Cause {
     CertificateExpiring,
     Outdated,
     NotInFiles,
+    /// Another run holds the Lease.
+    Changing,
 }
 
 impl Cause {
@@ -64,7 +67,9 @@ impl Cause {
         Finding {
             severity: match self {
                 Self::Unreadable | Self::NoAccess | Self::NoCredentials => Severity::Unknown,
-                Self::CertificateExpiring | Self::Outdated | Self::NotInFiles => Severity::Warning,
+                Self::CertificateExpiring | Self::Outdated | Self::NotInFiles | Self::Changing => {
+                    Severity::Warning
+                }
                 _ => Severity::Error,
             },
             cause: self,

@@ -1,6 +1,7 @@
 //! Decides whether a network is healthy, and why not. Each cause is reported once, without its
 //! consequences. [`Status`] is also the JSON of `fabkube status`.
 
+mod activity;
 mod certificates;
 mod chaincodes;
 mod channels;
@@ -81,6 +82,7 @@ impl Status {
         };
 
         if diagnosis.is_deployed() {
+            diagnosis.activity();
             diagnosis.workloads();
             status.nodes = desired.nodes.iter().map(|it| diagnosis.node(it)).collect();
             for channel in &desired.channels {

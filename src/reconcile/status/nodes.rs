@@ -2,8 +2,9 @@
 
 use super::{Cause, Diagnosis, Finding};
 use crate::diag::first;
-use crate::network::{Role, names};
+use crate::network::Role;
 use crate::reconcile::desired::Node;
+use crate::reconcile::history::Outcome;
 use crate::reconcile::observed::Workload;
 use fabric_client::Error;
 use serde::Serialize;
@@ -94,9 +95,15 @@ impl Diagnosis<'_> {
     /// The remedy for steps that the Jobs of `render --populate` also take.
     pub(super) fn run_apply(&self) -> String {
         let namespace = self.desired.nodes.last().map_or("", |it| &it.key.namespace);
-        if !self.desired.operated_namespaces().is_empty() {
-            let logs = format!("logs deployment/{}", names::operator(&self.desired.name));
-            let logs = self.commands.kubectl(namespace, &logs);
+        let operated = self.desired.operated_namespaces();
+        let mut entries = operated
+            .iter()
+            .filter_map(|namespace| self.operator_entry(namespace));
+        if entries.any(|entry| entry.outcome == Outcome::Blocked) {
+            return format!("unblock the operator, or run {}", self.commands.deploy());
+        }
+        if !operated.is_empty() {
+            let logs = self.commands.logs("operator");
             return format!(
                 "wait for the operator ({logs}), or run {}",
                 self.commands.deploy()
@@ -116,7 +123,7 @@ impl Diagnosis<'_> {
         let details = [error.to_string()];
         let finding = match error {
             Error::NoRoute(_) => Cause::Unreadable
-                .finding("cannot forward a port, so channels and chaincodes were not checked", "check the rights in `fabkube explain troubleshoot`")
+                .finding("cannot get through the API server, so channels and chaincodes were not checked", "try again when `kubectl port-forward` works; it needs the rights in `fabkube explain troubleshoot`")
                 .with_details(&details),
             Error::Credentials(reason) => Cause::NoCredentials
                 .finding(

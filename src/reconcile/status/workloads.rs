@@ -101,8 +101,16 @@ impl Diagnosis<'_> {
             Some(found) => found,
         };
         if found.replicas == 0 {
-            let help = format!("if no backup or restore is in progress, {}", deploy());
-            return vec![Cause::NotRunning.finding("scaled to 0 pods", help)];
+            let holder = self.observed.activity.holders.get(&key.namespace);
+            let (message, help) = match (self.observed.is_stopped_by_backup(key), holder) {
+                (true, Some(_)) => (
+                    "stopped for a backup or a restore",
+                    "wait until that has ended".to_owned(),
+                ),
+                (true, None) => ("stopped by a backup or a restore that has died", deploy()),
+                (false, _) => ("scaled to 0 pods", deploy()),
+            };
+            return vec![Cause::NotRunning.finding(message, help)];
         }
         if found.pods.is_empty() {
             let events = self.commands.kubectl(&key.namespace, "get events");

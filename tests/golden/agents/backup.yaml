@@ -80,6 +80,15 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - configmaps
+    resourceNames:
+      - apart-stopped
+    verbs:
+      - create
+      - patch
+  - apiGroups:
+      - ""
+    resources:
       - pods
     verbs:
       - get
@@ -170,6 +179,15 @@ rules:
       - org1-msp
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - apart-stopped
+    verbs:
+      - create
+      - patch
   - apiGroups:
       - ""
     resources:

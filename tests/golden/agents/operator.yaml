@@ -173,8 +173,19 @@ rules:
     resourceNames:
       - apart-record-6c1a493db1
       - apart-record-6c1a493db1-signatures
+      - apart-history
     verbs:
       - create
+      - patch
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets/scale
+    resourceNames:
+      - orderer-orderer0
+      - orderer-orderer1
+      - orderer-orderer2
+    verbs:
       - patch
   - apiGroups:
       - ""
@@ -315,8 +326,18 @@ rules:
     resourceNames:
       - apart-record-6c1a493db1
       - apart-record-6c1a493db1-signatures
+      - apart-history
     verbs:
       - create
+      - patch
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets/scale
+    resourceNames:
+      - org1-peer0
+      - org1-peer1
+    verbs:
       - patch
   - apiGroups:
       - ""

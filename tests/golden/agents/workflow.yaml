@@ -105,8 +105,20 @@ rules:
     resourceNames:
       - contracts-record-6c1a493db1
       - contracts-record-6c1a493db1-signatures
+      - contracts-history
     verbs:
       - create
+      - patch
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets/scale
+    resourceNames:
+      - orderer-orderer0
+      - org1-peer0
+      - org1-peer1
+      - org2-peer0
+    verbs:
       - patch
   - apiGroups:
       - argoproj.io

@@ -257,6 +257,16 @@ pub fn restore_marker(network: &str) -> String {
     format!("{network}-restore")
 }
 
+/// The ConfigMap with the StatefulSets that a backup has stopped.
+pub fn stop_marker(network: &str) -> String {
+    format!("{network}-stopped")
+}
+
+/// The ConfigMap with the last runs.
+pub fn history(network: &str) -> String {
+    format!("{network}-history")
+}
+
 /// The ConfigMap with a channel's record. The name of a channel can be as long as that of an object.
 pub fn record(network: &str, channel: &str) -> String {
     format!(

@@ -44,6 +44,21 @@ pub fn settings(cx: &Context<'_>) -> Settings {
         cx.report(problem.at(&schedule.place));
     }
 
+    for entry in &all.operator.allow {
+        let is_id = entry
+            .value
+            .rsplit_once('-')
+            .is_some_and(|(_, digest)| hex::decode(digest).is_ok_and(|bytes| bytes.len() == 6));
+        if !is_id {
+            let problem = Problem::new(
+                Code::FK0928,
+                format!("invalid ID `{}` in `operator.allow`", entry.value),
+            );
+            let help = "remove it; if the operator needs consent, `fabkube status` shows the ID, such as `downgrade-5874c997aba6`";
+            cx.report(problem.at(&entry.place).help(help));
+        }
+    }
+
     Settings {
         operator: (image.clone().filter(|_| enabled.value)).map(|image| operator(cx, image)),
         allowed: all

@@ -1,57 +1,12 @@
 //! The order of revocations and new keys.
 
 use super::*;
-use crate::channel::Setting;
-use crate::reconcile::desired::ObjectKey;
-use crate::reconcile::observed::{Changed, Object, PodState};
+use crate::reconcile::observed::PodState;
 
 impl Case {
     /// Gives consenters new keys in the files. Their Secrets and StatefulSets are not applied yet.
     fn with_new_keys(names: &[&str]) -> Self {
-        let mut case = Self::running();
-        for &name in names {
-            let (new, secret) = (format!("new {name}"), format!("{name}-tls"));
-            let node = case
-                .desired
-                .nodes
-                .iter_mut()
-                .find(|it| it.key.name == name)
-                .unwrap();
-            node.tls_key = Some(new.clone());
-            node.secrets.insert(secret.clone(), String::new());
-            case.add_manifest(object("Secret", &secret));
-            for object in [object("Secret", &secret), object("StatefulSet", name)] {
-                let fields = vec!["spec.template.x".into()];
-                case.observed.inventory.objects.insert(
-                    object,
-                    Object::Changed(Changed {
-                        is_unowned: false,
-                        fields,
-                        claims: None,
-                    }),
-                );
-            }
-
-            let comparison = case.comparison();
-            let old = comparison.running.remove(&consenter(name)).unwrap();
-            comparison.wanted.remove(&consenter(name));
-            comparison.wanted.insert(
-                consenter(&new),
-                Setting {
-                    digest: new.clone(),
-                    ..old.clone()
-                },
-            );
-            comparison.running.insert(consenter(&new), old);
-            comparison
-                .membership
-                .consenters
-                .iter_mut()
-                .filter(|it| *it == name)
-                .for_each(|it| it.clone_from(&new));
-            comparison.replaced.insert(new);
-        }
-        case
+        Self::new(|world| names.iter().for_each(|name| world.files.renew(name)))
     }
 
     /// Lets the files revoke a certificate of an MSP.
@@ -77,13 +32,6 @@ fn consenter(key: &str) -> SettingKey {
     SettingKey::new(&["Orderer"], Part::Consenter(key.into()))
 }
 
-fn object(kind: &str, name: &str) -> ObjectKey {
-    ObjectKey {
-        kind: kind.into(),
-        key: key(name),
-    }
-}
-
 #[test]
 fn raft_changes_one_consenter_in_the_channel_and_then_its_secret() {
     let mut case = Case::with_new_keys(&["o0", "o1", "o2"]);
@@ -91,10 +39,10 @@ fn raft_changes_one_consenter_in_the_channel_and_then_its_secret() {
     assert!(case.plan().hazards().is_empty());
 
     let comparison = case.comparison();
-    comparison.replaced.remove("new o1");
+    comparison.replaced.remove("o1#1");
     comparison.running.insert(
-        consenter("new o1"),
-        comparison.wanted[&consenter("new o1")].clone(),
+        consenter("o1#1"),
+        comparison.wanted[&consenter("o1#1")].clone(),
     );
     assert_eq!(case.ready(), ["update Secret: o1-tls"]);
 }
@@ -111,6 +59,25 @@ fn a_consenter_that_is_down_gets_its_key_first() {
     let mut case = Case::with_new_keys(&["o1", "o2"]);
     case.observed.workloads.get_mut(&key("o2")).unwrap().pods[0].state = PodState::Starting;
     assert_eq!(case.ready(), ["replace the key of consenter o2: one"]);
+}
+
+#[test]
+fn a_new_secret_is_no_reason_to_give_up_the_quorum() {
+    let mut case = Case::new(|world| {
+        world.files.renew("o0");
+        world.apply_all();
+        world.down.insert("o2".into());
+    });
+    assert_eq!(case.ready(), [""; 0]);
+}
+
+#[test]
+fn a_consenter_can_be_removed_before_it_has_got_its_new_key() {
+    let mut case = Case::with_new_keys(&["o2"]);
+    case.plan();
+    let mut without = Case::new(|world| world.files.orderers = 2);
+    without.observed.inventory.records = case.observed.inventory.records;
+    assert!(without.plan().obstacles.is_empty());
 }
 
 #[test]

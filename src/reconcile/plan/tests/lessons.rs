@@ -32,7 +32,7 @@ pub fn upgrade(world: &mut World) {
     for _ in 0..3 {
         let plan = world.plan();
         let steps = plan.ready().filter(prepares);
-        steps.for_each(|it| world.execute(&it.action, Consent::Withheld));
+        steps.for_each(|it| _ = world.execute(&it.action, Consent::Withheld));
         world.tick(|| true);
     }
 }
@@ -52,7 +52,7 @@ pub fn approve(world: &mut World, orgs: &[&str]) {
 fn an_orderer_joins_with_the_newest_configuration() {
     let mut case = Case::new(|world| {
         world.files.orderers = 4;
-        world.execute(&Action::Apply(files::object("o3")), Consent::Withheld);
+        world.apply_all();
         world.tick(|| true);
     });
     let action = case.first().action;
@@ -105,7 +105,7 @@ fn update_is_not_resent_after_a_lost_response() {
         for _ in 0..2 {
             let plan = world.plan();
             plan.ready()
-                .for_each(|it| world.execute(&it.action, Consent::Withheld));
+                .for_each(|it| _ = world.execute(&it.action, Consent::Withheld));
             world.tick(|| true);
         }
     });
@@ -293,7 +293,7 @@ fn a_follower_joins_a_new_channel_after_a_consenter() {
         let steps = plan
             .ready()
             .filter(|it| matches!(it.action, Action::Apply(_)));
-        steps.for_each(|it| world.execute(&it.action, Consent::Withheld));
+        steps.for_each(|it| _ = world.execute(&it.action, Consent::Withheld));
         world.tick(|| true);
     }
     let mut desired = world.desired();

@@ -1,13 +1,10 @@
-//! Plans for a simulated network: random histories, and the cases that they do not contain.
+//! Plans for a simulated network: the cases that random histories do not contain.
 
-mod actions;
 mod agents;
-mod files;
-mod histories;
 mod keys;
 mod lessons;
 mod ownership;
-mod world;
+mod progress;
 
 use super::{Plan, plan};
 use crate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey};
@@ -18,48 +15,10 @@ use crate::reconcile::desired::{Mode, ObjectKey, Volume};
 use crate::reconcile::observed::{self, Claim};
 use crate::reconcile::record::Migration;
 use crate::reconcile::{Desired, Observed};
-use actions::Consent;
+use crate::simulation::files::{self, key};
+use crate::simulation::{Consent, World};
 use fabric_client::Error;
 use fabric_client::proto::rpc::lifecycle::StaticCollectionConfig;
-use files::key;
-use world::World;
-
-impl World {
-    /// Runs with consent until nothing more happens or time is up, and returns the last plan.
-    fn converge(&mut self) -> Plan {
-        for _ in 0..100 {
-            self.tick(|| true);
-            let plan = self.plan();
-            if !plan.refusals.is_empty() || plan.ready().next().is_none() {
-                return plan;
-            }
-            plan.ready()
-                .for_each(|it| self.execute(&it.action, Consent::Given));
-        }
-        self.plan()
-    }
-
-    fn assert_equals_files(&self) {
-        let mut wanted = self.files.workloads();
-        wanted.sort();
-        assert!(self.workloads.keys().eq(&wanted));
-        for node in self.files.nodes() {
-            assert_eq!(self.workloads[&node].setting, self.files.setting);
-            assert!(self.volumes[&node].heights.keys().eq(&self.files.channels));
-        }
-        for channel in self.files.channels.iter().map(|it| &self.channels[*it]) {
-            let mut committed = channel.committed.clone().unwrap();
-            committed.sequence = 0;
-            assert_eq!(
-                (&channel.config, committed),
-                (&self.files.config(), self.files.definition())
-            );
-            for org in self.files.peers.keys() {
-                assert_eq!(channel.package(org), Some(&self.files.server(org)));
-            }
-        }
-    }
-}
 
 /// A running network, whose files and observation a test changes.
 pub struct Case {
@@ -74,7 +33,7 @@ impl Case {
 
     fn new(change: impl FnOnce(&mut World)) -> Self {
         let mut world = World::default();
-        assert!(world.converge().is_empty());
+        world.converge();
         change(&mut world);
         let desired = world.desired();
         Self {

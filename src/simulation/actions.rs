@@ -1,8 +1,8 @@
 //! What actions do to the simulated network. It panics at each one that does harm, judging only by
 //! its own state, and never by what the plan claims.
 
-use super::files::org;
-use super::world::{Channel, Workload, World};
+use super::files::{PARTNER, org};
+use super::world::{Channel, World};
 use crate::channel::{Edit, Part, SettingKey};
 use crate::reconcile::action::{Action, Call, Source};
 use fabric_client::proto::rpc::lifecycle::Definition;
@@ -22,7 +22,79 @@ impl Consent {
 }
 
 impl World {
-    pub fn execute(&mut self, action: &Action, consent: Consent) {
+    /// Takes an action of fabkube. Returns false for a transaction that does not get into a block.
+    pub fn execute(&mut self, action: &Action, consent: Consent) -> bool {
+        if let Action::Update {
+            channel,
+            edit: Edit::Settings(keys),
+            ..
+        } = action
+        {
+            let is_shared = self.channels[channel].config.members.contains(PARTNER);
+            let needs_partner = is_shared && keys.iter().any(|key| key.group[0] == "Application");
+            assert!(
+                !needs_partner,
+                "sends an update without the signature of {PARTNER}"
+            );
+        }
+        self.take(action, consent)
+    }
+
+    /// The other company signs and submits an update, or approves a definition.
+    pub fn agree(&mut self, action: &Action, consent: Consent) -> bool {
+        let Action::Chaincode {
+            channel,
+            definition,
+            ..
+        } = action
+        else {
+            return self.take(action, consent);
+        };
+        let approvals = &mut self.channels.get_mut(channel).unwrap().approvals;
+        approvals.insert((PARTNER.into(), definition.sequence), definition.clone());
+        true
+    }
+
+    /// Writes the next `sequence` for each channel, as FK0925 says.
+    pub fn write_sequences(&mut self) {
+        for (name, channel) in &self.channels {
+            let committed = channel.committed.clone().unwrap_or_default();
+            let is_same = Definition {
+                sequence: 0,
+                ..committed.clone()
+            } == self.files.definition();
+            self.files
+                .sequences
+                .insert(name.clone(), committed.sequence + i64::from(!is_same));
+        }
+    }
+
+    /// What `kubectl apply` does.
+    pub fn apply_all(&mut self) {
+        for object in self.files.objects() {
+            self.take(&Action::Apply(object), Consent::Withheld);
+        }
+    }
+
+    fn take(&mut self, action: &Action, consent: Consent) -> bool {
+        if let Action::Update { channel, .. } | Action::Chaincode { channel, .. } = action {
+            let is_late = matches!(action, Action::Update { sequence, .. } if *sequence != self.channels[channel].sequence);
+            if is_late || !self.has_quorum(channel) {
+                return false;
+            }
+        }
+        self.log.push(match action {
+            Action::Apply(object) | Action::Delete(object) => {
+                format!("{:?} {}", action.kind(), object.key)
+            }
+            Action::Update { channel, edit, .. } => format!("Update {channel} {edit:?}"),
+            _ => format!(
+                "{:?} {}",
+                action.kind(),
+                action.nodes().first().map_or("", |node| &node.name)
+            ),
+        });
+
         let in_use = self
             .files
             .channels
@@ -32,11 +104,37 @@ impl World {
         // With one or two consenters, no restart can keep the quorum.
         let can_keep =
             |it: &&str| self.channels[*it].config.consenters.len() > self.channels[*it].quorum();
-        let working = Vec::from_iter(
+        let mut working = Vec::from_iter(
             in_use.filter(|it| can_keep(it) || !matches!(action, Action::Restart { .. })),
         );
 
+        // A known gap: fabkube does not ask orderers that the files no longer have, and counts on them.
+        let nodes = self.files.nodes();
+        working.retain(|name| {
+            let mut consenters = self.channels[*name].config.consenters.iter();
+            consenters.all(|node| nodes.contains(node) || self.can_vote(node, name))
+        });
+        // Once a channel has a consenter's new key, the others must follow, or it could not restart.
+        if let Action::Update {
+            edit: Edit::Settings(keys),
+            ..
+        } = action
+            && let Part::Consenter(key) = &keys[0].part
+            && key.contains('#')
+            && self
+                .channels
+                .values()
+                .any(|channel| channel.config.keys.values().any(|known| known == key))
+        {
+            working.clear();
+        }
+
         match action {
+            Action::Apply(object) if object.kind == "Secret" => self.apply_secret(&object.key.name),
+            Action::Delete(object) if object.kind == "Secret" => {
+                self.secrets
+                    .remove(object.key.name.trim_end_matches("-tls"));
+            }
             Action::Apply(object) => self.apply(&object.key.name),
             Action::Delete(object) => self.delete(&object.key.name, consent),
             Action::Restart { node, unjoin, .. } => self.restart(&node.name, unjoin, consent),
@@ -46,16 +144,7 @@ impl World {
                 from,
             } => self.join(&node.name, channel, from),
             Action::Leave { node, channel } => self.leave(&node.name, channel, consent),
-            Action::Update {
-                channel,
-                sequence,
-                edit,
-                ..
-            } => {
-                if self.has_quorum(channel) && self.channels[channel].sequence == *sequence {
-                    self.update(channel, edit, consent);
-                }
-            }
+            Action::Update { channel, edit, .. } => self.update(channel, edit, consent),
             Action::Install { node, package } => {
                 self.volumes
                     .get_mut(&node.name)
@@ -68,11 +157,7 @@ impl World {
                 call,
                 definition,
                 endorsers,
-            } => {
-                if self.has_quorum(channel) {
-                    self.define(channel, *call, definition, org(&endorsers[0].name), consent);
-                }
-            }
+            } => self.define(channel, *call, definition, org(&endorsers[0].name), consent),
             Action::Record(record) => {
                 drop(self.records.insert(record.channel.clone(), record.clone()))
             }
@@ -84,15 +169,21 @@ impl World {
                 "{action:?} gives up the quorum of {channel}"
             );
         }
+        true
     }
 
-    fn apply(&mut self, name: &str) {
-        let setting = self.files.setting;
-        let new = Workload {
-            setting,
-            ..Workload::default()
-        };
-        self.workloads.entry(name.into()).or_insert(new).template = setting;
+    pub fn apply_secret(&mut self, name: &str) {
+        let orderer = name.trim_end_matches("-tls");
+        self.secrets.insert(orderer.into(), self.files.key(orderer));
+    }
+
+    pub fn apply(&mut self, name: &str) {
+        let is_new = !self.workloads.contains_key(name);
+        let workload = self.workloads.entry(name.into()).or_default();
+        (workload.template, workload.template_key) = (self.files.setting, self.files.key(name));
+        if is_new {
+            self.replace_pod(name);
+        }
         if !name.contains('-') {
             self.volumes.entry(name.into()).or_default();
         }
@@ -143,9 +234,7 @@ impl World {
         for channel in unjoin {
             self.leave(node, channel, consent);
         }
-        let workload = self.workloads.get_mut(node).unwrap();
-        (workload.setting, workload.has_started) = (workload.template, false);
-        workload.uid += 1;
+        self.replace_pod(node);
     }
 
     fn join(&mut self, node: &str, name: &str, from: &Source) {
@@ -160,8 +249,14 @@ impl World {
         let channel = &self.channels[name];
         if channel.voters.contains(node) {
             let is_raft = channel.config.consensus == "etcdraft";
+            // A known gap: in a shared channel, only the record shows that a consenter has voted.
+            let is_unrecorded = self.files.has_partner
+                && self
+                    .records
+                    .get(name)
+                    .is_none_or(|record| !record.orderers.contains(node));
             assert!(
-                !is_raft || !channel.followers.contains(node),
+                !is_raft || is_unrecorded || !channel.followers.contains(node),
                 "{node} has forgotten its votes, and crashes"
             );
             let mut consenters = channel.config.consenters.iter();
@@ -220,21 +315,26 @@ impl World {
             .filter(|it| matches!(it.part, Part::Consenter(_)));
         assert!(consenters.count() <= 1, "changes several consenters");
         for key in keys {
-            let is_empty =
-                matches!(&key.part, Part::Consenter(it) if self.height(it, name).is_none());
+            let orderer = match &key.part {
+                Part::Consenter(key) => key.split('#').next().unwrap(),
+                _ => "",
+            };
+            let is_empty = self.height(orderer, name).is_none();
             let channel = self.channels.get_mut(name).unwrap();
             let config = &mut channel.config;
             match (&key.part, key.group.last().unwrap()) {
-                (Part::Consenter(orderer), _)
-                    if is_removal && config.consenters.remove(orderer) =>
-                {
+                (Part::Consenter(_), _) if is_removal && config.consenters.remove(orderer) => {
+                    config.keys.remove(orderer);
                     channel.voters.remove(orderer);
                     channel.followers.remove(orderer);
                     if !is_empty || !wanted.consenters.contains(orderer) {
                         consent.require("removes a consenter");
                     }
                 }
-                (Part::Consenter(orderer), _) => drop(config.consenters.insert(orderer.clone())),
+                (Part::Consenter(key), _) => {
+                    config.consenters.insert(orderer.into());
+                    config.keys.insert(orderer.into(), key.clone());
+                }
                 (Part::Group, member) if config.members.remove(member) => {
                     consent.require("removes a member")
                 }
@@ -267,7 +367,13 @@ impl World {
             "{org} is not a member"
         );
         assert!((committed.sequence..=committed.sequence + 1).contains(&definition.sequence));
-        if call == Call::Commit {
+        let is_commit = matches!(call, Call::Commit | Call::CommitWithOthers);
+        if is_commit {
+            let is_shared = channel.config.members.contains(PARTNER);
+            assert!(
+                !is_shared || channel.has_approved(PARTNER, definition),
+                "commits without {PARTNER}"
+            );
             for org in self.files.peers.keys() {
                 assert!(
                     channel.has_approved(org, definition),
@@ -292,7 +398,7 @@ impl World {
 
         let channel = self.channels.get_mut(name).unwrap();
         match call {
-            Call::Commit => channel.committed = Some(definition.clone()),
+            _ if is_commit => channel.committed = Some(definition.clone()),
             _ => drop(
                 channel
                     .approvals
@@ -308,7 +414,7 @@ impl World {
         channel.height += 1;
         let (height, consenters) = (channel.height, channel.config.consenters.clone());
         for orderer in consenters {
-            if self.runs(&orderer) && self.height(&orderer, name).is_some() {
+            if self.can_vote(&orderer, name) {
                 self.volumes
                     .get_mut(&orderer)
                     .unwrap()

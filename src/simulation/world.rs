@@ -1,14 +1,16 @@
 //! A simulated cluster with a network, and what can be observed of it.
 
 use super::files::{Config, Files, key, object, org};
+use crate::reconcile::desired::Key;
 use crate::reconcile::observed::{
-    self, Approved, Changed, Compared, Object, PackageUse, PodState, Runnable,
+    self, Approved, Changed, Compared, Fact, Object, PackageUse, PodState, Runnable,
 };
 use crate::reconcile::record::Record;
 use crate::reconcile::{Desired, Observed, Plan, plan};
 use fabric_client::Error;
 use fabric_client::proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 #[derive(Clone, Debug, Default)]
 pub struct World {
@@ -24,6 +26,12 @@ pub struct World {
     pub unreachable: BTreeSet<String>,
     /// Pods that cannot start.
     pub down: BTreeSet<String>,
+    /// The key in the Secret of each orderer.
+    pub secrets: BTreeMap<String, String>,
+    /// How long a peer takes to install a package.
+    pub build_time: Duration,
+    /// What has happened, for the message of a failed test.
+    pub log: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -31,6 +39,11 @@ pub struct Workload {
     /// [`Files::setting`] in its pod template, and in its pod.
     pub template: usize,
     pub setting: usize,
+    /// The key whose checksum is in its pod template, and in that of its pod.
+    pub template_key: String,
+    pub pod_key: String,
+    /// The key that its pod has read from the Secret.
+    pub key: String,
     pub uid: usize,
     pub has_started: bool,
 }
@@ -97,12 +110,26 @@ impl World {
         self.volumes.get(node)?.heights.get(channel).copied()
     }
 
-    /// How many consenters can vote.
+    /// Whether a node runs with the ledger of a channel, and with the key of one of its consenters.
+    pub fn can_vote(&self, node: &str, channel: &str) -> bool {
+        self.runs(node)
+            && self.height(node, channel).is_some()
+            && self.channels[channel].config.keys.get(node) == Some(&self.workloads[node].key)
+    }
+
     pub fn votes(&self, name: &str) -> usize {
         let consenters = self.channels[name].config.consenters.iter();
-        consenters
-            .filter(|it| self.runs(it) && self.height(it, name).is_some())
-            .count()
+        consenters.filter(|node| self.can_vote(node, name)).count()
+    }
+
+    /// The new pod has the newest template, and reads its Secret.
+    pub fn replace_pod(&mut self, name: &str) {
+        if let Some(workload) = self.workloads.get_mut(name) {
+            (workload.setting, workload.has_started) = (workload.template, false);
+            workload.pod_key.clone_from(&workload.template_key);
+            workload.key = self.secrets.get(name).cloned().unwrap_or(name.to_owned());
+            workload.uid += 1;
+        }
     }
 
     pub fn has_quorum(&self, name: &str) -> bool {
@@ -126,8 +153,8 @@ impl World {
                 .keys()
                 .filter(|it| self.runs(it) && self.height(it, &name).is_some());
             for node in Vec::from_iter(nodes.cloned()) {
+                let is_consenter = self.can_vote(&node, &name);
                 let channel = self.channels.get_mut(&name).unwrap();
-                let is_consenter = channel.config.consenters.contains(&node);
                 if is_consenter {
                     channel.voters.insert(node.clone());
                     channel.followers.insert(node.clone());
@@ -139,6 +166,28 @@ impl World {
                         .heights
                         .insert(name.clone(), channel.height);
                 }
+            }
+        }
+    }
+
+    pub fn assert_equals_files(&self) {
+        let mut wanted = self.files.workloads();
+        wanted.sort();
+        assert!(self.workloads.keys().eq(&wanted));
+        for node in self.files.nodes() {
+            assert_eq!(self.workloads[&node].setting, self.files.setting);
+            assert!(self.runs(&node) && self.workloads[&node].key == self.files.key(&node));
+            assert!(self.volumes[&node].heights.keys().eq(&self.files.channels));
+        }
+        for channel in self.files.channels.iter().map(|it| &self.channels[*it]) {
+            let mut committed = channel.committed.clone().unwrap();
+            committed.sequence = 0;
+            assert_eq!(
+                (&channel.config, committed),
+                (&self.files.config(), self.files.definition())
+            );
+            for org in self.files.peers.keys() {
+                assert_eq!(channel.package(org), Some(&self.files.server(org)));
             }
         }
     }
@@ -159,36 +208,82 @@ impl World {
 
     pub fn observe(&self, desired: &Desired) -> Observed {
         let mut observed = Observed::default();
-        let wanted = self.files.workloads();
         for (name, workload) in &self.workloads {
-            let is_node = !name.contains('-');
-            let state = match wanted.contains(name) {
-                false => Object::Extra {
-                    org: org(name).into(),
-                    component: "chaincode".into(),
-                },
-                true if !is_node || workload.template == self.files.setting => Object::Same,
-                true => Object::Changed(Changed {
-                    is_unowned: false,
-                    fields: vec!["spec.template.x".into()],
-                    claims: None,
-                }),
-            };
-            observed.inventory.objects.insert(object(name), state);
             observed
                 .workloads
                 .insert(key(name), self.workload(name, workload));
-            if is_node && self.runs(name) && wanted.contains(name) {
-                observed.nodes.insert(key(name), self.node(name));
-            }
         }
-        let claims = self
+
+        let inventory = &mut observed.inventory;
+        let secrets = self.secrets.keys().map(|orderer| format!("{orderer}-tls"));
+        let names = self
+            .workloads
+            .keys()
+            .cloned()
+            .chain(secrets)
+            .filter(|_| desired.applies_manifests());
+        inventory.objects = names
+            .map(|name| (object(&name), self.object(&name, desired)))
+            .collect();
+        inventory.bundles.extend(
+            desired
+                .agent()
+                .map(|bundle| (bundle.clone(), String::new())),
+        );
+        inventory.claims = self
             .volumes
             .keys()
-            .map(|it| (key(it).claim("data"), Default::default()));
-        observed.inventory.claims = claims.collect();
-        observed.inventory.records = self.records.clone();
+            .map(|node| (key(node).claim("data"), Default::default()))
+            .collect();
+        inventory.records = self.records.clone();
 
+        let running = desired
+            .nodes
+            .iter()
+            .filter(|node| self.runs(&node.key.name));
+        let answers = running.map(|node| match self.unreachable.contains(&node.key.name) {
+            true => (node.key.clone(), Err(Error::NoRoute(String::new()))),
+            false => (node.key.clone(), Ok(())),
+        });
+        self.add_answers(desired, answers.collect(), &mut observed);
+        observed
+    }
+
+    fn object(&self, name: &str, desired: &Desired) -> Object {
+        let is_same = match name.split_once('-') {
+            _ if !desired.objects().contains(&object(name)) => {
+                let (org, component) = (org(name).into(), self.files.component(name).into());
+                return Object::Extra { org, component };
+            }
+            Some((orderer, "tls")) => self.secrets[orderer] == self.files.key(orderer),
+            Some(_) => true,
+            None => {
+                let workload = &self.workloads[name];
+                workload.template == self.files.setting
+                    && workload.template_key == self.files.key(name)
+            }
+        };
+        match is_same {
+            true => Object::Same,
+            false => Object::Changed(Changed {
+                fields: vec!["spec.template.x".into()],
+                ..Changed::default()
+            }),
+        }
+    }
+
+    /// Adds what nodes say, unless the call to them has failed.
+    pub fn add_answers(
+        &self,
+        desired: &Desired,
+        calls: Vec<(Key, Fact<()>)>,
+        observed: &mut Observed,
+    ) {
+        for (node, answer) in calls {
+            observed
+                .nodes
+                .insert(node.clone(), self.node(&node.name, answer));
+        }
         for channel in &desired.channels {
             let name = &channel.name;
             let heights = desired
@@ -202,30 +297,36 @@ impl World {
             let found = self.channel(name, height, &orgs.map(|it| &*it.0.org).collect());
             observed.channels.insert(name.clone(), found);
         }
-        observed
+    }
+
+    pub fn pod_state(&self, name: &str) -> PodState {
+        let is_empty = |volume: &Volume| volume.heights.is_empty() || volume.packages.is_empty();
+        match self.volumes.get(name) {
+            _ if !self.runs(name) => PodState::Starting,
+            Some(volume) if org(name) != "o" && is_empty(volume) => PodState::NotReady,
+            _ => PodState::Ready,
+        }
     }
 
     fn workload(&self, name: &str, workload: &Workload) -> observed::Workload {
         let is_node = !name.contains('-');
-        let is_empty = |it: &Volume| it.heights.is_empty() || it.packages.is_empty();
+        let is_outdated =
+            workload.setting != workload.template || workload.pod_key != workload.template_key;
         let pod = observed::Pod {
             uid: workload.uid.to_string(),
-            state: match self.volumes.get(name) {
-                _ if !self.runs(name) => PodState::Starting,
-                Some(volume) if org(name) != "o" && is_empty(volume) => PodState::NotReady,
-                _ => PodState::Ready,
-            },
-            is_outdated: is_node && workload.setting != workload.template,
+            state: self.pod_state(name),
+            is_outdated: is_node && is_outdated,
             ..Default::default()
         };
         observed::Workload {
             package: (!is_node).then(|| name.into()),
+            replicas: 1,
             pods: vec![pod],
             ..Default::default()
         }
     }
 
-    fn node(&self, name: &str) -> observed::Node {
+    fn node(&self, name: &str, answer: Fact<()>) -> observed::Node {
         let volume = &self.volumes[name];
         let mut packages = observed::Packages::from_iter(
             volume.packages.iter().map(|it| (it.clone(), Vec::new())),
@@ -237,10 +338,8 @@ impl World {
                 ..Default::default()
             };
             let consenters = &channel.config.consenters;
-            if consenters.contains(name) {
-                let leader = consenters
-                    .iter()
-                    .find(|it| self.runs(it) && self.height(it, of).is_some());
+            if self.can_vote(name, of) {
+                let leader = consenters.iter().find(|node| self.can_vote(node, of));
                 let has_leader = self.has_quorum(of);
                 ledger.has_leader = Some(has_leader);
                 ledger.is_leader = Some(has_leader && leader.unwrap() == name);
@@ -248,7 +347,7 @@ impl World {
                 ledger.active_consenters =
                     is_raft.then(|| self.votes(of) * usize::from(has_leader));
             }
-            ledger.is_passive = org(name) == "o" && !consenters.contains(name);
+            ledger.is_passive = org(name) == "o" && !self.can_vote(name, of);
 
             let mut runnable = Runnable::NoPackage;
             if let Some(uses) = channel
@@ -262,19 +361,19 @@ impl World {
                 });
                 runnable = Runnable::Yes;
             }
-            ledger.chaincodes.insert("cc".into(), Ok(runnable));
+            if org(name) != "o" {
+                if !channel.config.members.contains(org(name)) {
+                    return (of.clone(), Err(Error::Denied(String::new())));
+                }
+                ledger.chaincodes.insert("cc".into(), Ok(runnable));
+            }
             (of.clone(), Ok(ledger))
         });
         let ledgers = ledgers.collect();
-        let answers = !self.unreachable.contains(name);
         observed::Node {
             version: Some("2.5.16".into()),
-            ledgers: if answers {
-                Ok(ledgers)
-            } else {
-                Err(Error::NoRoute(String::new()))
-            },
-            packages: answers.then_some(Ok(packages)),
+            packages: answer.is_ok().then_some(Ok(packages)),
+            ledgers: answer.map(|()| ledgers),
             anonymous: None,
             admin_error: None,
             details: Vec::new(),
@@ -295,7 +394,7 @@ impl World {
         found.comparison = Some(Ok(Compared {
             sequence: channel.sequence,
             current: crate::channel::Current::new("", Default::default()),
-            comparison: channel.config.compare(&self.files.config()),
+            comparison: channel.config.compare(&self.files),
         }));
 
         let sequence = channel.committed.as_ref().map_or(0, |it| it.sequence);

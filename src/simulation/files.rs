@@ -6,7 +6,7 @@ use crate::network::{
     Beginning, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
 };
 use crate::reconcile::Desired;
-use crate::reconcile::desired::{self, Genesis, Key, Mode, ObjectKey, Scope};
+use crate::reconcile::desired::{self, Genesis, Key, Mode, ObjectKey, Scope, digest};
 use fabric_client::proto::msp::MspPrincipal;
 use fabric_client::proto::policies::SignaturePolicyEnvelope;
 use fabric_client::proto::rpc::lifecycle::{
@@ -14,6 +14,9 @@ use fabric_client::proto::rpc::lifecycle::{
     StaticCollectionConfig,
 };
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The MSP ID of another company. Its nodes are not simulated, and all decisions need its consent.
+pub const PARTNER: &str = "x";
 
 /// Orderers are called `o0`, `o1` and so on. The peers of the org `a` are `a0` and `a1`, and its
 /// server for version 1 of the chaincode is `a-1`.
@@ -31,6 +34,12 @@ pub struct Files {
     pub version: usize,
     /// Whether the org `b` may read its collection.
     pub shares_data: bool,
+    /// How many new keys each orderer has got.
+    pub keys: BTreeMap<String, usize>,
+    /// Whether [`PARTNER`] is a member of all channels.
+    pub has_partner: bool,
+    /// The `sequence` of the chaincode, by channel.
+    pub sequences: BTreeMap<String, i64>,
 }
 
 /// A channel's configuration.
@@ -40,6 +49,8 @@ pub struct Config {
     pub batch_size: usize,
     pub members: BTreeSet<String>,
     pub consenters: BTreeSet<String>,
+    /// The key of each consenter.
+    pub keys: BTreeMap<String, String>,
     pub endpoints: BTreeSet<String>,
 }
 
@@ -51,7 +62,9 @@ pub fn key(name: &str) -> Key {
 }
 
 pub fn object(name: &str) -> ObjectKey {
-    let kind = if name.contains('-') {
+    let kind = if name.ends_with("-tls") {
+        "Secret"
+    } else if name.contains('-') {
         "Deployment"
     } else {
         "StatefulSet"
@@ -77,6 +90,9 @@ impl Default for Files {
             setting: 0,
             version: 1,
             shares_data: false,
+            keys: BTreeMap::new(),
+            has_partner: false,
+            sequences: BTreeMap::new(),
         }
     }
 }
@@ -99,11 +115,50 @@ impl Files {
             .collect()
     }
 
+    /// The workloads, and the Secret of each orderer.
+    pub fn objects(&self) -> Vec<ObjectKey> {
+        let secrets = (0..self.orderers).map(|number| format!("o{number}-tls"));
+        secrets
+            .chain(self.workloads())
+            .map(|name| object(&name))
+            .collect()
+    }
+
+    pub fn component(&self, name: &str) -> &'static str {
+        match org(name) {
+            "o" => "orderer",
+            _ if name.contains('-') => "chaincode",
+            _ => "peer",
+        }
+    }
+
+    /// The first key of `o1` is called `o1`, and the next one `o1#1`.
+    pub fn key(&self, node: &str) -> String {
+        self.keys
+            .get(node)
+            .map_or(node.to_owned(), |number| format!("{node}#{number}"))
+    }
+
+    /// Gives an orderer a new key.
+    pub fn renew(&mut self, orderer: &str) {
+        *self.keys.entry(orderer.to_owned()).or_default() += 1;
+    }
+
     pub fn config(&self) -> Config {
+        let partner = self.has_partner.then_some(&PARTNER);
+        let orderers = self.nodes().into_iter().take(self.orderers);
         Config {
             consensus: self.consensus,
             batch_size: self.batch_size,
-            members: self.peers.keys().map(ToString::to_string).collect(),
+            keys: orderers
+                .map(|orderer| (orderer.clone(), self.key(&orderer)))
+                .collect(),
+            members: self
+                .peers
+                .keys()
+                .chain(partner)
+                .map(ToString::to_string)
+                .collect(),
             consenters: self.nodes().into_iter().take(self.orderers).collect(),
             endpoints: self.nodes().into_iter().take(self.orderers).collect(),
         }
@@ -152,23 +207,29 @@ impl Files {
             org: org(name).into(),
             msp_id: org(name).into(),
             common_name: name.clone(),
-            tls_key: Some(name.clone()),
+            tls_key: Some(self.key(name)),
             signing_key: String::new(),
             has_revoked_key: false,
             channels: self.channels.iter().map(ToString::to_string).collect(),
             join_by: JoinBy::Genesis,
             host: String::new(),
             ports: Vec::new(),
-            secrets: Default::default(),
+            secrets: (org(name) == "o")
+                .then(|| (format!("{name}-tls"), digest(self.key(name).as_bytes())))
+                .into_iter()
+                .collect(),
             packages: Vec::from_iter((org(name) != "o").then(|| self.server(org(name)))),
         };
-        let chaincode = desired::Chaincode {
+        let chaincode = |channel: &str| desired::Chaincode {
             name: "cc".into(),
-            definition: self.definition(),
+            definition: Definition {
+                sequence: self.sequences.get(channel).copied().unwrap_or(0),
+                ..self.definition()
+            },
             lifecycle: Lifecycle::Definition,
             language: None,
             init_arguments: Vec::new(),
-            orgs: self.config().members.into_iter().collect(),
+            orgs: self.peers.keys().map(ToString::to_string).collect(),
             servers: self.peers.keys().map(|it| key(&self.server(it))).collect(),
             packages: self
                 .peers
@@ -180,21 +241,27 @@ impl Files {
         let channel = |name: &&str| desired::Channel {
             name: name.to_string(),
             consenters: self.config().consenters.iter().map(|it| key(it)).collect(),
-            chaincodes: vec![chaincode.clone()],
+            chaincodes: vec![chaincode(name)],
             beginning: Beginning::Block,
-            is_bft: false,
+            is_bft: self.consensus == "BFT",
             has_other_consenters: false,
             genesis: Some(Genesis {
                 hash: Vec::new(),
-                comparison: Some(blocks[name].compare(&self.config())),
+                comparison: Some(blocks[name].compare(self)),
             }),
-            others: BTreeSet::new(),
+            others: self
+                .has_partner
+                .then(|| PARTNER.to_owned())
+                .into_iter()
+                .collect(),
             without_anchors: Vec::new(),
             place: Place::default(),
         };
         let workload = |name: &String| desired::Workload {
             key: key(name),
             org: org(name).into(),
+            component: self.component(name).into(),
+            stateful_pods: usize::from(!name.contains('-')),
             ..Default::default()
         };
         Desired {
@@ -214,9 +281,7 @@ impl Files {
             allowed: Default::default(),
             local: Default::default(),
             scope: Scope {
-                mode: Mode::WithManifests(
-                    self.workloads().iter().map(|name| object(name)).collect(),
-                ),
+                mode: Mode::WithManifests(self.objects()),
                 signers: self
                     .peers
                     .keys()
@@ -233,17 +298,33 @@ impl Config {
     pub fn membership(&self) -> Membership {
         Membership {
             consensus: self.consensus.into(),
-            consenters: self.consenters.iter().cloned().collect(),
+            consenters: self.keys.values().cloned().collect(),
             anchor_peers: BTreeMap::new(),
         }
     }
 
-    pub fn compare(&self, wanted: &Self) -> Comparison {
+    /// As the real comparison does, it lists a consenter with a former key under its new one.
+    pub fn compare(&self, files: &Files) -> Comparison {
+        let wanted = files.config();
+        let newest = |consenter: &String| {
+            wanted
+                .keys
+                .get(consenter)
+                .unwrap_or(&self.keys[consenter])
+                .clone()
+        };
+        let replaced = self
+            .keys
+            .iter()
+            .filter(|(consenter, key)| newest(consenter) != **key);
         Comparison {
-            running: self.settings(),
-            wanted: wanted.settings(),
-            membership: self.membership(),
-            replaced: BTreeSet::new(),
+            running: self.settings(newest),
+            wanted: wanted.settings(|consenter| files.key(consenter)),
+            membership: Membership {
+                consenters: self.consenters.iter().map(newest).collect(),
+                ..self.membership()
+            },
+            replaced: replaced.map(|(consenter, _)| newest(consenter)).collect(),
             state: ConsensusState::Normal,
             commit_policy: self.majority(PrincipalRole::Peer),
         }
@@ -257,12 +338,15 @@ impl Config {
             })
         });
         Rule::OutOf {
-            n: self.members.len() as u32 / 2 + 1,
+            n: match self.members.contains(PARTNER) {
+                true => self.members.len() as u32,
+                false => self.members.len() as u32 / 2 + 1,
+            },
             rules: rules.collect(),
         }
     }
 
-    fn settings(&self) -> Settings {
+    fn settings(&self, listed_key: impl Fn(&String) -> String) -> Settings {
         let mut all = Settings::new();
         let mut add = |group: &[&str], part, (name, fact): (&str, &str)| {
             let guard = match group.first() {
@@ -299,8 +383,8 @@ impl Config {
         for consenter in &self.consenters {
             add(
                 &["Orderer"],
-                Part::Consenter(consenter.clone()),
-                ("address", consenter),
+                Part::Consenter(listed_key(consenter)),
+                ("address", &self.keys[consenter]),
             );
         }
         add(&["Application"], Part::Group, ("", ""));

@@ -1,0 +1,111 @@
+//! The files as they were read, and access to their network.
+
+use super::text;
+use crate::chaincode::image::Output;
+use crate::cli::chaincode::build;
+use crate::cluster::Cluster;
+use crate::live::{Deployment, Live};
+use crate::network::{ChaincodeServer, Network};
+use crate::pipeline::Prepared;
+use crate::reconcile::action::{Action, Effect, Step};
+use crate::reconcile::desired::Key;
+use crate::reconcile::{self, Observed, Plan};
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::rc::Rc;
+
+pub(super) struct Target {
+    pub network: Network,
+    pub live: Rc<Live>,
+    pub deployment: Deployment,
+    /// A step for each key and block that exists only in memory.
+    pub rehearsed: Vec<Step>,
+}
+
+impl Target {
+    pub fn new(prepared: Prepared, cluster: Cluster) -> Self {
+        let Prepared {
+            generated,
+            wallets,
+            desired,
+            deployment,
+        } = prepared;
+        let keys = generated
+            .material
+            .made()
+            .iter()
+            .map(|folder| preparation("generate keys", folder));
+        let blocks = generated
+            .artifacts
+            .made()
+            .iter()
+            .map(|file| preparation("generate genesis block", file));
+        Self {
+            rehearsed: keys.chain(blocks).collect(),
+            network: generated.network,
+            live: Rc::new(Live::new(desired, wallets, cluster)),
+            deployment,
+        }
+    }
+
+    /// The plan, with what happens on this machine first. Also returns the servers whose
+    /// images have to be built.
+    pub async fn plan(&self) -> anyhow::Result<(Plan, BTreeSet<Key>)> {
+        self.live.check_no_restore().await?;
+        let observed = self.live.survey(&self.deployment).await?;
+        let mut plan = reconcile::plan(&self.live.desired, &observed);
+
+        let servers: Vec<_> = self.unbuilt(&observed).collect();
+        let images: BTreeSet<_> = servers
+            .iter()
+            .map(|server| &server.image.reference)
+            .collect();
+        plan.steps.extend(self.rehearsed.iter().cloned());
+        plan.steps.extend(
+            images
+                .into_iter()
+                .map(|image| Step::new(Action::Prepare, Effect::Add, "build image", image)),
+        );
+        Ok((
+            plan,
+            servers
+                .into_iter()
+                .map(|server| Key::from(&server.workload))
+                .collect(),
+        ))
+    }
+
+    /// The servers of chaincodes that fabkube builds, and that do not run with their image yet.
+    fn unbuilt(&self, observed: &Observed) -> impl Iterator<Item = &ChaincodeServer> {
+        let managed: BTreeSet<_> = self
+            .live
+            .desired
+            .managed_workloads()
+            .map(|workload| &workload.key)
+            .collect();
+        build::built_servers(&self.network).filter(move |server| {
+            let key = Key::from(&server.workload);
+            let runs = observed.workloads.get(&key).is_some_and(|found| {
+                found.image == server.image.reference && found.is_ready() && !found.is_changing
+            });
+            managed.contains(&key) && !runs
+        })
+    }
+
+    /// Builds the images of these servers.
+    pub fn build(&self, servers: &BTreeSet<Key>, output: Output) -> anyhow::Result<()> {
+        let all = build::built_servers(&self.network);
+        let wanted = all.filter(|server| servers.contains(&Key::from(&server.workload)));
+        build::images(wanted, &self.live.cluster.context, output)?;
+        Ok(())
+    }
+
+    pub fn heading(&self) -> String {
+        text::heading(&self.live.desired, &self.live.cluster.context)
+    }
+}
+
+fn preparation(title: &str, path: &str) -> Step {
+    let name = Path::new(path).file_name().unwrap_or_default().display();
+    Step::new(Action::Prepare, Effect::Add, title, &name)
+}

@@ -1,0 +1,85 @@
+//! `fabkube history`: the last runs of `apply`, the operator, flows and restores.
+
+use super::live_args::{self, ClusterArgs};
+use super::project_args::ProjectArgs;
+use super::table::Table;
+use super::terminal::one_line;
+use super::{duration, print, report};
+use crate::reconcile::Desired;
+use crate::reconcile::history::Entry;
+use clap::ValueEnum;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Show only this many of the newest runs
+    #[arg(long, value_name = "RUNS", default_value_t = 10)]
+    max: usize,
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    output: Format,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let (network, wallets) = live_args::load(project)?;
+        let desired = Desired::new(&network, &wallets);
+        self.cluster.run(project, async |cluster| {
+            let mut entries = Vec::new();
+            for namespace in desired.namespaces() {
+                entries.extend(cluster.history(&desired.name, namespace).await?);
+            }
+            entries.sort_by_key(|entry| entry.time);
+            let entries = &entries[entries.len().saturating_sub(self.max)..];
+
+            match self.output {
+                Format::Json => print(serde_json::to_string_pretty(entries)? + "\n"),
+                Format::Text if entries.is_empty() => {
+                    report::line(format!(
+                        "no run has changed the network `{}` yet",
+                        desired.name
+                    ));
+                    Ok(())
+                }
+                Format::Text => print(text(entries)),
+            }
+        })
+    }
+}
+
+/// A table, with the changes and the reason of each run below its row.
+fn text(entries: &[Entry]) -> String {
+    let word = |value: serde_json::Value| value.as_str().unwrap_or_default().to_owned();
+    let mut table = Table::new(&["TIME", "COMMAND", "OUTCOME", "COMMIT", "WHO"]);
+    for entry in entries {
+        table.row(&[
+            duration::minute(entry.time),
+            word(serde_json::json!(entry.command)),
+            word(serde_json::json!(entry.outcome)),
+            entry.commit.clone().unwrap_or("-".to_owned()),
+            entry.who.clone(),
+        ]);
+    }
+
+    let table = table.text();
+    let mut rows = table.lines();
+    let mut text = format!("{}\n", rows.next().unwrap_or_default());
+    for (row, entry) in rows.zip(entries) {
+        text += &format!("{row}\n");
+        let reason = entry
+            .reason
+            .iter()
+            .map(|reason| format!("reason: {reason}"));
+        for line in entry.changes.iter().cloned().chain(reason) {
+            text += &format!("    {}\n", one_line(&line));
+        }
+    }
+    text
+}

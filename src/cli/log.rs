@@ -1,0 +1,46 @@
+//! `-v` and `FABKUBE_LOG`: each request, decision and wait on stderr, with its time.
+
+use super::report;
+use super::terminal::one_line;
+use std::io;
+use tracing::Level;
+use tracing_subscriber::filter::{FilterExt, LevelFilter, Targets};
+use tracing_subscriber::layer::{Layer, SubscriberExt};
+
+/// Starts logging at this level, unless `FABKUBE_LOG` selects something else.
+pub fn start(level: LevelFilter) {
+    let mut wanted = Targets::new().with_default(level);
+    if let Some(text) = std::env::var("FABKUBE_LOG")
+        .ok()
+        .filter(|text| !text.is_empty())
+    {
+        match text.parse() {
+            Ok(targets) => wanted = targets,
+            Err(_) => report::error(
+                "warning: invalid `FABKUBE_LOG`\n  help: set it to `debug`, or for example to `fabkube::live=debug`",
+            ),
+        }
+    }
+    // Libraries log what they send, which includes Secrets and tokens.
+    let own =
+        Targets::new().with_targets([("fabkube", Level::TRACE), ("fabric_client", Level::TRACE)]);
+
+    let lines = tracing_subscriber::fmt::layer()
+        .with_writer(|| Line)
+        .with_filter(own.and(wanted));
+    let _ = tracing::subscriber::set_global_default(tracing_subscriber::registry().with(lines));
+}
+
+/// Gets each event in one piece, and prints it as one line.
+struct Line;
+
+impl io::Write for Line {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        report::error(one_line(String::from_utf8_lossy(bytes).trim_end()));
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,34 @@
+//! Waits between attempts, as [`retry`] says.
+
+use crate::reconcile::retry;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The attempts at one thing.
+pub struct Backoff {
+    begun: Instant,
+    limit: Duration,
+}
+
+impl Backoff {
+    /// The first attempt begins now, and none after `limit`.
+    pub fn new(limit: Duration) -> Self {
+        Self {
+            begun: Instant::now(),
+            limit,
+        }
+    }
+
+    pub fn elapsed(&self) -> Duration {
+        self.begun.elapsed()
+    }
+
+    /// Waits until the next attempt is due. Returns false at once if the time is up.
+    pub async fn pause(&self) -> bool {
+        let has_time = self.elapsed() < self.limit;
+        if has_time {
+            sleep(retry::pause(self.elapsed())).await;
+        }
+        has_time
+    }
+}

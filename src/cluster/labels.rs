@@ -1,0 +1,33 @@
+//! How fabkube recognizes its objects.
+
+use serde_json::Value;
+
+/// The field manager.
+pub const MANAGER: &str = "fabkube";
+
+pub const NETWORK: &str = "app.kubernetes.io/instance";
+
+/// The label of claims whose StatefulSet fabkube has deleted: the name of the network. Claim
+/// templates cannot change, so they have no such label from the start.
+pub const FORMER_OWNER: &str = "fabkube/network";
+
+/// The component of records and other notes. They are never rendered or pruned.
+pub const NOTE: &str = "record";
+
+/// Selects everything that fabkube has created for a network.
+pub fn selector(network: &str) -> String {
+    format!("app.kubernetes.io/managed-by=fabkube,{NETWORK}={network}")
+}
+
+/// Empty if the object does not have it.
+pub fn label<'a>(object: &'a Value, name: &str) -> &'a str {
+    object["metadata"]["labels"][name]
+        .as_str()
+        .unwrap_or_default()
+}
+
+/// Whether an entry of `managedFields` comes from `kubectl apply`.
+pub fn is_kubectl(entry: &Value) -> bool {
+    let manager = entry["manager"].as_str().unwrap_or_default();
+    ["kubectl", "kubectl-client-side-apply"].contains(&manager) && entry["subresource"].is_null()
+}

@@ -1,0 +1,122 @@
+//! The steps that run at the moment. Slow ones continue while the network is observed and planned
+//! again, so that they do not hold up the others.
+
+use super::execute::Error;
+use super::outside::Outside;
+use crate::cluster::CONCURRENCY;
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Kind, Step, StepId};
+use futures_util::StreamExt;
+use futures_util::future::LocalBoxFuture;
+use futures_util::stream::FuturesUnordered;
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::rc::Rc;
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, timeout};
+use tracing::debug;
+
+/// How long a round waits for steps that [`Kind::may_overlap`]. Most end within one block.
+const TIME_FOR_SLOW_STEPS: Duration = Duration::from_secs(3);
+
+/// A step with its result.
+pub(super) type Ended = (Step, Result<(), Error>);
+
+pub(super) struct Running<'a, O> {
+    outside: &'a O,
+    tasks: FuturesUnordered<LocalBoxFuture<'a, (StepId, Result<(), Error>)>>,
+    /// A step stays here until [`Self::settle`] returns it. So it does not start again because of
+    /// an observation that began before it ended.
+    steps: BTreeMap<StepId, Step>,
+    results: BTreeMap<StepId, Result<(), Error>>,
+    quick_slots: Rc<Semaphore>,
+    slow_slots: Rc<Semaphore>,
+}
+
+impl<'a, O: Outside> Running<'a, O> {
+    pub fn new(outside: &'a O) -> Self {
+        Self {
+            outside,
+            tasks: FuturesUnordered::new(),
+            steps: BTreeMap::new(),
+            results: BTreeMap::new(),
+            quick_slots: Semaphore::new(CONCURRENCY).into(),
+            slow_slots: Semaphore::new(CONCURRENCY).into(),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.steps.is_empty()
+    }
+
+    /// Starts the steps that do not run yet, unless they would disturb one of an earlier round.
+    pub fn start<'s>(&mut self, ready: impl Iterator<Item = &'s Step>, observed: Rc<Observed>) {
+        let is_free = |step: &&Step| !self.steps.values().any(|other| disturbs(step, other));
+        for step in ready.filter(is_free).cloned().collect::<Vec<_>>() {
+            let (id, kind) = (step.id(), step.action.kind());
+            if self.steps.contains_key(&id) {
+                continue;
+            }
+            self.steps.insert(id.clone(), step.clone());
+
+            let slots = if kind.may_overlap() {
+                &self.slow_slots
+            } else {
+                &self.quick_slots
+            };
+            let (outside, observed, slots) = (self.outside, observed.clone(), slots.clone());
+            self.tasks.push(Box::pin(async move {
+                let _slot = slots.acquire().await;
+                let begun = Instant::now();
+                debug!("starting: {}", step.label());
+                let result = timeout(kind.deadline(), outside.execute(&step, &observed)).await;
+                let result = result.unwrap_or(Err(Error::Late(kind.deadline())));
+                let verb = if result.is_ok() { "done" } else { "failed" };
+                debug!("{verb} after {:.0?}: {}", begun.elapsed(), step.label());
+                (id, result)
+            }));
+        }
+    }
+
+    /// Lets the steps continue while `work` runs.
+    pub async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> T {
+        let mut work = pin!(work);
+        loop {
+            tokio::select! {
+                biased;
+                Some((id, result)) = self.tasks.next() => self.results.insert(id, result),
+                output = &mut work => return output,
+            };
+        }
+    }
+
+    /// Waits until only slow steps are left, and returns those that have ended.
+    pub async fn settle(&mut self) -> Vec<Ended> {
+        let is_quick = |step: &Step| !step.action.kind().may_overlap();
+        let mut quick = self.steps.values().filter(|step| is_quick(step)).count();
+        let mut grace = pin!(sleep(TIME_FOR_SLOW_STEPS));
+        while !self.tasks.is_empty() {
+            tokio::select! {
+                biased;
+                Some((id, result)) = self.tasks.next() => {
+                    quick -= usize::from(is_quick(&self.steps[&id]));
+                    self.results.insert(id, result);
+                }
+                () = &mut grace, if quick == 0 => break,
+            }
+        }
+        let results = std::mem::take(&mut self.results).into_iter();
+        results
+            .filter_map(|(id, result)| Some((self.steps.remove(&id)?, result)))
+            .collect()
+    }
+}
+
+/// Whether a step has to wait until a slow one has ended. A peer makes or imports one snapshot at a time.
+fn disturbs(step: &Step, slow: &Step) -> bool {
+    let needed = slow.action.nodes();
+    let shares_node = || step.action.nodes().iter().any(|node| needed.contains(node));
+    let kind = step.action.kind();
+    (kind == Kind::Restart || kind == Kind::Snapshot && slow.action.kind() == kind) && shares_node()
+}

@@ -1,0 +1,13 @@
+//! The one policy for failures that can pass, and for everything that is polled.
+
+use std::time::Duration;
+
+/// How long a failure may last before it counts as permanent. API servers restart, pods crash once
+/// if they start before their database, and pulls fail once if a registry is busy.
+pub const RETRY_LIMIT: Duration = Duration::from_secs(20);
+
+/// The pause before the next attempt, if the first one was `elapsed` ago. It grows, because on a
+/// busy machine, questions slow down what they wait for.
+pub fn pause(elapsed: Duration) -> Duration {
+    (elapsed / 4).clamp(Duration::from_millis(200), Duration::from_millis(1500))
+}

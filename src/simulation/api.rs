@@ -1,0 +1,271 @@
+//! A fake API server. It stores objects and injects faults; only a real cluster can judge the rest.
+
+use futures_util::SinkExt;
+use futures_util::StreamExt;
+use http::{Method, Request, Response};
+use http_body_util::{BodyExt, Full};
+use hyper::body::Bytes;
+use hyper_util::rt::TokioIo;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex};
+use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::handshake::server;
+
+/// By their path, such as `/api/v1/namespaces/fabric/pods/a0-0`.
+pub type Objects = BTreeMap<String, Value>;
+
+/// What happens to one request.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Fault {
+    /// It has no effect, and gets this status.
+    Status(u16),
+    /// It has no effect, and gets no answer.
+    Stall,
+    /// It has its effect, but the connection breaks.
+    LostAnswer,
+    /// A stream opens, and then stalls.
+    Silence,
+}
+
+/// Stands for the controllers and the kubelet.
+pub trait Controller: Send + 'static {
+    /// Comes after each change of an object, and before each list of pods.
+    fn sync(&mut self, objects: &mut Objects, changed: Option<&str>);
+}
+
+#[derive(Clone)]
+pub struct Api<C> {
+    pub objects: Objects,
+    pub controller: C,
+    /// The method and the path of each request so far.
+    pub requests: Vec<String>,
+    /// The index of the request that fails.
+    pub fault: Option<(usize, Fault)>,
+    version: usize,
+}
+
+impl<C: Controller> Api<C> {
+    pub fn new(controller: C) -> Self {
+        Self {
+            objects: Objects::new(),
+            controller,
+            requests: Vec::new(),
+            fault: None,
+            version: 0,
+        }
+    }
+
+    /// Stores an object, as if it were applied.
+    pub fn put(&mut self, path: &str, object: Value) -> Value {
+        // Null means that a field is not set.
+        let mut object = merged(Value::Null, &object);
+        self.version += 1;
+        let old = self.objects.get(path).cloned().unwrap_or_default();
+        let has_changed = object["spec"] != old["spec"];
+        let metadata = &mut object["metadata"];
+        metadata["uid"] = old["metadata"]["uid"]
+            .as_str()
+            .unwrap_or(&self.version.to_string())
+            .into();
+        metadata["generation"] =
+            (old["metadata"]["generation"].as_u64().unwrap_or(0) + u64::from(has_changed)).into();
+        metadata["resourceVersion"] = self.version.to_string().into();
+        self.objects.insert(path.to_owned(), object.clone());
+        self.controller.sync(&mut self.objects, Some(path));
+        object
+    }
+
+    /// Fails with a status code.
+    fn answer(&mut self, request: &Request<Value>) -> Result<Value, u16> {
+        let (path, body) = (request.uri().path(), request.body());
+        let query = request.uri().query().unwrap_or_default();
+        let path = path.strip_suffix("/scale").unwrap_or(path);
+        let is_collection = path.rsplit('/').nth(2) == Some("namespaces");
+        let found = self.objects.get(path).cloned();
+        let holds = |given: &Value, field: &str| {
+            given[field].is_null()
+                || found
+                    .as_ref()
+                    .is_some_and(|found| found["metadata"][field] == given[field])
+        };
+
+        match *request.method() {
+            Method::GET if is_collection => {
+                if path.ends_with("/pods") {
+                    self.controller.sync(&mut self.objects, None);
+                }
+                let all = self.objects.range(format!("{path}/")..format!("{path}0"));
+                let items = all
+                    .map(|(_, object)| object)
+                    .filter(|object| is_selected(object, query));
+                Ok(json!({"items": items.collect::<Vec<_>>()}))
+            }
+            Method::GET => found.ok_or(404),
+            _ if query.contains("dryRun") => Ok(body.clone()),
+            Method::POST => {
+                let name = body["metadata"]["name"]
+                    .as_str()
+                    .unwrap_or(&self.version.to_string())
+                    .to_owned();
+                let path = format!("{path}/{name}");
+                match self.objects.contains_key(&path) {
+                    true => Err(409),
+                    false => Ok(self.put(&path, body.clone())),
+                }
+            }
+            Method::PUT if !holds(&body["metadata"], "resourceVersion") => Err(409),
+            Method::PUT => Ok(self.put(path, body.clone())),
+            Method::PATCH if query.contains("force") => Ok(self.put(path, body.clone())),
+            Method::PATCH => Ok(self.put(path, merged(found.ok_or(404u16)?, body))),
+            // It has no Jobs.
+            _ if is_collection => Ok(json!({})),
+            _ if found.is_none() => Err(404),
+            _ if !["uid", "resourceVersion"]
+                .iter()
+                .all(|field| holds(&body["preconditions"], field)) =>
+            {
+                Err(409)
+            }
+            _ => {
+                self.objects.remove(path);
+                self.controller.sync(&mut self.objects, Some(path));
+                Ok(json!({}))
+            }
+        }
+    }
+}
+
+/// A client of this server.
+pub fn client<C: Controller>(api: &Arc<Mutex<Api<C>>>) -> kube::Client {
+    let api = api.clone();
+    kube::Client::new(
+        tower::service_fn(move |request| serve(api.clone(), request)),
+        "default",
+    )
+}
+
+async fn serve<C: Controller>(
+    api: Arc<Mutex<Api<C>>>,
+    request: Request<kube::client::Body>,
+) -> io::Result<Response<Full<Bytes>>> {
+    let (head, body) = request.into_parts();
+    let body =
+        serde_json::from_slice(&body.collect().await.unwrap().to_bytes()).unwrap_or_default();
+    let request = Request::from_parts(head, body);
+    let fault = {
+        let mut api = api.lock().unwrap();
+        let fault = api.fault.filter(|(index, _)| *index == api.requests.len());
+        api.requests
+            .push(format!("{} {}", request.method(), request.uri().path()));
+        fault.map(|(_, fault)| fault)
+    };
+
+    let answer = match fault {
+        Some(Fault::Status(code)) => Err(code),
+        Some(Fault::Stall) => std::future::pending().await,
+        _ if request.headers().contains_key("upgrade") => {
+            let (pod, _) = request.uri().path().rsplit_once('/').unwrap();
+            if api.lock().unwrap().objects.contains_key(pod) {
+                return Ok(stream(request, fault).await);
+            }
+            Err(404)
+        }
+        _ => api.lock().unwrap().answer(&request),
+    };
+    let (code, body) = match answer {
+        _ if fault == Some(Fault::LostAnswer) => return Err(io::ErrorKind::ConnectionReset.into()),
+        Ok(object) => (200, object),
+        Err(code) => (
+            code,
+            json!({"kind": "Status", "code": code, "message": format!("status {code}")}),
+        ),
+    };
+    Ok(Response::builder()
+        .status(code)
+        .body(body.to_string().into())
+        .unwrap())
+}
+
+/// A port-forward that answers once, or a command that prints a small archive.
+#[expect(clippy::result_large_err, reason = "tungstenite has chosen this type")]
+async fn stream(request: Request<Value>, fault: Option<Fault>) -> Response<Full<Bytes>> {
+    let is_command = request.uri().path().ends_with("/exec");
+    let (near, far) = tokio::io::duplex(1 << 16);
+    tokio::spawn(async move {
+        let agree = |_: &server::Request, mut response: server::Response| {
+            let protocol = "v4.channel.k8s.io".parse().unwrap();
+            response
+                .headers_mut()
+                .insert("sec-websocket-protocol", protocol);
+            Ok(response)
+        };
+        let mut socket = tokio_tungstenite::accept_hdr_async(far, agree).await.ok()?;
+        // The first byte of a message is its channel. A port-forward begins with its port on both.
+        let messages = match is_command {
+            true => [
+                [&[1][..], &[0; 512], b"end of volume"].concat(),
+                b"\x03{\"status\": \"Success\"}".to_vec(),
+                vec![1],
+            ],
+            false => [vec![0, 0, 0], vec![1, 0, 0], vec![0, 1]],
+        };
+        for message in messages {
+            socket.send(Message::binary(message)).await.ok()?;
+            match fault {
+                Some(Fault::Silence) => std::future::pending().await,
+                Some(_) => return None,
+                None => {}
+            }
+        }
+        socket.next().await.map(drop)
+    });
+
+    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(near))
+        .await
+        .unwrap();
+    tokio::spawn(connection.with_upgrades());
+    let response = sender
+        .send_request(request.map(|_| Full::<Bytes>::default()))
+        .await;
+    response.unwrap().map(|_| Full::default())
+}
+
+fn is_selected(object: &Value, query: &str) -> bool {
+    let selector = query
+        .split('&')
+        .find_map(|part| part.strip_prefix("labelSelector="));
+    let selector = selector
+        .unwrap_or_default()
+        .replace("%2F", "/")
+        .replace("%21", "!");
+    let labels = &object["metadata"]["labels"];
+    selector
+        .split("%2C")
+        .filter_map(|term| term.split_once("%3D"))
+        .all(|(name, value)| match name.strip_suffix('!') {
+            Some(name) => labels[name] != value,
+            None => labels[name] == value,
+        })
+}
+
+/// RFC 7386.
+fn merged(mut object: Value, patch: &Value) -> Value {
+    if let Some(items) = patch.as_array() {
+        return items.iter().map(|item| merged(Value::Null, item)).collect();
+    }
+    let Some(fields) = patch.as_object() else {
+        return patch.clone();
+    };
+    if object.is_null() {
+        object = json!({});
+    }
+    for (name, patch) in fields {
+        object[name] = merged(object[name].take(), patch);
+    }
+    if let Some(fields) = object.as_object_mut() {
+        fields.retain(|_, value| !value.is_null());
+    }
+    object
+}

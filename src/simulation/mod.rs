@@ -1,0 +1,28 @@
+//! Runs the code that ships against a simulated network.
+//!
+//! [`World`] is the network. It judges every action by its own state, and panics at harm.
+//! `histories` drives the loop directly with it, for speed. `faults` runs whole commands through
+//! the fake API server in `api`, and fails each of their requests in turn.
+
+mod actions;
+mod api;
+mod cluster;
+mod faults;
+pub mod files;
+mod histories;
+mod runs;
+mod world;
+
+pub use actions::Consent;
+pub use world::World;
+
+/// Runs a future with paused time, so that its waits cost nothing.
+fn block_on<T>(work: impl Future<Output = T>) -> T {
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    builder
+        .enable_time()
+        .start_paused(true)
+        .build()
+        .unwrap()
+        .block_on(Box::pin(work))
+}
