@@ -27,7 +27,7 @@ fn main() {
                 assert!(plan(&desired, &observed).refusals.is_empty());
                 begun.elapsed().as_secs_f64() * 1e3 / f64::from(orgs * 10)
             };
-            let times = Vec::from_iter((0..shared::runs()).map(per_peer));
+            let times: Vec<_> = (0..shared::runs()).map(per_peer).collect();
             println!(
                 "{:>4} peers, {case:<8} {} ms per peer",
                 orgs * 10,

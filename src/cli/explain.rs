@@ -28,7 +28,7 @@ impl Args {
         } else if let Some(text) = guide(topic) {
             print(without_comments(text))?;
         } else {
-            let near = near(topic, &Vec::from_iter(guides()))
+            let near = near(topic, &guides().collect::<Vec<_>>())
                 .map(|name| format!("; did you mean `{name}`?"));
             report::error(format!(
                 "error: no problem code or guide `{topic}`{}\n  help: `fabkube explain` lists them",

@@ -57,7 +57,7 @@ impl Command {
         let (options, chaincodes) = match self {
             Self::Channels(options) => (options, Some(BTreeSet::new())),
             Self::Chaincodes { chaincode, options } => {
-                let chosen = BTreeSet::from_iter(chaincode.iter().cloned());
+                let chosen: BTreeSet<_> = chaincode.iter().cloned().collect();
                 (options, Some(chosen).filter(|names| !names.is_empty()))
             }
         };
@@ -76,7 +76,7 @@ impl Command {
         })?;
 
         output::stream(&objects, &mut super::terminal::exact())?;
-        let logs = Vec::from_iter(objects.iter().filter_map(log));
+        let logs: Vec<_> = objects.iter().filter_map(log).collect();
         report::next(&[format!(
             "after `kubectl apply`, follow the log: {}",
             logs.join(", ")

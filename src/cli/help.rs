@@ -58,8 +58,8 @@ mod tests {
             .filter(|subcommand| !subcommand.is_hide_set());
         let grouped = GROUPS.iter().flat_map(|(_, names)| names.split(' '));
         assert_eq!(
-            BTreeSet::from_iter(shown.map(Command::get_name)),
-            BTreeSet::from_iter(grouped)
+            shown.map(Command::get_name).collect::<BTreeSet<_>>(),
+            grouped.collect::<BTreeSet<_>>()
         );
     }
 }

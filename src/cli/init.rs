@@ -169,7 +169,7 @@ fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
         .take_while(|(one, other)| one == other)
         .count();
     let up = from.iter().skip(common).map(|_| "..".as_ref());
-    let path = fs::slashed(&PathBuf::from_iter(up.chain(to.iter().skip(common))));
+    let path = fs::slashed(&up.chain(to.iter().skip(common)).collect::<PathBuf>());
     Ok(if path.is_empty() {
         ".".to_owned()
     } else {

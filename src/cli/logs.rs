@@ -74,7 +74,10 @@ fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Bo
     for org in &network.orgs {
         let nodes = org.nodes.iter().filter(|it| it.common_name == name);
         let servers = org.chaincodes.iter().filter(|it| it.chaincode == name);
-        let names = BTreeSet::from_iter(nodes.map(|it| &it.name).chain(servers.map(|it| &it.name)));
+        let names: BTreeSet<_> = nodes
+            .map(|it| &it.name)
+            .chain(servers.map(|it| &it.name))
+            .collect();
         let is_meant = |it: &&Workload| {
             org.is_selected_by(name) || it.name == name || names.contains(&it.name)
         };
@@ -112,7 +115,11 @@ fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Bo
         .chaincodes
         .iter()
         .filter(|it| !it.installs.is_empty());
-    let mut known = Vec::from_iter(BTreeSet::from_iter(installed.map(|it| &*it.name)));
+    let mut known: Vec<_> = installed
+        .map(|it| &*it.name)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect();
     known.extend(operators.first().map(|_| names::OPERATOR));
     known.extend(network.orgs.iter().map(|it| &*it.short_name));
     known.extend(network.nodes().map(|it| &*it.name));

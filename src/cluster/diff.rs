@@ -81,7 +81,7 @@ fn compare<'a>(path: &mut String, old: &'a Value, new: &'a Value, found: &mut Ve
     match (old, new) {
         _ if is_annotations || old.is_object() && new.is_object() => {
             let maps = [old, new].into_iter().filter_map(Value::as_object);
-            for key in BTreeSet::from_iter(maps.flat_map(|it| it.keys())) {
+            for key in maps.flat_map(|it| it.keys()).collect::<BTreeSet<_>>() {
                 below([".", key, ""], &old[key], &new[key]);
             }
         }

@@ -99,7 +99,7 @@ impl Cluster {
                     Ok((object.clone(), state))
                 }
             });
-            let checks = Vec::from_iter(checks);
+            let checks: Vec<_> = checks.collect();
             for checked in concurrently(checks.into_iter()).await {
                 objects.extend([checked?]);
             }
@@ -300,7 +300,7 @@ impl Cluster {
         }
 
         let describe = |it: &Field<'_>| it.describe(&object.kind);
-        let fields = BTreeSet::from_iter(differing.iter().chain(&removed).map(describe));
+        let fields: BTreeSet<_> = differing.iter().chain(&removed).map(describe).collect();
         Ok(match fields.is_empty() {
             true => same,
             false => Object::Changed(Changed {
@@ -318,11 +318,10 @@ impl Cluster {
         volumes: &[Volume],
     ) -> Result<BTreeMap<Key, Claim>, Error> {
         let path = collection("v1", "PersistentVolumeClaim", namespace).url_path;
-        let sizes = BTreeMap::from_iter(
-            volumes
-                .iter()
-                .map(|it| (it.workload.claim(it.name), &it.storage.size)),
-        );
+        let sizes: BTreeMap<_, _> = volumes
+            .iter()
+            .map(|it| (it.workload.claim(it.name), &it.storage.size))
+            .collect();
         let mut claims = BTreeMap::new();
         for mut found in self
             .list::<objects::Claim>(path, &ListParams::default())
@@ -368,16 +367,19 @@ fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>
     let mut trial = manifest.clone();
     let [old, new] = [live, manifest].map(|it| it["spec"][TEMPLATES].as_array());
     let summary = |templates: &Vec<Value>| {
-        Vec::from_iter(templates.iter().map(|it| {
-            let size = it["spec"]["resources"]["requests"]["storage"]
-                .as_str()
-                .and_then(quantity);
-            (
-                it["metadata"]["name"].clone(),
-                size,
-                it["spec"]["storageClassName"].clone(),
-            )
-        }))
+        templates
+            .iter()
+            .map(|it| {
+                let size = it["spec"]["resources"]["requests"]["storage"]
+                    .as_str()
+                    .and_then(quantity);
+                (
+                    it["metadata"]["name"].clone(),
+                    size,
+                    it["spec"]["storageClassName"].clone(),
+                )
+            })
+            .collect::<Vec<_>>()
     };
     let Some((old, new)) = old
         .zip(new)
@@ -393,9 +395,9 @@ fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>
             .unwrap_or_default()
             .to_owned()
     };
-    let names = Vec::from_iter(old.iter().map(name));
+    let names: Vec<_> = old.iter().map(name).collect();
     trial["spec"][TEMPLATES] = old.clone().into();
-    if names != Vec::from_iter(new.iter().map(name)) {
+    if names != new.iter().map(name).collect::<Vec<_>>() {
         trial["spec"]["template"] = live["spec"]["template"].clone();
     }
     (Some(names), trial)

@@ -57,7 +57,7 @@ impl Cluster {
             return Ok(known.len());
         }
 
-        let mut streams = FuturesUnordered::from_iter(first);
+        let mut streams: FuturesUnordered<_> = first.collect();
         loop {
             let mut next = std::pin::pin!(async {
                 tokio::time::sleep(POLL_PERIOD).await;
@@ -82,7 +82,11 @@ impl Cluster {
     /// Those that have started.
     async fn processes(&self, wanted: &BTreeSet<Pods<'_>>) -> Result<BTreeSet<Process>, Error> {
         let mut all = BTreeSet::new();
-        for namespace in BTreeSet::from_iter(wanted.iter().map(|it| it.namespace)) {
+        for namespace in wanted
+            .iter()
+            .map(|it| it.namespace)
+            .collect::<BTreeSet<_>>()
+        {
             // Not only fabkube's own pods, because peers can start chaincodes.
             let selection = ListParams::default().labels("app.kubernetes.io/component");
             let path = collection("v1", "Pod", namespace).url_path;

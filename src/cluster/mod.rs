@@ -387,8 +387,11 @@ fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
 /// Like kubectl, but unlike [`Kubeconfig::read`], this skips files that do not exist.
 fn kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
     let paths = match env::var_os("KUBECONFIG").filter(|it| !it.is_empty()) {
-        Some(list) => Vec::from_iter(env::split_paths(&list)),
-        None => Vec::from_iter(env::home_dir().map(|home| home.join(".kube/config"))),
+        Some(list) => env::split_paths(&list).collect::<Vec<_>>(),
+        None => env::home_dir()
+            .map(|home| home.join(".kube/config"))
+            .into_iter()
+            .collect::<Vec<_>>(),
     };
     let mut files = paths.iter().filter(|path| path.exists());
     files.try_fold(Kubeconfig::default(), |all, path| {

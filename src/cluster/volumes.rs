@@ -220,7 +220,11 @@ impl Cluster {
         limit: Duration,
     ) -> Result<(), Error> {
         let labels = format!("{},{}={HELPER}", selector(network), names::COMPONENT);
-        for namespace in BTreeSet::from_iter(claims.iter().map(|it| &it.namespace)) {
+        for namespace in claims
+            .iter()
+            .map(|it| &it.namespace)
+            .collect::<BTreeSet<_>>()
+        {
             let path = collection("v1", "Pod", namespace).url_path;
             for pod in self
                 .list::<objects::Pod>(path, &ListParams::default().labels(&labels))

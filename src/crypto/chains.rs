@@ -119,7 +119,7 @@ pub(super) fn upwards<T>(
     mut others: Vec<T>,
     certificate: impl Fn(&T) -> &Certificate,
 ) -> Vec<T> {
-    let mut line = Vec::from_iter(own);
+    let mut line: Vec<_> = own.into_iter().collect();
     while let Some(last) = line
         .last()
         .map(&certificate)

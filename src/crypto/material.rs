@@ -166,7 +166,7 @@ impl OrgPublic {
             let hint = with_name_of_issuer(&identity.tls.certificate).map(|hint| hint.block());
             [identity.tls.certificate.block()].into_iter().chain(hint)
         });
-        String::from_iter(blocks).into_bytes()
+        blocks.collect::<String>().into_bytes()
     }
 
     /// The public material of its `Admin`.

@@ -37,7 +37,10 @@ impl Trusted {
             name: certificate.common_name.clone(),
             fingerprint: certificate.key_fingerprint.clone(),
         };
-        let mut all = Vec::from_iter(Certificate::parse_all(bytes).into_iter().map(trusted));
+        let mut all: Vec<_> = Certificate::parse_all(bytes)
+            .into_iter()
+            .map(trusted)
+            .collect();
         // Go may be able to read the rest.
         if memchr::memmem::find_iter(bytes, "-----BEGIN")
             .count()

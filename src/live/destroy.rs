@@ -111,7 +111,7 @@ impl Live {
         on_wait: impl Fn(&str),
     ) -> Result<(), Error> {
         let (cluster, network) = (&self.cluster, &self.desired.name);
-        let namespaces = BTreeSet::from_iter(teardown.namespaces.iter().map(String::as_str));
+        let namespaces: BTreeSet<_> = teardown.namespaces.iter().map(String::as_str).collect();
         let delete = async |objects: &[ObjectKey]| {
             let deletions = objects.iter().map(|it| cluster.delete(it));
             concurrently(deletions)

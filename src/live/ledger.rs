@@ -140,7 +140,7 @@ impl Caller {
         let answers = (self.live.desired.nodes.iter())
             .filter(|node| node.org == self.org)
             .map(|node| async move { self.ask(node, needed).await.map_err(at(node)) });
-        let mut answers = FuturesUnordered::from_iter(answers);
+        let mut answers: FuturesUnordered<_> = answers.collect();
 
         let mut failure = Failure {
             node: self.org.clone(),

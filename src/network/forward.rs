@@ -34,7 +34,7 @@ impl Network {
     /// The gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054, …).
     pub fn forwards(&self) -> Vec<Forward> {
         let port = |first, step, index| u16::try_from(first + step * index).unwrap_or(0);
-        let mut orgs = Vec::from_iter(&self.orgs);
+        let mut orgs: Vec<_> = self.orgs.iter().collect();
         orgs.sort_by_key(|org| org.kind != OrgKind::Peer);
 
         let gateways = orgs.iter().filter(|org| org.has_peers()).enumerate();
@@ -55,7 +55,7 @@ impl Network {
             org: node.id.org(),
             role: Some(Role::Orderer),
             port: port(7050, 1000, index),
-            upstreams: Vec::from_iter(of_node(node)),
+            upstreams: of_node(node).into_iter().collect::<Vec<_>>(),
         });
         let authorities = orgs.iter().enumerate().filter_map(|(index, org)| {
             let ca = org.fabric_ca.as_ref()?;
@@ -64,7 +64,9 @@ impl Network {
                 org: org.id,
                 role: None,
                 port: port(7054, 1000, index),
-                upstreams: Vec::from_iter(upstream(ca, &ca.ports, Listener::Https)),
+                upstreams: upstream(ca, &ca.ports, Listener::Https)
+                    .into_iter()
+                    .collect::<Vec<_>>(),
             })
         });
         gateways.chain(orderers).chain(authorities).collect()

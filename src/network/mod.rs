@@ -148,7 +148,7 @@ impl Network {
     pub fn select_org(&self, name: &str, problems: &mut Problems) -> Result<&Org, Stop> {
         let mut orgs = self.orgs.iter();
         orgs.find(|org| org.is_selected_by(name)).ok_or_else(|| {
-            let known = Vec::from_iter(self.orgs.iter().map(|org| &*org.short_name));
+            let known: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
             let problem = Problem::new(Code::FK0601, format!("unknown organization `{name}`"));
             let help = names_or("use `--org` with one of", &known, "remove `--org`");
             problems.push(problem.at(&Place::option("--org")).help(help));

@@ -123,7 +123,7 @@ pub fn export(
     let organizations: Vec<Organization> = orgs
         .map(|org| organization(network, public, org, readers, problems))
         .collect();
-    let mut fingerprints = Vec::from_iter(organizations.iter().flat_map(trust::describe));
+    let mut fingerprints: Vec<_> = organizations.iter().flat_map(trust::describe).collect();
     let mut channels = Vec::new();
     for block in blocks.iter().filter(is_asked) {
         if let Readers::Elsewhere(outside) = readers {

@@ -16,12 +16,11 @@ pub(super) fn known(
     local: LocalState<'_>,
     imported: &[Spanned<Organization>],
 ) -> Result<Vec<MspFolder>, Stop> {
-    let mut all = Vec::from_iter(
-        imported
-            .iter()
-            .filter(|org| org.msp_id == msp_id)
-            .map(|org| org.msp()),
-    );
+    let mut all: Vec<_> = imported
+        .iter()
+        .filter(|org| org.msp_id == msp_id)
+        .map(|org| org.msp())
+        .collect();
     for org in local.network.orgs.iter().filter(|org| org.msp_id == msp_id) {
         all.push(MspFolder::read_unchecked(
             local.keys,

@@ -46,12 +46,11 @@ fn render(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
-    let workloads = Vec::from_iter(
-        objects
-            .iter()
-            .filter(|object| object.is_workload())
-            .cloned(),
-    );
+    let workloads: Vec<_> = objects
+        .iter()
+        .filter(|object| object.is_workload())
+        .cloned()
+        .collect();
     let bundle = bundle::text(
         generated,
         &Manifests::new(&workloads, |_, _| true),
@@ -88,8 +87,9 @@ pub fn flow(
         .orgs
         .iter()
         .filter(|org| org.admin_secrets != AdminSecrets::All);
-    let lacking =
-        Vec::from_iter(lacking.flat_map(|org| [&org.secrets.admin_msp, &org.secrets.admin_tls]));
+    let lacking: Vec<_> = lacking
+        .flat_map(|org| [&org.secrets.admin_msp, &org.secrets.admin_tls])
+        .collect();
     let secrets = if lacking.is_empty() {
         Secrets::Omit
     } else {
@@ -120,7 +120,11 @@ pub fn flow(
 }
 
 fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {
-    let mut known = Vec::from_iter(network.chaincodes.iter().map(|chaincode| &*chaincode.name));
+    let mut known: Vec<_> = network
+        .chaincodes
+        .iter()
+        .map(|chaincode| &*chaincode.name)
+        .collect();
     known.dedup();
     for name in flow
         .chaincodes

@@ -68,7 +68,7 @@ pub(super) fn text(
     problems: &mut Problems,
 ) -> Result<String, Stop> {
     let (network, public) = (&generated.network, generated.material.public());
-    let wallets = Vec::from_iter(public.orgs.iter().map(Wallet::public));
+    let wallets: Vec<_> = public.orgs.iter().map(Wallet::public).collect();
     let mut bundle = bundle(generated, &wallets, problems)?;
     add_checksums(manifests, &mut bundle.desired);
     for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {

@@ -52,7 +52,7 @@ impl WantedUser<'_> {
             return Err(Stop::Reported);
         };
         let of_org = public.org(org.id);
-        let mut users = Vec::from_iter(org.users.iter().zip(&of_org.users));
+        let mut users: Vec<_> = org.users.iter().zip(&of_org.users).collect();
         users.retain(|(user, _)| self.user.is_none_or(|name| user.is_called(name)));
         users.sort_by_key(|(_, identity)| of_org.revocations.has(&identity.certificate));
         let Some((user, _)) = users.first() else {

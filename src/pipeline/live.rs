@@ -52,7 +52,7 @@ impl WantedCaller<'_> {
         };
         let is_meant = |user: &User| self.user.is_none_or(|name| user.is_called(name));
 
-        let mut users = Vec::from_iter(all().filter(|(_, user)| is_meant(user)));
+        let mut users: Vec<_> = all().filter(|(_, user)| is_meant(user)).collect();
         let is_revoked = |org: OrgId, user: &User| {
             let mut entries = wallets[org.index()].certificates.iter();
             entries.any(|entry| entry.is_revoked && entry.name == user.common_name)
@@ -103,8 +103,9 @@ impl WantedCaller<'_> {
             return network.channel(name).ok_or_else(unknown);
         }
 
-        let mut possible =
-            Vec::from_iter(all.filter(|channel| channel.begins_with != Beginning::SystemBlock));
+        let mut possible: Vec<_> = all
+            .filter(|channel| channel.begins_with != Beginning::SystemBlock)
+            .collect();
         let has_chaincode = |channel: &&Channel| !self.running(network, channel).is_empty();
         if possible.iter().any(has_chaincode) {
             possible.retain(has_chaincode);
@@ -125,16 +126,20 @@ impl WantedCaller<'_> {
         network: &'n Network,
         channel: &Channel,
     ) -> Result<Vec<&'n Org>, Box<Problem>> {
-        let mut members = Vec::from_iter(network.orgs.iter().filter(|org| {
-            joins(network, org.id, channel)
-                && !org.nodes.is_empty()
-                && (org.kind == OrgKind::Peer || self.chaincode.is_none())
-        }));
+        let mut members: Vec<_> = network
+            .orgs
+            .iter()
+            .filter(|org| {
+                joins(network, org.id, channel)
+                    && !org.nodes.is_empty()
+                    && (org.kind == OrgKind::Peer || self.chaincode.is_none())
+            })
+            .collect();
         let running = self.running(network, channel);
         members.sort_by_key(|org| (!running.contains(&org.id), org.kind != OrgKind::Peer));
 
         let is_meant = |org: &&Org| self.org.is_none_or(|name| org.is_selected_by(name));
-        let meant = Vec::from_iter(members.iter().copied().filter(is_meant));
+        let meant: Vec<_> = members.iter().copied().filter(is_meant).collect();
         if meant.is_empty() {
             let name = self
                 .org
@@ -168,7 +173,7 @@ pub(super) fn wrong_option<'a>(
     message: String,
     known: impl Iterator<Item = &'a String>,
 ) -> Box<Problem> {
-    let known = Vec::from_iter(known.map(String::as_str));
+    let known: Vec<_> = known.map(String::as_str).collect();
     let help = names_or(
         &format!("use `{option}` with one of"),
         &known,

@@ -156,7 +156,7 @@ impl Observed {
 
     /// The names of the network's peers and orderers that the files lack.
     pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &String> {
-        let known = BTreeSet::from_iter(desired.nodes.iter().map(|it| &it.key));
+        let known: BTreeSet<_> = desired.nodes.iter().map(|it| &it.key).collect();
         let nodes = self
             .workloads
             .iter()

@@ -238,11 +238,10 @@ pub fn scopes(
     problems: &mut Problems,
 ) -> Result<Vec<Object>, Stop> {
     let engine = Engine::new(templates)?;
-    let objects = Vec::from_iter(
-        scopes
-            .into_iter()
-            .flat_map(|scope| engine.render(&scope, problems)),
-    );
+    let objects: Vec<_> = scopes
+        .into_iter()
+        .flat_map(|scope| engine.render(&scope, problems))
+        .collect();
     // Their ConfigMaps contain packages, which can have test keys. Each file in them was checked.
     let others = objects.iter().filter(|object| object.kind != "ConfigMap");
     check_no_keys(others, Shown::Digests, problems);

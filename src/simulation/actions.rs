@@ -104,9 +104,9 @@ impl World {
         // With one or two consenters, no restart can keep the quorum.
         let can_keep =
             |it: &&str| self.channels[*it].config.consenters.len() > self.channels[*it].quorum();
-        let mut working = Vec::from_iter(
-            in_use.filter(|it| can_keep(it) || !matches!(action, Action::Restart { .. })),
-        );
+        let mut working: Vec<_> = in_use
+            .filter(|it| can_keep(it) || !matches!(action, Action::Restart { .. }))
+            .collect();
 
         // A known gap: fabkube does not ask orderers that the files no longer have, and counts on them.
         let nodes = self.files.nodes();
@@ -219,11 +219,10 @@ impl World {
                 && volume.is_some_and(|it| !it.heights.is_empty() && !it.packages.is_empty())
         };
         let nodes = self.files.nodes();
-        let siblings = Vec::from_iter(
-            nodes
-                .iter()
-                .filter(|it| org(it) == org(node) && *it != node),
-        );
+        let siblings: Vec<_> = nodes
+            .iter()
+            .filter(|it| org(it) == org(node) && *it != node)
+            .collect();
         if serves(node) && !siblings.is_empty() {
             assert!(
                 siblings.iter().any(|it| serves(it)),

@@ -189,7 +189,6 @@ async fn serve<C: Controller>(
 }
 
 /// A port-forward that answers once, or a command that prints a small archive.
-#[expect(clippy::result_large_err, reason = "tungstenite has chosen this type")]
 async fn stream(request: Request<Value>, fault: Option<Fault>) -> Response<Full<Bytes>> {
     let is_command = request.uri().path().ends_with("/exec");
     let (near, far) = tokio::io::duplex(1 << 16);

@@ -218,7 +218,10 @@ impl Files {
                 .then(|| (format!("{name}-tls"), digest(self.key(name).as_bytes())))
                 .into_iter()
                 .collect(),
-            packages: Vec::from_iter((org(name) != "o").then(|| self.server(org(name)))),
+            packages: (org(name) != "o")
+                .then(|| self.server(org(name)))
+                .into_iter()
+                .collect::<Vec<_>>(),
         };
         let chaincode = |channel: &str| desired::Chaincode {
             name: "cc".into(),
@@ -377,7 +380,12 @@ impl Config {
             ("type", self.consensus),
         );
         add(&["Orderer", "o"], value("MSP"), ("ID", "o"));
-        let addresses = Vec::from_iter(self.endpoints.iter().map(String::as_str)).join(" ");
+        let addresses = self
+            .endpoints
+            .iter()
+            .map(String::as_str)
+            .collect::<Vec<_>>()
+            .join(" ");
         add(&["Orderer", "o"], Part::Group, ("", ""));
         add(&["Orderer", "o"], value("Endpoints"), ("", &addresses));
         for consenter in &self.consenters {

@@ -143,7 +143,7 @@ impl World {
         for workload in self.workloads.values_mut() {
             workload.has_started |= happens();
         }
-        for name in Vec::from_iter(self.channels.keys().cloned()) {
+        for name in self.channels.keys().cloned().collect::<Vec<_>>() {
             if !self.has_quorum(&name) {
                 self.channels.get_mut(&name).unwrap().followers.clear();
                 continue;
@@ -152,7 +152,7 @@ impl World {
                 .volumes
                 .keys()
                 .filter(|it| self.runs(it) && self.height(it, &name).is_some());
-            for node in Vec::from_iter(nodes.cloned()) {
+            for node in nodes.cloned().collect::<Vec<_>>() {
                 let is_consenter = self.can_vote(&node, &name);
                 let channel = self.channels.get_mut(&name).unwrap();
                 if is_consenter {
@@ -328,9 +328,11 @@ impl World {
 
     fn node(&self, name: &str, answer: Fact<()>) -> observed::Node {
         let volume = &self.volumes[name];
-        let mut packages = observed::Packages::from_iter(
-            volume.packages.iter().map(|it| (it.clone(), Vec::new())),
-        );
+        let mut packages: observed::Packages = volume
+            .packages
+            .iter()
+            .map(|it| (it.clone(), Vec::new()))
+            .collect();
         let ledgers = volume.heights.iter().map(|(of, &height)| {
             let channel = &self.channels[of];
             let mut ledger = observed::Ledger {

@@ -87,7 +87,11 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
             matches!(component, Some("operator" | "backup" | "flow"))
                 && object["kind"] != "ConfigMap"
         };
-        let own = Vec::from_iter(stream.split("---\n").filter(is_own)).join("---\n");
+        let own = stream
+            .split("---\n")
+            .filter(is_own)
+            .collect::<Vec<_>>()
+            .join("---\n");
         // The checksum changes whenever any manifest of the network does.
         let own = own.replace(checksum(&Cluster::read(&stream)), "CHECKSUM");
         compare_with_file(
@@ -160,14 +164,19 @@ fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
     let cluster = printed(&project, OPERATOR, &["--set", "ca.enabled=true"]);
     let is_of_ca =
         |secret: &&Value| secret["metadata"]["labels"]["app.kubernetes.io/component"] == "ca";
-    let of_cas = Vec::from_iter(cluster.of_kind("Secret").filter(is_of_ca).map(name));
+    let of_cas: Vec<_> = cluster
+        .of_kind("Secret")
+        .filter(is_of_ca)
+        .map(name)
+        .collect();
     assert!(of_cas.len() >= 2, "{of_cas:?}");
 
     let rules = cluster
         .of_kind("Role")
         .flat_map(|role| role["rules"].as_array().unwrap());
-    let rules =
-        Vec::from_iter(rules.filter(|rule| rule["resources"].to_string().contains("secrets")));
+    let rules: Vec<_> = rules
+        .filter(|rule| rule["resources"].to_string().contains("secrets"))
+        .collect();
     assert_eq!(rules.len(), 2);
     for rule in rules {
         // A rule without `resourceNames` applies to all Secrets.
@@ -191,11 +200,10 @@ fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
         let volumes = operator["spec"]["template"]["spec"]["volumes"]
             .as_array()
             .unwrap();
-        let mounted = Vec::from_iter(
-            volumes
-                .iter()
-                .map(|volume| volume["secret"]["secretName"].as_str().unwrap()),
-        );
+        let mounted: Vec<_> = volumes
+            .iter()
+            .map(|volume| volume["secret"]["secretName"].as_str().unwrap())
+            .collect();
         assert_eq!(
             mounted,
             [format!("{org}-admin-msp"), format!("{org}-admin-tls")]
@@ -233,7 +241,7 @@ fn admin_keys_are_rendered_only_when_needed() {
     ] {
         assert_eq!(
             admins(command),
-            BTreeSet::from_iter(all.concat()),
+            all.concat().into_iter().collect::<BTreeSet<_>>(),
             "{command:?}"
         );
     }

@@ -133,7 +133,7 @@ fn init_writes_the_path_relative_to_the_project() {
     let folder = Project::copy_of(&root().join("samples/app"));
     let args = "init net/dev --chaincode assets=chaincode -n shop --registry example.com/a";
     folder.write(".git/HEAD", "");
-    folder.run(&Vec::from_iter(args.split(' '))).ok();
+    folder.run(&args.split(' ').collect::<Vec<_>>()).ok();
     let manifests = folder.run(&["render", "-C", "net/dev"]).ok().stdout;
     assert!(manifests.contains("example.com/a/assets:") && manifests.contains("namespace: shop"));
 }

@@ -136,7 +136,7 @@ fn server(project: &Project, name: &str) -> String {
 fn servers_get_the_variables_peers_pass_to_chaincodes() {
     let values = "peer: {config: {chaincode: {logging: {level: debug}}}}";
     let server = server(&with(BASIC, values), "org2-cc-basic-1-0");
-    let server = Vec::from_iter(server.split_whitespace()).join(" ");
+    let server = server.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(server.contains("CORE_PEER_LOCALMSPID value: Org2MSP"));
     assert!(server.contains("CORE_CHAINCODE_LOGGING_LEVEL value: debug"));
 }

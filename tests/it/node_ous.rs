@@ -187,9 +187,12 @@ fn other_parties_import_the_new_msp() {
         .split("--trust ")
         .skip(1)
         .flat_map(|rest| ["--trust", &rest[..71]]);
-    mill.run(&Vec::from_iter(
-        ["import", "new.yaml"].into_iter().chain(trust),
-    ))
+    mill.run(
+        &["import", "new.yaml"]
+            .into_iter()
+            .chain(trust)
+            .collect::<Vec<_>>(),
+    )
     .ok();
     let msp =
         |project: &Project| project.tree("crypto-config/peerOrganizations/harbor.example.com/msp");

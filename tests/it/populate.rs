@@ -174,7 +174,7 @@ fn an_org_without_a_runtime_approves_chaincodes_too() {
         .flat_map(|job| pod(job)["containers"][0]["env"].as_array().unwrap());
     let definitions = env.filter(|variable| variable["name"] == "DEFINITIONS");
     let lines = definitions.map(|variable| variable["value"].as_str().unwrap().lines().count());
-    assert_eq!(Vec::from_iter(lines), [2, 2]);
+    assert_eq!(lines.collect::<Vec<_>>(), [2, 2]);
 }
 
 /// Kubernetes cannot store objects larger than 1.5 MB.

@@ -83,10 +83,10 @@ fn a_revoked_key_is_neither_renewed_nor_valid() {
         serde_json::from_str(&project.run(&["crypto", "verify", "-o", "json"]).ok().stdout)
             .unwrap();
     let rows = verified["identities"].as_array().unwrap().iter();
-    let revoked = Vec::from_iter(
-        rows.filter(|row| row["verdict"] == "revoked")
-            .map(|row| &row["name"]),
-    );
+    let revoked: Vec<_> = rows
+        .filter(|row| row["verdict"] == "revoked")
+        .map(|row| &row["name"])
+        .collect();
     assert_eq!(revoked, [USER, USER]);
 }
 

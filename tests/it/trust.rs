@@ -67,7 +67,10 @@ fn export_and_import_show_the_same_fingerprints() {
         quay.run(&["export"]).ok().stderr,
         send(&quay, &mill, &[]).ok().stderr,
     );
-    let lines = Vec::from_iter(exported.lines().filter(|line| line.contains("CA `")));
+    let lines: Vec<_> = exported
+        .lines()
+        .filter(|line| line.contains("CA `"))
+        .collect();
     assert!(
         lines.len() == 4 && lines.iter().all(|line| imported.contains(line)),
         "{imported}"
@@ -299,7 +302,7 @@ fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
 fn only_a_newer_key_of_a_partners_consenter_matches_the_files() {
     let [harbor, mill] =
         ["founders/harbor", "founders/mill"].map(Project::other_sample_with_stores);
-    let run = |command: &str| mill.run(&Vec::from_iter(command.split(' '))).ok();
+    let run = |command: &str| mill.run(&command.split(' ').collect::<Vec<_>>()).ok();
     run("crypto renew --new-key --org MillOrderer");
     run("channel genesis --found --channel trade -o new.block");
     run(&format!(
@@ -428,7 +431,7 @@ fn found_without(company: &str) -> (Project, Ran) {
     let founders = Founders::new();
     let files = founders.harbor.read("configtx.yaml");
     let host = format!("- Host: {}orderer-", company.to_lowercase());
-    let mut lines = Vec::from_iter(files.lines());
+    let mut lines: Vec<_> = files.lines().collect();
     let consenter = lines.iter().position(|line| line.contains(&host)).unwrap();
     lines.drain(consenter..consenter + 4);
     let files = lines

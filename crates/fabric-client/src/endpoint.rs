@@ -65,7 +65,11 @@ impl Tls {
         fn unusable(error: impl ToString) -> Error {
             Error::Credentials(error.to_string())
         }
-        let certificates = |pem| Vec::from_iter(CertificateDer::pem_slice_iter(pem).flatten());
+        let certificates = |pem| {
+            CertificateDer::pem_slice_iter(pem)
+                .flatten()
+                .collect::<Vec<_>>()
+        };
 
         let mut store = RootCertStore::empty();
         store.add_parsable_certificates(certificates(roots));

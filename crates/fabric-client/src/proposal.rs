@@ -176,6 +176,6 @@ impl Proposal {
             payload: action.proposal_response_payload.clone(),
             endorsement: Some(endorsement),
         });
-        self.transaction(signer, &Vec::from_iter(answers))
+        self.transaction(signer, &answers.collect::<Vec<_>>())
     }
 }

@@ -13,7 +13,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         return;
     };
     assert!(Index::from_bytes("backup", &index.to_bytes()).is_ok());
-    let _ = Vec::from_iter(index.volumes.iter().map(Volume::size));
+    let _: Vec<_> = index.volumes.iter().map(Volume::size).collect();
     SAMPLE.with(|sample| {
         drop((
             index.check_network(&sample.desired),

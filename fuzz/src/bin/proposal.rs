@@ -15,7 +15,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         let payload = &sample.deployment.payload;
         let current = Current::from_bytes(&payload.beginnings["mychannel"], Place::default(), problems);
         if let Standing::Open(review) = current.unwrap().review(&proposal, payload.configs.get("mychannel")) {
-            let _ = (review.missing(), Vec::from_iter(review.changes.iter().map(ToString::to_string)));
+            let _ = (review.missing(), review.changes.iter().map(ToString::to_string).collect::<Vec<_>>());
         }
     });
 });

@@ -173,8 +173,12 @@ pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
 /// so that orderers decide.
 pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
     let mut path = match name.strip_prefix("/Channel/") {
-        Some(absolute) => Vec::from_iter(absolute.split('/')),
-        None => Vec::from_iter(path.iter().copied().chain(name.split('/'))),
+        Some(absolute) => absolute.split('/').collect::<Vec<_>>(),
+        None => path
+            .iter()
+            .copied()
+            .chain(name.split('/'))
+            .collect::<Vec<_>>(),
     };
     let name = path.pop().unwrap_or_default();
     let out_of = |n: usize, rules| Rule::OutOf {

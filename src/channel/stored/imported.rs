@@ -27,7 +27,7 @@ impl FirstBlock {
         for (path, org) in
             orgs(&self.group).filter(|(_, org)| msp_of(org).is_some_and(|msp| msp.name == msp_id))
         {
-            let path = Vec::from_iter(path.iter().map(String::as_str));
+            let path: Vec<_> = path.iter().map(String::as_str).collect();
             let of_values = org.values.values().map(|value| &value.mod_policy);
             let guards = of_values
                 .chain(org.policies.values().map(|policy| &policy.mod_policy))
@@ -82,11 +82,10 @@ pub(super) fn check(
     );
     found.first()?;
 
-    let lines = String::from_iter(
-        found
-            .iter()
-            .map(|change| format!("\n{}", change.to_string().replace('\n', " "))),
-    );
+    let lines: String = found
+        .iter()
+        .map(|change| format!("\n{}", change.to_string().replace('\n', " ")))
+        .collect();
     let message = format!(
         "the imported genesis block of `{}` gives other rights than your configtx.yaml",
         channel.name

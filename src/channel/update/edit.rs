@@ -122,7 +122,11 @@ mod tests {
 
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {
         let (one, other) = (settings(one), settings(other));
-        let keys = BTreeSet::from_iter(one.keys().chain(other.keys())).into_iter();
+        let keys = one
+            .keys()
+            .chain(other.keys())
+            .collect::<BTreeSet<_>>()
+            .into_iter();
         let digest = |of: &Settings, key| of.get(key).map(|setting| setting.digest.clone());
         keys.filter(|key| digest(&one, key) != digest(&other, key))
             .cloned()

@@ -42,11 +42,11 @@ pub struct Review {
 impl Review {
     /// The MSP IDs that can contribute a missing signature; `None` if none is missing.
     pub fn missing(&self) -> Option<BTreeSet<&str>> {
-        let unmet = Vec::from_iter(
-            self.guards
-                .iter()
-                .filter(|rule| !rule.is_signed_by(|msp_id| self.signers.contains(msp_id))),
-        );
+        let unmet: Vec<_> = self
+            .guards
+            .iter()
+            .filter(|rule| !rule.is_signed_by(|msp_id| self.signers.contains(msp_id)))
+            .collect();
         let named = unmet.iter().flat_map(|rule| rule.msp_ids());
         (!unmet.is_empty()).then(|| {
             named
@@ -361,7 +361,11 @@ mod tests {
             panic!()
         };
         assert_eq!(
-            Vec::from_iter(review.changes.iter().map(Change::to_string)),
+            review
+                .changes
+                .iter()
+                .map(Change::to_string)
+                .collect::<Vec<_>>(),
             ["- /Channel/Application/Org2MSP"]
         );
         assert_eq!(review.missing(), Some(["Org1MSP", "Org2MSP"].into()));

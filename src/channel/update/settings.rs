@@ -132,7 +132,10 @@ pub enum SettingHazard {
 impl Setting {
     /// A setting without root CAs.
     pub fn new(facts: Facts, guard: Rule) -> Self {
-        let text = String::from_iter(facts.iter().flat_map(|(name, it)| [name, "\0", it, "\0"]));
+        let text: String = facts
+            .iter()
+            .flat_map(|(name, it)| [name, "\0", it, "\0"])
+            .collect();
         Self {
             digest: digest(text.as_bytes()),
             facts,
@@ -248,7 +251,10 @@ pub(super) fn replaced_keys(
 ) -> BTreeMap<String, String> {
     let [old, new] = [current, target].map(|group| {
         let entry = |it: Consenter| (tls_key(&it), (it.host, it.port));
-        BTreeMap::from_iter(consenters(group).into_iter().map(entry))
+        consenters(group)
+            .into_iter()
+            .map(entry)
+            .collect::<BTreeMap<_, _>>()
     });
     let added = new.iter().filter(|it| !old.contains_key(it.0));
     let pairs = added.filter_map(|(key, address)| {
@@ -268,7 +274,9 @@ fn commit_policy(root: &ConfigGroup) -> Rule {
         return required(root, &["Application"], "LifecycleEndorsement");
     }
     let orgs = application.into_iter().flat_map(|it| it.groups.keys());
-    let rules = Vec::from_iter(orgs.map(|it| required(root, &["Application", it], "Readers")));
+    let rules: Vec<_> = orgs
+        .map(|it| required(root, &["Application", it], "Readers"))
+        .collect();
     Rule::OutOf {
         n: u32::try_from(rules.len() / 2 + 1).unwrap_or(u32::MAX),
         rules,

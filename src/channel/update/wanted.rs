@@ -116,7 +116,12 @@ impl Wanted {
             elsewhere,
             keeps_root,
             is_only_orgs: extent == Extent::Orgs,
-            own: Vec::from_iter(encoding.network.orgs.iter().map(|org| org.msp_id.clone())),
+            own: encoding
+                .network
+                .orgs
+                .iter()
+                .map(|org| org.msp_id.clone())
+                .collect::<Vec<_>>(),
             consenter_keys: orderers.map(key).collect(),
         };
         Ok(Self {
@@ -253,7 +258,7 @@ fn keep_other_companies(
     if others.is_empty() || consensus(current) != consensus(fresh) {
         return;
     }
-    let others = Vec::from_iter(others.iter().map(MspFolder::of_channel));
+    let others: Vec<_> = others.iter().map(MspFolder::of_channel).collect();
     let mut list = consenters(fresh);
     for known in consenters(current) {
         let certificate = Certificate::parse(&known.server_tls_cert);

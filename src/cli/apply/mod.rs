@@ -366,14 +366,20 @@ impl State {
 
 /// Names the companies that the rest depends on, and returns the error for exit code 3.
 fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
-    let steps = Vec::from_iter(plan.steps.iter().filter(|it| !it.others.is_empty()));
+    let steps: Vec<_> = plan
+        .steps
+        .iter()
+        .filter(|it| !it.others.is_empty())
+        .collect();
     let is_update = |it: &&Step| matches!(it.action, Action::Update { .. });
     // A proposal knows who has signed it.
     let of_steps = steps
         .iter()
         .filter(|it| waiting.is_empty() || !is_update(it))
         .flat_map(|it| &it.others);
-    let others = BTreeSet::from_iter(of_steps.chain(waiting.iter().flat_map(|it| &it.missing)));
+    let others: BTreeSet<_> = of_steps
+        .chain(waiting.iter().flat_map(|it| &it.missing))
+        .collect();
     let help = match waiting {
         [] if steps.iter().any(is_update) => {
             "`fabkube apply` writes a proposal for them to sign (`fabkube explain parties`)"
@@ -382,12 +388,11 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
         [] => "apply again when they have applied their files".to_owned(),
         _ => proposals::help(waiting),
     };
-    let shown = Vec::from_iter(
-        steps
-            .iter()
-            .copied()
-            .filter(|it| waiting.is_empty() || !is_update(it)),
-    );
+    let shown: Vec<_> = steps
+        .iter()
+        .copied()
+        .filter(|it| waiting.is_empty() || !is_update(it))
+        .collect();
     let (others, steps) = (one_line(&first(10, others.iter())), text::steps(&shown));
     let mut text = Text::from(format!("waiting for {others}:\n"));
     text.push(steps).push(format!("  help: {help}"));
@@ -425,15 +430,19 @@ pub(super) fn explain(
             findings
                 .iter()
                 .for_each(|finding| report::error(status::problem(finding)));
-            let waits = BTreeSet::from_iter(plan.steps.iter().filter_map(|it| match &it.wait {
-                Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
-                None => Some(format!("\n  {}", it.label())),
-                Some(Wait::Earlier | Wait::Others) => None,
-            }));
+            let waits: BTreeSet<_> = plan
+                .steps
+                .iter()
+                .filter_map(|it| match &it.wait {
+                    Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
+                    None => Some(format!("\n  {}", it.label())),
+                    Some(Wait::Earlier | Wait::Others) => None,
+                })
+                .collect();
             anyhow!(
                 "the network does not equal your files after {:?}{}\n  help: apply again to continue, or raise `--timeout`",
                 timeout,
-                String::from_iter(waits.into_iter().take(10))
+                waits.into_iter().take(10).collect::<String>()
             )
         }
     }

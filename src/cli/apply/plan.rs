@@ -80,6 +80,6 @@ fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
         "context": target.live.cluster.context,
         "namespaces": desired.managed_namespaces(),
         "steps": text::visible(plan).into_iter().map(step).collect::<Vec<_>>(),
-        "problems": Vec::from_iter(plan.refusals.iter().chain(&plan.obstacles).map(problem)),
+        "problems": plan.refusals.iter().chain(&plan.obstacles).map(problem).collect::<Vec<_>>(),
     })
 }

@@ -53,7 +53,7 @@ impl Printer {
             Event::Locked(holder) => self.line(&locked(holder)),
             Event::Planned(..) => {}
             Event::Done(steps) => {
-                let visible = Vec::from_iter(steps.iter().copied().filter(|it| it.is_change()));
+                let visible: Vec<_> = steps.iter().copied().filter(|it| it.is_change()).collect();
                 for group in text::groups(&visible, |one, other| {
                     (&one.title, &one.reason) == (&other.title, &other.reason)
                 }) {

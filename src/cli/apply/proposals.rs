@@ -184,5 +184,9 @@ pub(super) fn help(waiting: &[Waiting]) -> String {
             it.file.display()
         )
     };
-    Vec::from_iter(waiting.iter().map(line)).join("\n  help: ")
+    waiting
+        .iter()
+        .map(line)
+        .collect::<Vec<_>>()
+        .join("\n  help: ")
 }

@@ -113,7 +113,10 @@ fn notes(step: &Step) -> Vec<String> {
         (!names.is_empty() && names != [step.subject.as_str()])
             .then(|| format!("{intro} {}", first(10, names.iter())))
     };
-    let mut notes = Vec::from_iter(Some(step.reason.clone()).filter(|it| !it.is_empty()));
+    let mut notes: Vec<_> = Some(step.reason.clone())
+        .filter(|it| !it.is_empty())
+        .into_iter()
+        .collect();
     notes.extend(step.details.iter().cloned());
     notes.extend(list("signed by", &step.signers));
     notes.extend(list("needs", &step.others));

@@ -51,7 +51,7 @@ pub fn images<'a>(
 ) -> Result<Vec<&'a str>, Stop> {
     let builds = servers
         .filter_map(|server| Some((&*server.image.reference, (server, server.build.as_ref()?))));
-    let builds = BTreeMap::from_iter(builds);
+    let builds: BTreeMap<_, _> = builds.collect();
     if builds.is_empty() {
         return Ok(Vec::new());
     }

@@ -113,12 +113,11 @@ impl Call {
             .iter()
             .map(Transient::read)
             .collect::<Result<_, _>>()?;
-        let arguments = Vec::from_iter(
-            [&self.function]
-                .into_iter()
-                .chain(&self.arguments)
-                .map(String::as_bytes),
-        );
+        let arguments: Vec<_> = [&self.function]
+            .into_iter()
+            .chain(&self.arguments)
+            .map(String::as_bytes)
+            .collect();
         self.caller.run(project, Some(&self.name), async |caller| {
             let invocation = Invocation {
                 transient,
@@ -160,13 +159,12 @@ impl Call {
 
     /// Runs only after a failed call, because a channel can have chaincodes that the files lack.
     fn check_name(&self, caller: &Caller, problems: &mut Problems) -> Result<(), Stop> {
-        let mut known = Vec::from_iter(
-            caller
-                .live
-                .desired
-                .chaincodes()
-                .map(|chaincode| &*chaincode.name),
-        );
+        let mut known: Vec<_> = caller
+            .live
+            .desired
+            .chaincodes()
+            .map(|chaincode| &*chaincode.name)
+            .collect();
         known.sort();
         known.dedup();
         if !known.contains(&&*self.name) {

@@ -52,7 +52,7 @@ impl<'a> Debugged<'a> {
             |server: &ChaincodeServer| names::package_label(&server.chaincode, &server.version);
         let is_meant =
             |server: &&ChaincodeServer| server.chaincode == *name || label(server) == *name;
-        let servers = Vec::from_iter(org.chaincodes.iter().filter(is_meant));
+        let servers: Vec<_> = org.chaincodes.iter().filter(is_meant).collect();
         let (message, help) = match servers[..] {
             [first, ..] if first.tls.is_some() => (
                 "chaincodes with TLS cannot be debugged".to_owned(),
@@ -73,9 +73,9 @@ impl<'a> Debugged<'a> {
                 });
             }
             _ => {
-                let mut known = Vec::from_iter(org.chaincodes.iter().map(label));
+                let mut known: Vec<_> = org.chaincodes.iter().map(label).collect();
                 known.dedup();
-                let known = Vec::from_iter(known.iter().map(String::as_str));
+                let known: Vec<_> = known.iter().map(String::as_str).collect();
                 (
                     format!("`{name}` does not select one chaincode server of `{}`", org.short_name),
                     names_or("use `--debug` with one of", &known, "select an organization that runs it with `--org`"),

@@ -174,7 +174,10 @@ async fn serve(
     forwards: &[Forward],
     messages: &Messages,
 ) {
-    let named = &Vec::from_iter(forwards.iter().flat_map(|forward| &forward.upstreams));
+    let named = &forwards
+        .iter()
+        .flat_map(|forward| &forward.upstreams)
+        .collect::<Vec<_>>();
     let report = |reason| messages.say(format!("warning: {reason}"));
     let tunnels = listeners
         .into_iter()

@@ -53,12 +53,11 @@ pub fn problem(finding: &Finding) -> Text {
         Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),
         Severity::Warning => paint(AnsiColor::Yellow, "warning"),
     };
-    let details = String::from_iter(
-        finding
-            .details
-            .iter()
-            .map(|line| format!("  | {:.400}\n", one_line(line))),
-    );
+    let details: String = finding
+        .details
+        .iter()
+        .map(|line| format!("  | {:.400}\n", one_line(line)))
+        .collect();
     let (headline, help) = (headline(finding), one_line(&finding.help));
     text.push(format!(": {headline}\n{details}  help: {help}\n"));
     text
@@ -114,7 +113,7 @@ fn height(channel: &str, ledger: &LedgerStatus) -> String {
 }
 
 fn lags(ledgers: &[(&str, &LedgerStatus)]) -> String {
-    let behind = Vec::from_iter(ledgers.iter().filter(|it| it.1.lag != Some(0)));
+    let behind: Vec<_> = ledgers.iter().filter(|it| it.1.lag != Some(0)).collect();
     match behind[..] {
         [] => format!("up to date in {}", count(ledgers.len(), "channel")),
         _ => first(MOST_CHANNELS, behind.iter().map(|it| height(it.0, it.1))),
@@ -216,7 +215,10 @@ mod tests {
             ..Status::default()
         };
         let table = nodes(&status).text();
-        let names = Vec::from_iter(table.lines().filter_map(|it| it.split("  ").next()));
+        let names: Vec<_> = table
+            .lines()
+            .filter_map(|it| it.split("  ").next())
+            .collect();
         assert_eq!(names, ["NODE", "peer0, peer1 and 97 more", "peer57"]);
     }
 }

@@ -34,7 +34,13 @@ impl Check<'_> {
             problem.severity = Severity::Warning;
         }
         let problem = problem.at(&self.place(&found.identity)).help(new_key(name));
-        Some(Vec::from_iter(member.is_essential().then_some(problem)))
+        Some(
+            member
+                .is_essential()
+                .then_some(problem)
+                .into_iter()
+                .collect::<Vec<_>>(),
+        )
     }
 
     /// Fabric refuses an MSP that lists a revoked administrator (`fabric/msp/mspimplsetup.go`, `postSetupV142`).
@@ -51,7 +57,9 @@ impl Check<'_> {
             .chain(of_nodes);
         // The certificate of `Admin` is reported with it.
         let essential = members().filter(|(member, _)| member.is_essential());
-        let own = Vec::from_iter(essential.filter_map(|(_, found)| found.identity.certificate()));
+        let own: Vec<_> = essential
+            .filter_map(|(_, found)| found.identity.certificate())
+            .collect();
         folders.find_map(|(dir, msp)| {
             let (file, listed) = msp.admincerts.iter().find_map(|file| {
                 let listed = file.certificate().ok()?;

@@ -63,20 +63,18 @@ impl Issued {
 
     /// These certificates, and all others for their keys, each once.
     pub fn with_same_keys(&self, certificates: Vec<Certificate>) -> Vec<Certificate> {
-        let keys = BTreeSet::from_iter(
-            certificates
-                .iter()
-                .map(|certificate| certificate.key_fingerprint.clone()),
-        );
+        let keys: BTreeSet<_> = certificates
+            .iter()
+            .map(|certificate| certificate.key_fingerprint.clone())
+            .collect();
         let others = self
             .0
             .iter()
             .filter(|(_, certificate)| keys.contains(&certificate.key_fingerprint));
-        let mut all = Vec::from_iter(
-            others
-                .map(|(_, certificate)| certificate.clone())
-                .chain(certificates),
-        );
+        let mut all: Vec<_> = others
+            .map(|(_, certificate)| certificate.clone())
+            .chain(certificates)
+            .collect();
         all.sort_by(|a, b| a.serial.cmp(&b.serial));
         all.dedup_by(|a, b| a.is_same_as(b));
         all

@@ -65,7 +65,7 @@ impl NewKeys<'_> {
             .orgs
             .iter()
             .filter_map(|name| Some(network.select_org(name, problems).ok()?.id));
-        let orgs = Vec::from_iter(orgs);
+        let orgs: Vec<_> = orgs.collect();
         problems.stop_on_errors()?;
 
         let mut all = Vec::new();
@@ -74,11 +74,10 @@ impl NewKeys<'_> {
                 self.names.iter().any(|name| member.is_called(name))
                     || orgs.contains(&org.id) && member.is_essential()
             };
-            let chosen = Vec::from_iter(
-                Member::all(org)
-                    .zip(&found.members)
-                    .filter(|(member, _)| is_chosen(*member)),
-            );
+            let chosen: Vec<_> = Member::all(org)
+                .zip(&found.members)
+                .filter(|(member, _)| is_chosen(*member))
+                .collect();
             if chosen.is_empty() {
                 continue;
             }
@@ -306,7 +305,7 @@ impl Replacement<'_> {
                 &file.bytes,
             )
         });
-        let files = Vec::from_iter(certificates.chain(listed));
+        let files: Vec<_> = certificates.chain(listed).collect();
         if files.is_empty() {
             return Ok(());
         }

@@ -46,9 +46,12 @@ impl<'a> Revocation<'a> {
         issuer: &Issuer,
     ) -> Result<Self, Problem> {
         let known = Revocations::of(&found.msp);
-        let new = Vec::from_iter(certificates.iter().filter(|certificate| {
-            !known.has(certificate) && found.msp.has_issued(certificate, Usage::Identity)
-        }));
+        let new: Vec<_> = certificates
+            .iter()
+            .filter(|certificate| {
+                !known.has(certificate) && found.msp.has_issued(certificate, Usage::Identity)
+            })
+            .collect();
         let refusal = |reason: &str| {
             Problem::new(
                 Code::FK0374,
@@ -171,7 +174,7 @@ pub fn revoke(
     }
 
     let mut revocations = Vec::new();
-    for name in BTreeSet::from_iter(names) {
+    for name in names.iter().collect::<BTreeSet<_>>() {
         let file = fs::named::read(Path::new(name)).ok().flatten();
         let given = file.and_then(|bytes| Certificate::parse(&bytes).ok());
         let mut is_known = false;
@@ -182,12 +185,12 @@ pub fn revoke(
                 |certificate| &certificate.common_name,
             );
             let certificates = match &given {
-                Some(given) => Vec::from_iter(
-                    found
-                        .msp
-                        .has_issued(given, Usage::Identity)
-                        .then(|| given.clone()),
-                ),
+                Some(given) => found
+                    .msp
+                    .has_issued(given, Usage::Identity)
+                    .then(|| given.clone())
+                    .into_iter()
+                    .collect::<Vec<_>>(),
                 None => issued.of_holder(holder),
             };
             if certificates.is_empty() {

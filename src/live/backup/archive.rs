@@ -241,7 +241,7 @@ mod tests {
         );
         let left = store.list().await.unwrap().into_iter().map(|it| it.0);
         assert_eq!(
-            Vec::from_iter(left),
+            left.collect::<Vec<_>>(),
             ["before-upgrade", "daily-0", "daily-2"]
         );
     }

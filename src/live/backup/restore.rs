@@ -100,7 +100,7 @@ impl<'a> Run<'a> {
         // All stop first, so that none receives newer data from another.
         self.report.note("stopping the nodes");
         let sets = self
-            .stop(&Vec::from_iter(targets.iter().map(|it| it.set)))
+            .stop(&targets.iter().map(|it| it.set).collect::<Vec<_>>())
             .await?;
         for (target, set) in targets.iter().zip(&sets) {
             for ordinal in 0..target.set.stateful_pods {

@@ -46,7 +46,7 @@ fn failed(error: impl ToString) -> Error {
             it
         }
     });
-    Error::Store(format!("{:.600}", Vec::from_iter(words).join(" ")))
+    Error::Store(format!("{:.600}", words.collect::<Vec<_>>().join(" ")))
 }
 
 /// `https://host`, the bucket, and the folder in it.

@@ -46,7 +46,14 @@ impl Executor<'_> {
             )));
         };
         let admin = self.admin(first)?;
-        let arguments = || Vec::from_iter(chaincode.init_arguments.iter().cloned().map(Vec::from));
+        let arguments = || {
+            chaincode
+                .init_arguments
+                .iter()
+                .cloned()
+                .map(Vec::from)
+                .collect::<Vec<_>>()
+        };
         let legacy = || channel::instantiation(definition.clone(), chaincode.language, arguments());
 
         let (invocation, timeout) = match call {

@@ -194,14 +194,20 @@ impl Executor<'_> {
 
     /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.
     fn serving(&self, role: Role, channel: &str) -> Vec<&Node> {
-        let mut found = Vec::from_iter(self.live.desired.nodes.iter().filter_map(|node| {
-            let ledger = self.observed.ledger(node, channel)?;
-            (node.role == role && !ledger.is_passive).then_some((
-                ledger.is_leader,
-                ledger.height,
-                node,
-            ))
-        }));
+        let mut found: Vec<_> = self
+            .live
+            .desired
+            .nodes
+            .iter()
+            .filter_map(|node| {
+                let ledger = self.observed.ledger(node, channel)?;
+                (node.role == role && !ledger.is_passive).then_some((
+                    ledger.is_leader,
+                    ledger.height,
+                    node,
+                ))
+            })
+            .collect();
         found.sort_by_key(|it| std::cmp::Reverse((it.0, it.1)));
         found.into_iter().map(|it| it.2).collect()
     }

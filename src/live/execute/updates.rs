@@ -140,7 +140,7 @@ impl Executor<'_> {
         let own = self
             .published(update)
             .filter(|it| desired.scope.signers.contains(&it.msp_id));
-        let mut own = Vec::from_iter(own.cloned());
+        let mut own: Vec<_> = own.cloned().collect();
         for signer in self.signers(update.signers) {
             let signed = ConfigSignature::new(&update.bytes, signer)
                 .map_err(|it| failure_of(update.channel, it))?;
@@ -190,7 +190,7 @@ impl Executor<'_> {
         );
         let sent = sent.map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
-        let all = Vec::from_iter(self.live.desired.scope.signers.iter().cloned());
+        let all: Vec<_> = self.live.desired.scope.signers.iter().cloned().collect();
         let senders = self.signers(senders).into_iter().chain(self.signers(&all));
         let submit = async |sender| {
             let signatures = update.signatures.clone();

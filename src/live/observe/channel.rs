@@ -31,7 +31,7 @@ pub(super) async fn observe(
 ) -> Channel {
     let name = &desired.name;
     let height_of = |probe: &Probe<'_>| Some(probe.ledgers().find(|it| it.0 == name)?.1.height);
-    let mut members = Vec::from_iter(probes.iter().filter(|it| height_of(it).is_some()));
+    let mut members: Vec<_> = probes.iter().filter(|it| height_of(it).is_some()).collect();
     // Peers are already connected.
     members.sort_by_key(|it| Reverse((height_of(it), it.node.role)));
 

@@ -177,7 +177,7 @@ impl Live {
     async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
         let (desired, name) = (&self.desired, names::operator(&self.desired.name));
         let operators = readable(desired).map(|it| Key::new(it, &name));
-        let keys = BTreeSet::from_iter(operators.chain(desired.agent().cloned()));
+        let keys: BTreeSet<_> = operators.chain(desired.agent().cloned()).collect();
         let answers = keys.into_iter().map(|key| async move {
             let is_needed =
                 desired.agent().is_some() || desired.managed_namespaces().contains(&*key.namespace);

@@ -48,7 +48,7 @@ pub(super) async fn ask_nodes(
         pod.is_running.then(|| Probe::new(live, node, pod))
     });
     let managed = desired.nodes.iter().filter(|it| desired.manages(&it.org));
-    let channels = &BTreeSet::from_iter(managed.flat_map(|it| &it.channels));
+    let channels = &managed.flat_map(|it| &it.channels).collect::<BTreeSet<_>>();
     let of_partners = (desired.nodes.iter())
         .filter(|it| it.role == Role::Orderer && desired.is_partner(&it.key.namespace))
         .map(|it| Probe::of_partner(live, it, channels));

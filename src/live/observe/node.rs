@@ -244,7 +244,9 @@ impl<'a> Probe<'a> {
             .filter(|it| matches!(ledgers.get(&it.name), Some(Ok(_))));
         let wanted =
             joined.flat_map(|channel| channel.chaincodes.iter().map(|it| (&channel.name, it)));
-        let wanted = Vec::from_iter(wanted.filter(|(_, it)| it.orgs.contains(&self.node.msp_id)));
+        let wanted: Vec<_> = wanted
+            .filter(|(_, it)| it.orgs.contains(&self.node.msp_id))
+            .collect();
 
         let answers = concurrently(
             wanted

@@ -33,7 +33,7 @@ impl Packaged {
 
 /// The steps that install `packages`, and define their chaincodes.
 pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) -> Vec<Step> {
-    let chosen = Vec::from_iter(network.installed_chaincodes());
+    let chosen: Vec<_> = network.installed_chaincodes().collect();
     let defined = defined(&chosen, None);
     let lifecycle = chosen
         .first()
@@ -64,7 +64,10 @@ pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) 
             }
             Lifecycle::Instantiation => instantiation(network, one, org),
         });
-        let (installs, definitions) = (Vec::from_iter(installs), Vec::from_iter(definitions));
+        let (installs, definitions) = (
+            installs.collect::<Vec<_>>(),
+            definitions.collect::<Vec<_>>(),
+        );
         if installs.is_empty() && definitions.is_empty() {
             continue;
         }

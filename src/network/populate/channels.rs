@@ -9,8 +9,9 @@ use crate::network::{
 /// The steps that create and join channels.
 pub fn steps(network: &Network) -> Vec<Step> {
     let channels = network.channels.iter();
-    let channels =
-        Vec::from_iter(channels.filter(|channel| channel.begins_with != Beginning::SystemBlock));
+    let channels: Vec<_> = channels
+        .filter(|channel| channel.begins_with != Beginning::SystemBlock)
+        .collect();
     let step = |org: &Org| match org.kind {
         OrgKind::Orderer => of_orderers(network, org, &channels),
         OrgKind::Peer => of_peers(network, org, &channels),
@@ -117,7 +118,7 @@ fn metrics(network: &Network) -> String {
                 network.service_fqdn(node)
             ))
         });
-    Vec::from_iter(urls).join(" ")
+    urls.collect::<Vec<_>>().join(" ")
 }
 
 /// A line for each of the project's consenters that joins a channel: `channel host:port root`.
@@ -136,5 +137,5 @@ fn consenters(network: &Network, channels: &[&&Channel]) -> String {
             format!("{} {} {root}", channel.name, network.node(id).address)
         })
     });
-    Vec::from_iter(lines).join("\n")
+    lines.collect::<Vec<_>>().join("\n")
 }

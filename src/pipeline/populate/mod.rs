@@ -59,12 +59,12 @@ pub fn populate(
     let files = public_files(network, &steps, &known);
     let view = View::new(network, &generated.material, Shown::Digests);
     let render = |mark: &str, problems: &mut Problems| {
-        let steps = Vec::from_iter(steps.iter().map(|step| step.mark(network, mark)));
+        let steps: Vec<_> = steps.iter().map(|step| step.mark(network, mark)).collect();
         render::scopes([view.populate(&steps, &files)], templates, problems)
     };
     // The second call reports the same problems.
     let draft = render("0", &mut Problems::new()).unwrap_or_default();
-    let text = String::from_iter(draft.iter().map(Object::text));
+    let text: String = draft.iter().map(Object::text).collect();
     render(&hex::encode(&Sha256::digest(text)[..5]), problems)
 }
 

@@ -130,8 +130,9 @@ impl Index {
             .orgs
             .iter()
             .filter_map(|it| Some((it, self.authorities.get(&it.name)?)));
-        let shared =
-            Vec::from_iter(shared.map(|(org, saved)| !saved.is_disjoint(&org.authorities)));
+        let shared: Vec<_> = shared
+            .map(|(org, saved)| !saved.is_disjoint(&org.authorities))
+            .collect();
         if shared.is_empty() || shared.contains(&false) {
             return Err(Self::unusable(
                 &self.name,

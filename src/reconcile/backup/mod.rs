@@ -70,7 +70,7 @@ impl Desired {
 
 /// One orderer's data works for all only if all have the same channels.
 pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
-    let all = Vec::from_iter(desired.orderers());
+    let all: Vec<_> = desired.orderers().collect();
     let managed = all.iter().filter(|it| desired.manages(&it.org)).count();
     let message = match all.iter().find(|it| it.channels != all[0].channels) {
         _ if managed == 0 => return Ok(()),
@@ -244,16 +244,18 @@ pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<
     let sets = desired
         .stateful_sets()
         .filter(|it| is_saved(it) || goes_back && it.component != names::CA);
-    let targets = Vec::from_iter(sets.map(|set| {
-        let logs = index
-            .log_users
-            .iter()
-            .filter(|it| set.is_orderer() && !it.1.contains(&set.key.name));
-        Target {
-            set,
-            without_logs: logs.map(|it| &**it.0).collect(),
-        }
-    }));
+    let targets: Vec<_> = sets
+        .map(|set| {
+            let logs = index
+                .log_users
+                .iter()
+                .filter(|it| set.is_orderer() && !it.1.contains(&set.key.name));
+            Target {
+                set,
+                without_logs: logs.map(|it| &**it.0).collect(),
+            }
+        })
+        .collect();
     match targets.is_empty() {
         true => Err(Index::unusable(&index.name, "has none of these nodes")),
         false => Ok(targets),
@@ -266,7 +268,7 @@ pub fn check_other_nodes(
     observed: &Observed,
     targets: &[Target<'_>],
 ) -> Result<(), Problem> {
-    let others = Vec::from_iter(observed.removed_nodes(desired));
+    let others: Vec<_> = observed.removed_nodes(desired).collect();
     if others.is_empty() || !goes_back(targets) {
         return Ok(());
     }

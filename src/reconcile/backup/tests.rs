@@ -8,7 +8,12 @@ fn saved() -> (Case, Index) {
 
     let mut index = Index::new("monday", &case.desired, 0);
     index.log_users = log_users(&case.desired, &case.observed);
-    let owners = BTreeSet::from_iter(case.desired.workloads.iter().map(|it| it.owner(0)));
+    let owners: BTreeSet<_> = case
+        .desired
+        .workloads
+        .iter()
+        .map(|it| it.owner(0))
+        .collect();
     index.volumes.extend(owners.into_iter().map(|owner| Volume {
         owner,
         ..Volume::default()
@@ -60,7 +65,10 @@ fn a_later_orderer_gets_no_raft_log() {
     index.log_users.get_mut("one").unwrap().remove("o2");
     let targets = targets(&case.desired, &index).unwrap();
     let without = targets.iter().filter(|it| !it.without_logs.is_empty());
-    assert_eq!(Vec::from_iter(without.map(|it| &it.set.key.name)), ["o2"]);
+    assert_eq!(
+        without.map(|it| &it.set.key.name).collect::<Vec<_>>(),
+        ["o2"]
+    );
 }
 
 #[test]

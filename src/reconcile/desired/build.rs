@@ -15,7 +15,11 @@ use std::collections::{BTreeMap, BTreeSet};
 impl Desired {
     /// `wallets` are in the order of the network's orgs.
     pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
-        let names = Vec::from_iter(network.orgs.iter().map(|it| unique_name(network, it)));
+        let names: Vec<_> = network
+            .orgs
+            .iter()
+            .map(|it| unique_name(network, it))
+            .collect();
         let orgs = network.orgs.iter().zip(wallets).map(|(org, wallet)| Org {
             name: names[org.id.index()].clone(),
             msp_id: org.msp_id.clone(),
@@ -33,14 +37,17 @@ impl Desired {
 
         let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
         let stopped = servers.filter(|server| server.replicas == 0);
-        let stopped = BTreeSet::from_iter(stopped.map(|server| Key::from(&server.workload)));
+        let stopped: BTreeSet<_> = stopped.map(|server| Key::from(&server.workload)).collect();
         let of_orgs = (network.orgs.iter().zip(&names))
             .flat_map(|(org, name)| org.workloads().map(move |it| (it, &**name)));
         let kafka = network.kafka.iter();
-        let pod_sets = Vec::from_iter(kafka.flat_map(|it| [&it.pods, &it.zookeeper.pods]));
+        let pod_sets: Vec<_> = kafka
+            .flat_map(|it| [&it.pods, &it.zookeeper.pods])
+            .collect();
         let of_kafka = pod_sets.iter().map(|it| &it.workload);
         let volumes = volumes(network);
-        let mut stateful = BTreeMap::from_iter(volumes.iter().map(|it| (it.workload.clone(), 1)));
+        let mut stateful: BTreeMap<_, _> =
+            volumes.iter().map(|it| (it.workload.clone(), 1)).collect();
         stateful.extend(
             pod_sets
                 .iter()
@@ -60,7 +67,7 @@ impl Desired {
             })
             .filter(|it| !stopped.contains(&it.key));
 
-        let installed = Vec::from_iter(network.installed_chaincodes());
+        let installed: Vec<_> = network.installed_chaincodes().collect();
         let channels = network.channels.iter().map(|channel| Channel {
             name: channel.name.clone(),
             consenters: (channel.config.consenters().iter())

@@ -215,7 +215,7 @@ impl<'a> Planner<'a> {
             let runs = |it: &&&Node| {
                 self.desired.manages(&it.org) && self.runnable(rollout, it) == Some(Runnable::Yes)
             };
-            let peer = Vec::from_iter(view.peers.iter().find(runs).copied());
+            let peer: Vec<_> = view.peers.iter().find(runs).copied().into_iter().collect();
             let step = self.call(rollout, Call::Init, chaincode.definition.clone(), &peer);
             let reason = format!(
                 "{}: the peers have not found enough endorsers yet",
@@ -253,11 +253,11 @@ impl<'a> Planner<'a> {
             ..
         } = *rollout;
         let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
-        let own = Vec::from_iter(orgs.keys().filter(|it| has_approved(it)));
-        let mut endorsers = Vec::from_iter(
-            own.iter()
-                .filter_map(|it| self.endorsing(rollout, it).first().copied()),
-        );
+        let own: Vec<_> = orgs.keys().filter(|it| has_approved(it)).collect();
+        let mut endorsers: Vec<_> = own
+            .iter()
+            .filter_map(|it| self.endorsing(rollout, it).first().copied())
+            .collect();
         endorsers.sort_by_key(|it| !self.desired.manages(&it.org));
 
         let policy = view.comparison.map(|it| &it.commit_policy);
@@ -265,7 +265,7 @@ impl<'a> Planner<'a> {
             policy
                 .is_none_or(|rule| rule.holds(&|it| it.role.is_of_peers() && endorses(&it.msp_id)))
         };
-        let reached = BTreeSet::from_iter(endorsers.iter().map(|it| &*it.msp_id));
+        let reached: BTreeSet<_> = endorsers.iter().map(|it| &*it.msp_id).collect();
         let call = if holds(&|it| reached.contains(it)) {
             Call::Commit
         } else {
@@ -280,7 +280,7 @@ impl<'a> Planner<'a> {
         step.interrupts = found.committed.is_some();
         // A partner approves when its peers and its server are ready for the commit.
         let partners = self.desired.partners().map(|it| &*it.msp_id);
-        let mut missing = BTreeSet::from_iter(partners.filter(|it| orgs.contains_key(it)));
+        let mut missing: BTreeSet<_> = partners.filter(|it| orgs.contains_key(it)).collect();
         if !holds(&has_approved) {
             missing.extend(policy.into_iter().flat_map(Rule::msp_ids));
         }
@@ -381,8 +381,8 @@ impl<'a> Planner<'a> {
             view, chaincode, ..
         } = *rollout;
         let (name, channel) = (&chaincode.name, view.name());
-        let orgs = BTreeSet::from_iter(&chaincode.orgs);
-        let others = Vec::from_iter(self.others(view));
+        let orgs: BTreeSet<_> = chaincode.orgs.iter().collect();
+        let others: Vec<_> = self.others(view).into_iter().collect();
         for &peer in &view.peers {
             let is_checked = self.desired.manages(&peer.org) && orgs.contains(&peer.msp_id);
             if !is_checked || self.synced(peer, view).is_none() {

@@ -145,7 +145,12 @@ impl<'a> Planner<'a> {
         let is_lost = |key: &SettingKey| matches!(&key.part, Part::Consenter(key) if lost.iter().any(|it| it.tls_key.as_ref() == Some(key)));
 
         let mut differences = Vec::new();
-        for key in BTreeSet::from_iter(comparison.running.keys().chain(comparison.wanted.keys())) {
+        for key in comparison
+            .running
+            .keys()
+            .chain(comparison.wanted.keys())
+            .collect::<BTreeSet<_>>()
+        {
             let running = comparison.running.get(key);
             let wanted = comparison.wanted.get(key).filter(|_| !is_lost(key));
             let [old, new] = [running, wanted].map(|it| it.map(|it| &*it.digest));
@@ -219,7 +224,7 @@ impl<'a> Planner<'a> {
         );
         let help = format!(
             "make the same changes in configtx.yaml:\n{}",
-            Vec::from_iter(lines).join("\n")
+            lines.collect::<Vec<_>>().join("\n")
         );
         let problem = Problem::new(Code::FK0926, message).at(&view.desired.place);
         out.plan.obstacles.push(problem.help(help));
@@ -274,7 +279,9 @@ impl<'a> Planner<'a> {
             .iter()
             .filter(|it| it.key.is_value("AnchorPeers") && it.wanted.is_some());
         let orgs = anchors.filter_map(|it| it.key.group.last());
-        let orgs = Vec::from_iter(orgs.filter(|it| view.desired.without_anchors.contains(it)));
+        let orgs: Vec<_> = orgs
+            .filter(|it| view.desired.without_anchors.contains(it))
+            .collect();
         if !orgs.is_empty() {
             step.reason = format!(
                 "configtx.yaml has no anchor peers for {}, so each gets its first peer",

@@ -32,11 +32,15 @@ impl Difference<'_> {
             (Part::Consenter(_), Some(it)) => format!("consenter {}", it.fact("address")),
             _ => self.key.to_string(),
         };
-        let names = BTreeSet::from_iter(sides().flat_map(|it| it.facts.keys()));
+        let names: BTreeSet<_> = sides().flat_map(|it| it.facts.keys()).collect();
         let line = |name: &String| {
             let [old, new] = [self.running, self.wanted].map(|it| it?.facts.get(name));
             let words = |text: &str| {
-                Vec::from_iter([&key, name, text].into_iter().filter(|it| !it.is_empty())).join(" ")
+                [&key, name, text]
+                    .into_iter()
+                    .filter(|it| !it.is_empty())
+                    .collect::<Vec<_>>()
+                    .join(" ")
             };
             Some(match (old, new) {
                 (Some(old), Some(new)) if old != new => {

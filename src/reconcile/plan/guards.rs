@@ -36,7 +36,7 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     }
 
     // The Secrets prove nothing if they cannot be read, or if kubectl has just overwritten them.
-    let own = BTreeSet::from_iter(desired.orgs.iter().flat_map(|it| &it.authorities));
+    let own: BTreeSet<_> = desired.orgs.iter().flat_map(|it| &it.authorities).collect();
     let is_own = |record: &Record| record.authorities.iter().any(|it| own.contains(it));
     let inventory = &observed.inventory;
     let is_proven = !observed.authorities.is_empty() && inventory.records.values().any(is_own);
@@ -49,7 +49,7 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
 
     let records = inventory.records.values().chain(&inventory.other_records);
     let foreign = records.filter(|it| !is_own(it));
-    let names = BTreeSet::from_iter(foreign.flat_map(|it| &it.nodes));
+    let names: BTreeSet<_> = foreign.flat_map(|it| &it.nodes).collect();
     let nodes = desired
         .nodes
         .iter()
@@ -119,7 +119,7 @@ impl Planner<'_> {
         let found = self
             .managed_nodes()
             .filter_map(|it| self.observed.nodes.get(&it.key));
-        let reasons = BTreeSet::from_iter(found.filter_map(|it| it.anonymous.as_ref()));
+        let reasons: BTreeSet<_> = found.filter_map(|it| it.anonymous.as_ref()).collect();
         refusals.extend(reasons.into_iter().map(|reason| {
             Problem::new(Code::FK0307, reason).help(
                 "copy the key into `crypto-config`, renew the certificate with `fabkube crypto renew`, or select another organization with `--org`",

@@ -33,7 +33,7 @@ impl<'a> Planner<'a> {
             let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
             return out.plan.obstacles.push(problem.help(help));
         }
-        let members = BTreeSet::from_iter(view.peers.iter().map(|it| it.msp_id.clone()));
+        let members: BTreeSet<_> = view.peers.iter().map(|it| it.msp_id.clone()).collect();
         let step = Step {
             signers: members
                 .intersection(&self.desired.scope.signers)

@@ -21,11 +21,10 @@ fn consensus(settings: &Settings) -> Option<&str> {
 }
 
 fn consenters(settings: &Settings) -> Vec<&SettingKey> {
-    Vec::from_iter(
-        settings
-            .keys()
-            .filter(|it| matches!(it.part, Part::Consenter(_))),
-    )
+    settings
+        .keys()
+        .filter(|it| matches!(it.part, Part::Consenter(_)))
+        .collect::<Vec<_>>()
 }
 
 /// The running and the wanted consensus type, if they differ.
@@ -101,11 +100,12 @@ impl<'a> Planner<'a> {
 
         let mut update = self.update(view, differences).later_if(start.is_some());
         update.title = "change the consensus type".to_owned();
-        update.details = Vec::from_iter(
-            view.comparison
-                .and_then(types)
-                .map(|(old, new)| format!("{old} → {new}")),
-        );
+        update.details = view
+            .comparison
+            .and_then(types)
+            .map(|(old, new)| format!("{old} → {new}"))
+            .into_iter()
+            .collect::<Vec<_>>();
         update.interrupts = true;
         let hazard = Harm::ChangesConsensus.of(&[view.name(), &update.details.concat()]);
         update = update
@@ -131,7 +131,7 @@ impl<'a> Planner<'a> {
             .orderers
             .iter()
             .filter(|it| self.desired.manages(&it.org));
-        let orderers = Vec::from_iter(orderers.copied());
+        let orderers: Vec<_> = orderers.copied().collect();
         let are_synced = orderers.iter().all(|it| self.synced(it, view).is_some());
         let Some(end) = self.change_state(view, ConsensusState::Normal) else {
             // Peers get no blocks in maintenance mode, so only orderers know that it has ended.
@@ -143,7 +143,7 @@ impl<'a> Planner<'a> {
         let Migration::Restarting(old) = migration else {
             if wait.is_none() && are_synced {
                 let pods = orderers.iter().filter_map(|it| self.pod(it));
-                let pods = BTreeSet::from_iter(pods.map(|it| it.uid.clone()));
+                let pods: BTreeSet<_> = pods.map(|it| it.uid.clone()).collect();
                 out.record.migration = Some(Migration::Restarting(pods));
             }
             return out.plan.add(end.after(Some(Wait::Earlier)));

@@ -115,7 +115,7 @@ impl<'a> Planner<'a> {
     /// A peer that has blocks cannot change its state database, and Kafka's volumes never change.
     fn check_templates(&self, plan: &mut Plan) {
         let volumes = self.desired.local.volumes.iter();
-        let wanted = BTreeSet::from_iter(volumes.map(|it| (&it.workload, it.name)));
+        let wanted: BTreeSet<_> = volumes.map(|it| (&it.workload, it.name)).collect();
         let inventory = &self.observed.inventory;
         let has_claim = |of: &Key, name| inventory.claims.contains_key(&of.claim(name));
         for (ObjectKey { kind, key }, found) in &inventory.objects {
@@ -140,7 +140,7 @@ impl<'a> Planner<'a> {
     fn volumes(&self, plan: &mut Plan) {
         let desired = self.desired;
         let managed = desired.managed_workloads();
-        let managed = BTreeSet::from_iter(managed.map(|it| &it.key));
+        let managed: BTreeSet<_> = managed.map(|it| &it.key).collect();
         for Volume {
             workload,
             name,
@@ -203,15 +203,17 @@ impl<'a> Planner<'a> {
     pub(super) fn prune(&self, views: &[View<'a>], other: &Plan) -> Plan {
         let mut plan = Plan::default();
         let objects = self.observed.inventory.objects.iter();
-        let extra = Vec::from_iter(objects.filter_map(|(object, found)| match found {
-            Object::Extra { org, component }
-                if self.desired.manages(org)
-                    && self.desired.can_own(&object.key.namespace, component) =>
-            {
-                Some((object, component))
-            }
-            _ => None,
-        }));
+        let extra: Vec<_> = objects
+            .filter_map(|(object, found)| match found {
+                Object::Extra { org, component }
+                    if self.desired.manages(org)
+                        && self.desired.can_own(&object.key.namespace, component) =>
+                {
+                    Some((object, component))
+                }
+                _ => None,
+            })
+            .collect();
         if extra.is_empty() {
             return plan;
         }

@@ -10,7 +10,7 @@ impl Planner<'_> {
     pub(super) fn packages(&self) -> Plan {
         let mut plan = Plan::default();
         let selected = self.desired.chaincodes().filter(|it| self.is_selected(it));
-        let selected = BTreeSet::from_iter(selected.flat_map(|it| it.packages.values()));
+        let selected: BTreeSet<_> = selected.flat_map(|it| it.packages.values()).collect();
         let has_selection = self.desired.scope.chaincodes.is_some();
         for peer in self.managed_nodes().filter(|it| !it.packages.is_empty()) {
             let found = self.observed.nodes.get(&peer.key);

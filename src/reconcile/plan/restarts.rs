@@ -76,7 +76,7 @@ impl<'a> Planner<'a> {
                 .all(|it| !it.has_consenter(node) || self.ordering(node, it).is_some())
         };
         orderers.sort_by_key(|it| (self.is_ready(it), works(it), leads(it)));
-        let interrupting = Vec::from_iter(orderers.iter().map(|it| leads(it)));
+        let interrupting: Vec<_> = orderers.iter().map(|it| leads(it)).collect();
         for (&node, leads) in orderers.iter().zip(interrupting) {
             let mut step = self.restart(node, reasons);
             if self.is_ready(node) {
@@ -160,7 +160,11 @@ impl<'a> Planner<'a> {
     fn restart(&self, node: &Node, reasons: &Reasons<'_>) -> Step {
         let pod = self.pod(node);
         let unjoin = reasons.unjoins.get(&node.key).cloned().unwrap_or_default();
-        let channels = Vec::from_iter(unjoin.iter().map(|it| format!("`{it}`"))).join(", ");
+        let channels = unjoin
+            .iter()
+            .map(|it| format!("`{it}`"))
+            .collect::<Vec<_>>()
+            .join(", ");
         let action = Action::Restart {
             node: node.key.clone(),
             pod: pod.map(|it| it.uid.clone()).unwrap_or_default(),

@@ -24,21 +24,21 @@ impl<'a> Planner<'a> {
         edit: Edit,
         guards: impl Iterator<Item = &'a Rule>,
     ) -> Step {
-        let guards = Vec::from_iter(guards);
+        let guards: Vec<_> = guards.collect();
         let is_own = |it: &str| self.desired.scope.signers.contains(it);
         let published = self.published(view).filter(|it| it.edit == edit);
-        let published = BTreeSet::from_iter(published.map(|it| &*it.msp_id));
+        let published: BTreeSet<_> = published.map(|it| &*it.msp_id).collect();
         let lacking = guards.iter().copied();
         let lacking =
             lacking.filter(|rule| !rule.is_signed_by(|it| is_own(it) || published.contains(&**it)));
-        let lacking = Vec::from_iter(lacking);
+        let lacking: Vec<_> = lacking.collect();
 
         let members = view.members().unwrap_or_default();
-        let named = BTreeSet::from_iter(guards.iter().flat_map(|it| it.msp_ids()));
+        let named: BTreeSet<_> = guards.iter().flat_map(|it| it.msp_ids()).collect();
         let signers = named
             .into_iter()
             .filter(|it| is_own(it) && members.contains(it));
-        let signers = Vec::from_iter(signers.map(str::to_owned));
+        let signers: Vec<_> = signers.map(str::to_owned).collect();
 
         let is_partner = |id: &String| self.desired.partners().any(|it| it.msp_id == *id);
         let asks_partners = !lacking.is_empty()
@@ -58,7 +58,7 @@ impl<'a> Planner<'a> {
             },
         };
 
-        let others = BTreeSet::from_iter(lacking.iter().flat_map(|it| it.msp_ids()));
+        let others: BTreeSet<_> = lacking.iter().flat_map(|it| it.msp_ids()).collect();
         let others = others
             .into_iter()
             .filter(|it| !is_own(it) && !published.contains(it));

@@ -74,7 +74,11 @@ impl Diagnosis<'_> {
             .or(found.pending.as_ref())
             .into_iter()
             .flat_map(|it| &it.approvals);
-        let missing = Vec::from_iter(approvals.filter(|it| !it.1).map(|it| it.0).filter(matters));
+        let missing: Vec<_> = approvals
+            .filter(|it| !it.1)
+            .map(|it| it.0)
+            .filter(matters)
+            .collect();
         let what = format!(
             "version {} in `{}`",
             chaincode.definition.version, channel.name

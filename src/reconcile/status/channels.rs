@@ -202,7 +202,7 @@ impl Diagnosis<'_> {
     /// One anchor peer is enough for all orgs to find each other.
     fn anchor_peers(&mut self, channel: &Channel, config: &Membership) {
         let orgs = &config.anchor_peers;
-        let without = Vec::from_iter(orgs.iter().filter(|it| *it.1 == 0).map(|it| it.0));
+        let without: Vec<_> = orgs.iter().filter(|it| *it.1 == 0).map(|it| it.0).collect();
         if orgs.len() < 2 || without.is_empty() {
             return;
         }

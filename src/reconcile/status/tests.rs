@@ -206,7 +206,7 @@ impl Case {
             .iter()
             .map(|it| format!("; {:?} {}", it.cause, it.subjects.join(" ")));
         assert_eq!(
-            format!("{:?}{}", status.health, String::from_iter(problems)),
+            format!("{:?}{}", status.health, problems.collect::<String>()),
             summary
         );
         status

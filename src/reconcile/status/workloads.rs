@@ -33,7 +33,10 @@ impl Diagnosis<'_> {
             .filter(|(_, it)| matches!(it.ledgers, Err(Error::UnknownAuthority)));
         // The Secrets are better evidence: a single pod may only have missed a change of CAs.
         let nodes = nodes.filter(|_| observed.authorities.is_empty());
-        let foreign = Vec::from_iter(orgs.map(|it| &it.secret).chain(nodes.map(|it| it.0)));
+        let foreign: Vec<_> = orgs
+            .map(|it| &it.secret)
+            .chain(nodes.map(|it| it.0))
+            .collect();
         for key in &foreign {
             let finding = Cause::OtherNetwork.finding(
                 "this namespace contains another project's network: its CAs are not in your `crypto-config`",
@@ -77,7 +80,7 @@ impl Diagnosis<'_> {
             }
         }
 
-        let known = BTreeSet::from_iter(self.desired.nodes.iter().map(|it| &it.key));
+        let known: BTreeSet<_> = self.desired.nodes.iter().map(|it| &it.key).collect();
         for (key, found) in &self.observed.workloads {
             if found.is_node && found.network == self.desired.name && !known.contains(key) {
                 let help = format!(
@@ -121,7 +124,7 @@ impl Diagnosis<'_> {
 
         let is_replaced = |pod: &Pod| pod.state == PodState::Stopping && found.is_ready();
         let pods = found.pods.iter().filter(|pod| !is_replaced(pod));
-        let mut findings = Vec::from_iter(pods.filter_map(|pod| self.pod(key, pod)));
+        let mut findings: Vec<_> = pods.filter_map(|pod| self.pod(key, pod)).collect();
         if found.package.is_some() && found.image.ends_with(ChaincodeServer::RELAY_IMAGE) {
             let message = "`fabkube connect --debug` sends its calls to a developer's machine";
             let help = format!(

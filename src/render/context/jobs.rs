@@ -24,7 +24,11 @@ impl View<'_> {
             );
             rest = after;
         }
-        let admins = Vec::from_iter(agent.admins.iter().map(|org| self.mounted_admin(*org)));
+        let admins: Vec<_> = agent
+            .admins
+            .iter()
+            .map(|org| self.mounted_admin(*org))
+            .collect();
         let own = vec![
             ("agent", variable(agent)),
             ("admins", variable(admins)),
@@ -45,12 +49,12 @@ impl View<'_> {
             described
         });
         let account = format!("{}-populate", self.network.name);
-        let namespaces = BTreeSet::from_iter(steps.iter().map(|step| &*step.namespace));
+        let namespaces: BTreeSet<_> = steps.iter().map(|step| &*step.namespace).collect();
         let own = vec![
             ("flow", variable(&self.network.flow)),
             ("account", variable(&account)),
             ("namespaces", variable(&namespaces)),
-            ("steps", variable(Vec::from_iter(described))),
+            ("steps", variable(described.collect::<Vec<_>>())),
             ("files", variable(files)),
         ];
         let namespace = namespaces.first().copied().unwrap_or_default();

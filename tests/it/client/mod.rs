@@ -206,6 +206,6 @@ fn store(words: &str) -> Invocation {
     Invocation::new(
         CHANNEL,
         "store",
-        &Vec::from_iter(words.split(' ').map(str::as_bytes)),
+        &words.split(' ').map(str::as_bytes).collect::<Vec<_>>(),
     )
 }

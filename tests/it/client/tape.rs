@@ -197,7 +197,7 @@ impl Deck {
         let trailers = status
             .iter()
             .map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap()));
-        Ok(client.send_trailers(HeaderMap::from_iter(trailers))?)
+        Ok(client.send_trailers(trailers.collect::<HeaderMap>())?)
     }
 }
 

@@ -129,7 +129,7 @@ fn replace_keys(project: &Project, user: &str, kind: Key<'_>) {
         );
         openssl(
             &folder,
-            &[&Vec::from_iter(request.split(' '))[..], kind].concat(),
+            &[&request.split(' ').collect::<Vec<_>>()[..], kind].concat(),
         );
     }
 }
@@ -138,7 +138,7 @@ impl Network {
     fn start(version: &str, security: Security) -> Self {
         let project = project(version, security);
         let (mut cluster, chaincode) = lifecycle::lay_out(&project, programs(), Peers::All);
-        let fabkube = |line: &str| project.run(&Vec::from_iter(line.split(' '))).ok();
+        let fabkube = |line: &str| project.run(&line.split(' ').collect::<Vec<_>>()).ok();
         if version.starts_with("1.") {
             fabkube("channel tx");
             fabkube(&format!(

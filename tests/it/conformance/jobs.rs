@@ -159,8 +159,12 @@ impl Running<'_> {
     pub fn end_with(mut self, code: i32) -> String {
         let begun = Instant::now();
         loop {
-            let ends = Vec::from_iter(self.jobs.iter_mut().map(|(process, _)| process.ended()));
-            let said = String::from_iter(self.jobs.iter().map(|(_, log)| read(log)));
+            let ends: Vec<_> = self
+                .jobs
+                .iter_mut()
+                .map(|(process, _)| process.ended())
+                .collect();
+            let said: String = self.jobs.iter().map(|(_, log)| read(log)).collect();
             let is_good = ends
                 .iter()
                 .flatten()

@@ -105,14 +105,13 @@ impl Pod {
                 outer.path
             );
         }
-        let mut command = Vec::from_iter(
-            container
-                .command
-                .iter()
-                .chain(&container.args)
-                .flatten()
-                .cloned(),
-        );
+        let mut command: Vec<_> = container
+            .command
+            .iter()
+            .chain(&container.args)
+            .flatten()
+            .cloned()
+            .collect();
         // Outside a container, killing the shell around an orderer would leave the orderer running.
         if container.name == "orderer" {
             command = vec!["orderer".to_owned()];

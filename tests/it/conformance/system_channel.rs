@@ -200,7 +200,7 @@ fn cluster(set: &[&str], project: &Project) -> (Cluster, Vec<String>, Instant) {
         .flat_map(|pair| ["--set", pair])
         .map(str::to_owned)
         .collect();
-    let manifests = Manifests::of(project, &Vec::from_iter(set.iter().map(String::as_str)));
+    let manifests = Manifests::of(project, &set.iter().map(String::as_str).collect::<Vec<_>>());
     made(
         project,
         &["channel", "tx", "--channel", CHANNEL, "-o", "my.tx"],

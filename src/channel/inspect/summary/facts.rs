@@ -186,7 +186,7 @@ fn roles(node_ous: &Value) -> String {
         .into_iter()
         .zip(&authorities)
         .map(|(name, authority)| name + authority);
-    Vec::from_iter(each).join("; ")
+    each.collect::<Vec<_>>().join("; ")
 }
 
 /// An organizational unit, and the CA that must issue its certificates, if one is set.

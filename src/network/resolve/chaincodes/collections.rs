@@ -164,7 +164,7 @@ fn endorsement_of(
             return None;
         }
     };
-    let written = Mapping::from_iter([(key.into(), text.as_str().into())]);
+    let written: Mapping = [(key.into(), text.as_str().into())].into_iter().collect();
     Some((policy, written.into()))
 }
 

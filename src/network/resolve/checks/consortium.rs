@@ -32,7 +32,9 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
         .iter()
         .filter(|_| channel.members.is_empty());
     let sources = settings.clients.iter().chain(for_orderers);
-    let sources = Vec::from_iter(sources.map(|source| yaml::to_text(&source.data())));
+    let sources: Vec<_> = sources
+        .map(|source| yaml::to_text(&source.data()))
+        .collect();
     let has = |word: &str| sources.iter().any(|source| source.contains(word));
     // An ingress controller or a Gateway hides the client's address.
     let is_proxied = |node: &Node| {

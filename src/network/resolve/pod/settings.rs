@@ -247,12 +247,11 @@ pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
 /// Requests and limits.
 pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
     // Requests and limits can come from different levels. The last entry for a resource wins.
-    let requests = BTreeMap::from_iter(
-        settings
-            .requests
-            .iter()
-            .map(|(name, request)| (name.as_str(), request)),
-    );
+    let requests: BTreeMap<_, _> = settings
+        .requests
+        .iter()
+        .map(|(name, request)| (name.as_str(), request))
+        .collect();
     for (name, request) in requests {
         if let Some((_, limit)) = settings
             .limits

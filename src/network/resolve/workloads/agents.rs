@@ -135,7 +135,7 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
 
 /// Checks the number of fields, and the highest value of each. Kubernetes checks the rest.
 fn is_cron(schedule: &str) -> bool {
-    let fields = Vec::from_iter(schedule.split_whitespace());
+    let fields: Vec<_> = schedule.split_whitespace().collect();
     let fits = |(field, limit): (&&str, u32)| {
         let values = field.split(',').flat_map(|item| item.split('/').take(1));
         let mut numbers = values

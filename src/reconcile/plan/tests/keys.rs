@@ -136,7 +136,7 @@ fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     case.revoke("a");
     let plan = case.plan();
     assert_eq!(
-        Vec::from_iter(plan.ready().flat_map(|it| &it.details)),
+        plan.ready().flat_map(|it| &it.details).collect::<Vec<_>>(),
         ["+ /Channel/Application/a MSP revoked 1"]
     );
 }
@@ -151,7 +151,7 @@ fn older_files_need_consent_even_if_they_cannot_read_the_channel() {
 
     let plan = plan(&case.desired, &case.observed);
     assert_eq!(
-        Vec::from_iter(plan.ready().map(Step::label)),
+        plan.ready().map(Step::label).collect::<Vec<_>>(),
         ["undo revocations: one"]
     );
     assert_eq!(plan.hazards().len(), 1);

@@ -308,5 +308,8 @@ fn a_follower_joins_a_new_channel_after_a_consenter() {
     let joins = plan
         .ready()
         .filter(|it| matches!(it.action, Action::Join { .. }));
-    assert_eq!(Vec::from_iter(joins.map(|it| &*it.subject)), ["o0", "o1"]);
+    assert_eq!(
+        joins.map(|it| &*it.subject).collect::<Vec<_>>(),
+        ["o0", "o1"]
+    );
 }

@@ -110,7 +110,11 @@ fn outdate(world: &mut World) {
 
 #[test]
 fn the_first_plan_lists_all_steps() {
-    let titles = Vec::from_iter(World::default().plan().changes().map(|it| it.title.clone()));
+    let titles: Vec<_> = World::default()
+        .plan()
+        .changes()
+        .map(|it| it.title.clone())
+        .collect();
     for verb in ["create", "join", "install", "approve", "commit"] {
         assert!(titles.iter().any(|it| it.starts_with(verb)), "{verb}");
     }
