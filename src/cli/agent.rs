@@ -43,7 +43,7 @@ enum Task {
         #[arg(long)]
         keep: usize,
         /// As JSON
-        #[arg(long, value_parser = |it: &str| serde_json::from_str::<Store>(it))]
+        #[arg(long, value_parser = |json: &str| serde_json::from_str::<Store>(json))]
         store: Store,
     },
 }

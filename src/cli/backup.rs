@@ -118,8 +118,13 @@ impl Command {
             };
             let prepared = pipeline::deployment(options, problems);
             // The other warnings are left to `check`.
-            problems.retain(|it| it.severity == Severity::Error);
-            prepared.inspect(|it| it.generated.network.warn_of_external_databases(problems))
+            problems.retain(|problem| problem.severity == Severity::Error);
+            prepared.inspect(|deployment| {
+                deployment
+                    .generated
+                    .network
+                    .warn_of_external_databases(problems)
+            })
         })?;
         let settings = match generated.network.agents.backups.store {
             settings::Store::Folder { path } => settings::Store::Folder {
@@ -137,7 +142,7 @@ impl Command {
                 }
                 settings => Store::open(settings, &desired, &cluster)
                     .await
-                    .map_err(|it| explained(it, args))?,
+                    .map_err(|error| explained(error, args))?,
             };
             let live = |cluster: Result<Cluster, cluster::Error>| {
                 let cluster = cluster?;
@@ -160,7 +165,7 @@ impl Command {
             result.map_err(|error| {
                 error
                     .downcast()
-                    .map_or_else(|it| it, |it| explained(it, args))
+                    .map_or_else(|other| other, |error| explained(error, args))
             })
         })
     }
@@ -171,7 +176,7 @@ impl Restore {
         let Self { name, yes, options } = self;
         let index = store.index(name).await?;
         let targets = backup::targets(&live.desired, &index).map_err(Error::from)?;
-        let nodes = first(4, targets.iter().map(|it| &it.set.key.name));
+        let nodes = first(4, targets.iter().map(|target| &target.set.key.name));
         let what = format!("the data of {nodes} with that of {}", time(&index));
         if !yes && !io::stdin().is_terminal() {
             let problem = Problem::new(Code::FK0928, "cannot ask without a terminal");
@@ -214,11 +219,11 @@ pub async fn scheduled(
             .desired
             .orgs
             .iter()
-            .flat_map(|it| &it.authorities)
+            .flat_map(|org| &org.authorities)
             .next();
         let prefix = format!(
             "scheduled-{:.6}-",
-            digest(key.map_or(&[], |it| it.as_bytes()))
+            digest(key.map_or(&[], |key| key.as_bytes()))
         );
         let prune = async || {
             let (namespaces, work) = (
@@ -245,7 +250,7 @@ pub async fn scheduled(
         .await?;
         prune().await
     };
-    run.await.map_err(|it| explained(it, args))
+    run.await.map_err(|error| explained(error, args))
 }
 
 async fn create(live: &Live, store: &Store, name: &str, timeout: Duration) -> Result<(), Error> {
@@ -272,15 +277,15 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
         report::line("the store has no backups");
         return Ok(());
     }
-    all.sort_by_key(|it| it.1.as_ref().map(|it| it.created));
+    all.sort_by_key(|(_, index)| index.as_ref().map(|index| index.created));
     let mut table = Table::new(&["NAME", "CREATED", "CONTENT"]);
     for (name, index) in &all {
         let (created, content) = match index {
             None => (String::new(), "incomplete or damaged".to_owned()),
-            Some(it) if it.check_network(desired).is_err() => {
-                (time(it), "another network".to_owned())
+            Some(index) if index.check_network(desired).is_err() => {
+                (time(index), "another network".to_owned())
             }
-            Some(it) => (time(it), content(it)),
+            Some(index) => (time(index), content(index)),
         };
         table.row(&[name.clone(), created, content]);
     }
@@ -291,7 +296,7 @@ fn content(index: &Index) -> String {
     let size = index
         .volumes
         .iter()
-        .fold(0, |sum, it| it.size().saturating_add(sum));
+        .fold(0, |sum, volume| volume.size().saturating_add(sum));
     format!(
         "{} in {}",
         HumanBytes(size),

@@ -139,7 +139,7 @@ impl ClusterArgs {
             kubectl_options: self
                 .context
                 .iter()
-                .map(|it| format!(" --context {it}"))
+                .map(|context| format!(" --context {context}"))
                 .collect(),
         }
     }

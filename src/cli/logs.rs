@@ -33,7 +33,11 @@ impl Args {
             })
         })?;
         // A chaincode can have replicas, or a Job for each peer.
-        let is_one = pods.len() == 1 && !network.chaincodes.iter().any(|it| it.name == self.name);
+        let is_one = pods.len() == 1
+            && !network
+                .chaincodes
+                .iter()
+                .any(|chaincode| chaincode.name == self.name);
         let logs = Logs {
             pods: &pods,
             follow: self.follow,
@@ -52,11 +56,13 @@ impl Args {
                 let commands = self.cluster.commands(project);
                 // `status` does not see the Jobs that peers start.
                 let mut builders = network.orgs.iter().filter_map(Org::k8s_builder);
-                let next =
-                    match builders.find(|of| pods.iter().any(|it| it.namespace == of.namespace)) {
-                        Some(builder) => commands.kubectl(&builder.namespace, "get events"),
-                        None => commands.status(),
-                    };
+                let next = match builders.find(|builder| {
+                    pods.iter()
+                        .any(|selected| selected.namespace == builder.namespace)
+                }) {
+                    Some(builder) => commands.kubectl(&builder.namespace, "get events"),
+                    None => commands.status(),
+                };
                 report::error(format!(
                     "error: no pod of `{}` has started\n  help: run {next} to find the cause",
                     self.name
@@ -72,20 +78,26 @@ impl Args {
 fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Box<Problem>> {
     let mut found = BTreeSet::new();
     for org in &network.orgs {
-        let nodes = org.nodes.iter().filter(|it| it.common_name == name);
-        let servers = org.chaincodes.iter().filter(|it| it.chaincode == name);
+        let nodes = org.nodes.iter().filter(|node| node.common_name == name);
+        let servers = org
+            .chaincodes
+            .iter()
+            .filter(|server| server.chaincode == name);
         let names: BTreeSet<_> = nodes
-            .map(|it| &it.name)
-            .chain(servers.map(|it| &it.name))
+            .map(|node| &node.name)
+            .chain(servers.map(|server| &server.name))
             .collect();
-        let is_meant = |it: &&Workload| {
-            org.is_selected_by(name) || it.name == name || names.contains(&it.name)
+        let is_meant = |workload: &&Workload| {
+            org.is_selected_by(name) || workload.name == name || names.contains(&workload.name)
         };
         found.extend(org.workloads().filter(is_meant).map(pods_of));
     }
 
-    let chaincodes = network.chaincodes.iter().filter(|it| it.name == name);
-    for install in chaincodes.flat_map(|it| &it.installs) {
+    let chaincodes = network
+        .chaincodes
+        .iter()
+        .filter(|chaincode| chaincode.name == name);
+    for install in chaincodes.flat_map(|chaincode| &chaincode.installs) {
         let org = &network.orgs[install.org.index()];
         match install.content {
             Content::Service { .. } => {}
@@ -94,7 +106,7 @@ fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Bo
                 selector: names::package_jobs_selector(&install.label),
             })),
             // Its containers are not pods, but peers log why they cannot build or start them.
-            Content::Source { .. } => found.extend(org.nodes.iter().map(|it| pods_of(it))),
+            Content::Source { .. } => found.extend(org.nodes.iter().map(|node| pods_of(node))),
         }
     }
     let operators = network.operators();
@@ -114,15 +126,15 @@ fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Bo
     let installed = network
         .chaincodes
         .iter()
-        .filter(|it| !it.installs.is_empty());
+        .filter(|chaincode| !chaincode.installs.is_empty());
     let mut known: Vec<_> = installed
-        .map(|it| &*it.name)
+        .map(|chaincode| &*chaincode.name)
         .collect::<BTreeSet<_>>()
         .into_iter()
         .collect();
     known.extend(operators.first().map(|_| names::OPERATOR));
-    known.extend(network.orgs.iter().map(|it| &*it.short_name));
-    known.extend(network.nodes().map(|it| &*it.name));
+    known.extend(network.orgs.iter().map(|org| &*org.short_name));
+    known.extend(network.nodes().map(|node| &*node.name));
     let message = format!("no node, organization or installed chaincode is called `{name}`");
     let problem = Problem::new(Code::FK0601, message).at(&Place::option(name));
     Err(problem.help(names_or("use one of", &known, "")).into())

@@ -218,7 +218,8 @@ struct Exit(u8);
 /// pipe is 0.
 pub fn main() -> ExitCode {
     let matches = help::grouped(Cli::command()).get_matches();
-    let Cli { project, command } = Cli::from_arg_matches(&matches).unwrap_or_else(|it| it.exit());
+    let Cli { project, command } =
+        Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     project.messages.apply();
     log::start(match command {
         _ if project.messages.verbose => LevelFilter::DEBUG,

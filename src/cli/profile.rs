@@ -64,12 +64,16 @@ impl Args {
             .iter()
             .filter(|org| org.kind == OrgKind::Peer)
             .collect();
-        let is_wanted = |org: &&&Org| {
+        let is_wanted = |org: &Org| {
             self.org
                 .as_ref()
                 .is_none_or(|name| org.is_selected_by(name))
         };
-        let found: Vec<&Org> = of_peers.iter().filter(is_wanted).copied().collect();
+        let found: Vec<&Org> = of_peers
+            .iter()
+            .filter(|org| is_wanted(org))
+            .copied()
+            .collect();
         if let [org] = found.as_slice() {
             return Ok(org);
         }

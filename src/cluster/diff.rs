@@ -34,10 +34,10 @@ impl Field<'_> {
         let is_public = kind != "Secret"
             && !["env", "args", "command", "data", "annotations"]
                 .iter()
-                .any(|it| path.split(['.', '[']).any(|part| part == *it));
+                .any(|private| path.split(['.', '[']).any(|part| part == *private));
         let text = |value: &Value| match value {
             Value::Array(_) | Value::Object(_) => None,
-            Value::String(text) => Some(text.clone()).filter(|it| it.len() <= LONGEST_VALUE),
+            Value::String(text) => Some(text.clone()).filter(|text| text.len() <= LONGEST_VALUE),
             other => Some(other.to_string()),
         };
         match (text(self.old), text(self.new)) {
@@ -70,18 +70,18 @@ fn compare<'a>(path: &mut String, old: &'a Value, new: &'a Value, found: &mut Ve
     };
     let names = |list: &'a [Value]| {
         list.iter()
-            .map(|it| it["name"].as_str())
+            .map(|item| item["name"].as_str())
             .collect::<Option<BTreeSet<_>>>()
     };
     let named = |list: &'a [Value], name| {
         list.iter()
-            .find(|it| it["name"] == name)
+            .find(|item| item["name"] == name)
             .unwrap_or(&Value::Null)
     };
     match (old, new) {
         _ if is_annotations || old.is_object() && new.is_object() => {
             let maps = [old, new].into_iter().filter_map(Value::as_object);
-            for key in maps.flat_map(|it| it.keys()).collect::<BTreeSet<_>>() {
+            for key in maps.flat_map(|map| map.keys()).collect::<BTreeSet<_>>() {
                 below([".", key, ""], &old[key], &new[key]);
             }
         }
@@ -125,7 +125,7 @@ mod tests {
     fn lines(kind: &str, old: Value, new: Value) -> Vec<String> {
         fields(&old, &new)
             .iter()
-            .map(|it| it.describe(kind))
+            .map(|field| field.describe(kind))
             .collect()
     }
 

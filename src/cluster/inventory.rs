@@ -78,8 +78,10 @@ impl Cluster {
         let mut found = self.labelled(network, namespaces).await?.objects;
         let mut objects = BTreeMap::new();
         // Nothing can be tried in a namespace that does not exist yet.
-        let (outer, inner): (Vec<_>, Vec<_>) =
-            manifests.0.keys().partition(|it| it.kind == "Namespace");
+        let (outer, inner): (Vec<_>, Vec<_>) = manifests
+            .0
+            .keys()
+            .partition(|object| object.kind == "Namespace");
         for stage in [outer, inner] {
             let checks = stage.into_iter().map(|object| {
                 let namespace = ObjectKey {
@@ -256,13 +258,13 @@ impl Cluster {
 
         let last = live["metadata"]["annotations"][LAST_APPLIED].as_str();
         let last: Value = last
-            .and_then(|it| serde_json::from_str(it).ok())
+            .and_then(|json| serde_json::from_str(json).ok())
             .unwrap_or_default();
         let mut removed = diff::fields(&last, manifest);
-        removed.retain(|it| it.new.is_null());
+        removed.retain(|field| field.new.is_null());
         // Kubernetes adds defaults, but no data.
         let mut differing = diff::fields(&live, manifest);
-        differing.retain(|it| !it.new.is_null() || it.path.starts_with("data."));
+        differing.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
         let managers = live["metadata"]["managedFields"].as_array();
         let has_kubectl = managers.is_some_and(|all| all.iter().any(is_kubectl));
         let same = match last.is_null() && has_kubectl && object.kind != "Secret" {
@@ -295,11 +297,11 @@ impl Cluster {
             Err(error) => return rejected(error),
         };
         if let Some(result) = &result {
-            differing.retain(|it| claims.is_some() && it.path.contains(TEMPLATES));
+            differing.retain(|field| claims.is_some() && field.path.contains(TEMPLATES));
             differing.extend(diff::fields(&live, result));
         }
 
-        let describe = |it: &Field<'_>| it.describe(&object.kind);
+        let describe = |field: &Field<'_>| field.describe(&object.kind);
         let fields: BTreeSet<_> = differing.iter().chain(&removed).map(describe).collect();
         Ok(match fields.is_empty() {
             true => same,
@@ -320,7 +322,7 @@ impl Cluster {
         let path = collection("v1", "PersistentVolumeClaim", namespace).url_path;
         let sizes: BTreeMap<_, _> = volumes
             .iter()
-            .map(|it| (it.workload.claim(it.name), &it.storage.size))
+            .map(|volume| (volume.workload.claim(volume.name), &volume.storage.size))
             .collect();
         let mut claims = BTreeMap::new();
         for mut found in self
@@ -337,7 +339,10 @@ impl Cluster {
                 .requests
                 .remove("storage")
                 .unwrap_or_default();
-            let refusal = match sizes.get(&key).filter(|it| quantity(it) > quantity(&size)) {
+            let refusal = match sizes
+                .get(&key)
+                .filter(|wanted| quantity(wanted) > quantity(&size))
+            {
                 Some(wanted) => match self.grow(&key, wanted, Mode::DryRun).await {
                     Err(Error::Forbidden(reason) | Error::Rejected(reason)) => Some(reason),
                     tried => tried.map(|()| None)?,
@@ -365,18 +370,18 @@ impl Cluster {
 /// the manifest with these templates.
 fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>, Value) {
     let mut trial = manifest.clone();
-    let [old, new] = [live, manifest].map(|it| it["spec"][TEMPLATES].as_array());
+    let [old, new] = [live, manifest].map(|set| set["spec"][TEMPLATES].as_array());
     let summary = |templates: &Vec<Value>| {
         templates
             .iter()
-            .map(|it| {
-                let size = it["spec"]["resources"]["requests"]["storage"]
+            .map(|template| {
+                let size = template["spec"]["resources"]["requests"]["storage"]
                     .as_str()
                     .and_then(quantity);
                 (
-                    it["metadata"]["name"].clone(),
+                    template["metadata"]["name"].clone(),
                     size,
-                    it["spec"]["storageClassName"].clone(),
+                    template["spec"]["storageClassName"].clone(),
                 )
             })
             .collect::<Vec<_>>()
@@ -389,8 +394,8 @@ fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>
     };
 
     // The new pod template may mount volumes that the old templates lack.
-    let name = |it: &Value| {
-        it["metadata"]["name"]
+    let name = |template: &Value| {
+        template["metadata"]["name"]
             .as_str()
             .unwrap_or_default()
             .to_owned()

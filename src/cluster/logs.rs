@@ -47,7 +47,7 @@ impl Cluster {
     pub async fn logs(&self, logs: &Logs<'_>) -> Result<usize, Error> {
         let mut known = self.processes(logs.pods).await?;
         let first = known.clone().into_iter();
-        let first = first.map(|it| self.print_log(it, logs.tail, logs));
+        let first = first.map(|process| self.print_log(process, logs.tail, logs));
         if !logs.follow {
             for log in first {
                 if log.await?.is_err() {
@@ -74,8 +74,10 @@ impl Cluster {
                     },
                 }
             };
-            let new = found.into_iter().filter(|it| known.insert(it.clone()));
-            streams.extend(new.map(|it| self.print_log(it, None, logs)));
+            let new = found
+                .into_iter()
+                .filter(|process| known.insert(process.clone()));
+            streams.extend(new.map(|process| self.print_log(process, None, logs)));
         }
     }
 
@@ -84,7 +86,7 @@ impl Cluster {
         let mut all = BTreeSet::new();
         for namespace in wanted
             .iter()
-            .map(|it| it.namespace)
+            .map(|pods| pods.namespace)
             .collect::<BTreeSet<_>>()
         {
             // Not only fabkube's own pods, because peers can start chaincodes.
@@ -92,12 +94,14 @@ impl Cluster {
             let path = collection("v1", "Pod", namespace).url_path;
             let pods: Vec<objects::Pod> = self.list(path, &selection).await?;
             let is_wanted = |pod: &&objects::Pod| {
-                (wanted.iter()).any(|it| it.namespace == namespace && pod.has_labels(&it.selector))
+                wanted
+                    .iter()
+                    .any(|pods| pods.namespace == namespace && pod.has_labels(&pods.selector))
             };
             all.extend(pods.iter().filter(is_wanted).filter_map(|pod| {
                 let container = &pod.spec.containers.first()?.name;
                 let mut all = pod.status.container_statuses.iter();
-                let status = all.find(|it| it.name == *container)?;
+                let status = all.find(|status| status.name == *container)?;
                 let has_log =
                     status.state.waiting.is_none() || status.last_state.terminated.is_some();
                 has_log.then(|| Process {
@@ -136,7 +140,7 @@ impl Cluster {
         while stream
             .read_until(b'\n', &mut line)
             .await
-            .is_ok_and(|it| it > 0)
+            .is_ok_and(|length| length > 0)
         {
             let printed = (logs.print)(&process.pod, String::from_utf8_lossy(&line).trim_end());
             if printed.is_err() {
@@ -160,9 +164,11 @@ impl Cluster {
         container: &str,
     ) -> Option<String> {
         let lines = self.log(namespace, pod, container).await;
-        lines
-            .into_iter()
-            .rfind(|line| [" WARN ", " ERRO "].iter().any(|it| line.contains(it)))
+        lines.into_iter().rfind(|line| {
+            [" WARN ", " ERRO "]
+                .iter()
+                .any(|level| line.contains(level))
+        })
     }
 
     /// The first line of a Go panic, or else the last lines.

@@ -81,7 +81,7 @@ impl Manifests {
     pub fn bundle_checksum(objects: &[Object]) -> String {
         let mut parts = objects
             .iter()
-            .filter(|it| it.template.starts_with("agent/") && it.kind == "ConfigMap");
+            .filter(|object| object.template.starts_with("agent/") && object.kind == "ConfigMap");
         let part = parts.next().map(Object::value).unwrap_or_default();
         let checksum = part["metadata"]["annotations"][names::BUNDLE_CHECKSUM].as_str();
         checksum.unwrap_or_default().to_owned()
@@ -100,14 +100,21 @@ impl Manifests {
                 key: workload.clone(),
             })
         });
-        let parsed = manifest.and_then(|it| super::objects::Workload::deserialize(it).ok());
-        parsed.map(|it| it.settings()).unwrap_or_default()
+        let parsed =
+            manifest.and_then(|manifest| super::objects::Workload::deserialize(manifest).ok());
+        parsed.map(|parsed| parsed.settings()).unwrap_or_default()
     }
 
     /// The collection that contains an object.
     pub(super) fn collection(&self, object: &ObjectKey) -> Request {
-        let own = self.0.get(object).and_then(|it| it["apiVersion"].as_str());
-        let known = PRUNED.iter().find(|it| it.0 == object.kind).map(|it| it.1);
+        let own = self
+            .0
+            .get(object)
+            .and_then(|manifest| manifest["apiVersion"].as_str());
+        let known = PRUNED
+            .iter()
+            .find(|(kind, _)| *kind == object.kind)
+            .map(|(_, version)| *version);
         collection(
             own.or(known).unwrap_or("v1"),
             &object.kind,

@@ -217,7 +217,7 @@ impl Cluster {
             .await?;
         let values = secret.data.into_iter();
         Ok(values
-            .filter_map(|(key, it)| Some((key, STANDARD.decode(it).ok()?)))
+            .filter_map(|(key, value)| Some((key, STANDARD.decode(value).ok()?)))
             .collect())
     }
 
@@ -309,7 +309,9 @@ impl Cluster {
             kube::Error::Auth(error) => login_error(&error),
             error => {
                 let causes =
-                    std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());
+                    std::iter::successors(Some(&error as &dyn std::error::Error), |cause| {
+                        cause.source()
+                    });
                 self.unreachable(causes.last().unwrap_or(&error).to_string())
             }
         }
@@ -336,7 +338,7 @@ pub async fn concurrently<F: Future>(tasks: impl Iterator<Item = F>) -> Vec<F::O
 }
 
 fn without_user(url: &http::Uri) -> String {
-    let authority = url.authority().map_or("", |it| it.as_str());
+    let authority = url.authority().map_or("", |authority| authority.as_str());
     let host = authority.rsplit('@').next().unwrap_or_default();
     format!("{}://{host}", url.scheme_str().unwrap_or("https"))
 }
@@ -386,7 +388,7 @@ fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
 
 /// Like kubectl, but unlike [`Kubeconfig::read`], this skips files that do not exist.
 fn kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
-    let paths = match env::var_os("KUBECONFIG").filter(|it| !it.is_empty()) {
+    let paths = match env::var_os("KUBECONFIG").filter(|list| !list.is_empty()) {
         Some(list) => env::split_paths(&list).collect::<Vec<_>>(),
         None => env::home_dir()
             .map(|home| home.join(".kube/config"))

@@ -54,22 +54,22 @@ impl Workload {
         let main = template.spec.containers.first();
         let variables = main
             .iter()
-            .flat_map(|it| &it.env)
-            .map(|it| (&*it.name, &*it.value));
+            .flat_map(|container| &container.env)
+            .map(|variable| (&*variable.name, &*variable.value));
         let annotations = template
             .metadata
             .annotations
             .iter()
-            .map(|(key, it)| (&**key, &**it));
+            .map(|(key, value)| (&**key, &**value));
         let tag = main
-            .and_then(|it| it.image.rsplit_once(':'))
-            .map(|it| ("", it.1));
+            .and_then(|container| container.image.rsplit_once(':'))
+            .map(|(_, tag)| ("", tag));
         let whole = self.metadata.annotations.get(names::MANIFEST_CHECKSUM);
         let digest = |(name, value)| hex::encode(&Sha256::digest([name, "=", value].concat())[..8]);
         variables
             .chain(annotations)
             .chain(tag)
-            .chain(whole.map(|it| (names::MANIFEST_CHECKSUM, &**it)))
+            .chain(whole.map(|checksum| (names::MANIFEST_CHECKSUM, &**checksum)))
             .map(digest)
             .collect()
     }
@@ -129,7 +129,7 @@ impl Pod {
     /// Stays true while it is being deleted, until its container has stopped.
     pub fn is_ready(&self) -> bool {
         let mut conditions = self.status.conditions.iter();
-        conditions.any(|it| it.r#type == "Ready" && it.status == "True")
+        conditions.any(|condition| condition.r#type == "Ready" && condition.status == "True")
     }
 }
 

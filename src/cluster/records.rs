@@ -218,6 +218,6 @@ impl Cluster {
         namespaces: &BTreeSet<&str>,
     ) -> Result<(), Error> {
         let found = self.unfinished_restore(network, namespaces).await?;
-        found.map_or(Ok(()), |it| Err(Error::Restoring(it.backup)))
+        found.map_or(Ok(()), |restore| Err(Error::Restoring(restore.backup)))
     }
 }

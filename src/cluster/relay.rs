@@ -82,18 +82,18 @@ impl Cluster {
         let watch = async {
             loop {
                 let found = self.workloads(&relay.server.namespace).await;
-                match found.as_ref().map(|it| it.get(&relay.server)) {
+                match found.as_ref().map(|workloads| workloads.get(&relay.server)) {
                     Ok(Some(found)) if found.image == relay.image => {
                         let ready = found
                             .pods
                             .first()
                             .filter(|_| found.is_ready() && !found.is_changing);
-                        let ready = ready.map(|it| it.name.clone());
+                        let ready = ready.map(|pod| pod.name.clone());
                         if *pods.borrow() != ready {
                             pods.send_replace(ready);
                         }
-                        let details = found.pods.iter().flat_map(|it| &it.details);
-                        details.for_each(|it| report(RelayEvent::Stuck(it.clone())));
+                        let details = found.pods.iter().flat_map(|pod| &pod.details);
+                        details.for_each(|detail| report(RelayEvent::Stuck(detail.clone())));
                     }
                     Ok(_) => return,
                     Err(_) => {}
@@ -123,7 +123,7 @@ impl Cluster {
         pod: Option<String>,
         report: &dyn Fn(RelayEvent),
     ) {
-        let Some(pod) = pod.map(|it| Key::new(&relay.server.namespace, &it)) else {
+        let Some(pod) = pod.map(|name| Key::new(&relay.server.namespace, &name)) else {
             return std::future::pending().await;
         };
         report(RelayEvent::Ready);
@@ -136,7 +136,7 @@ impl Cluster {
                     Some(()) = connections.next() => {}
                 }
             };
-            connections.extend(call.map(|it| it.carry(relay.local_port, report)));
+            connections.extend(call.map(|call| call.carry(relay.local_port, report)));
         }
     }
 
@@ -156,7 +156,7 @@ impl Cluster {
                 .read_buf(&mut first)
                 .await
                 .ok()
-                .filter(|it| *it > 0)?;
+                .filter(|length| *length > 0)?;
             Some(Call {
                 process,
                 output,

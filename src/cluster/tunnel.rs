@@ -46,8 +46,13 @@ impl Cluster {
             return Ok(());
         }
         let host = host.ok().flatten().unwrap_or_default();
-        let is_named = |it: &&&Upstream| it.hosts.iter().any(|it| it.eq_ignore_ascii_case(&host));
-        let candidates = match tunnel.named.iter().find(is_named) {
+        let is_named = |upstream: &Upstream| {
+            upstream
+                .hosts
+                .iter()
+                .any(|name| name.eq_ignore_ascii_case(&host))
+        };
+        let candidates = match tunnel.named.iter().find(|upstream| is_named(upstream)) {
             Some(named) => std::slice::from_ref(*named),
             None => tunnel.usual,
         };
@@ -78,7 +83,7 @@ impl Cluster {
             let pods = collection("v1", "Pod", &candidate.namespace);
             let request = pods.get(&candidate.pod, &GetParams::default());
             let pod = self.send::<objects::Pod>(request).await;
-            if pod.is_ok_and(|it| it.is_ready() && it.metadata.deletion_timestamp.is_none()) {
+            if pod.is_ok_and(|pod| pod.is_ready() && pod.metadata.deletion_timestamp.is_none()) {
                 return Some(candidate);
             }
         }
@@ -91,7 +96,11 @@ async fn server_name(client: &mut TcpStream, read: &mut Vec<u8>) -> Option<Strin
     let mut acceptor = rustls::server::Acceptor::default();
     loop {
         let known = read.len();
-        client.read_buf(read).await.ok().filter(|it| *it > 0)?;
+        client
+            .read_buf(read)
+            .await
+            .ok()
+            .filter(|length| *length > 0)?;
         let mut new = &read[known..];
         while !new.is_empty() {
             acceptor.read_tls(&mut new).ok()?;

@@ -53,8 +53,8 @@ impl StatefulSet {
     /// The names of its claim templates, without that of Docker, which only caches images.
     pub fn volumes(&self) -> impl Iterator<Item = &str> {
         let templates = items(&self.found["spec"]["volumeClaimTemplates"]);
-        let names = templates.filter_map(|it| it["metadata"]["name"].as_str());
-        names.filter(|it| ["data", "couchdb"].contains(it))
+        let names = templates.filter_map(|template| template["metadata"]["name"].as_str());
+        names.filter(|name| ["data", "couchdb"].contains(name))
     }
 
     /// The claim of one of its pods.
@@ -72,7 +72,9 @@ impl StatefulSet {
         );
         let mut containers =
             items(&template["containers"]).chain(items(&template["initContainers"]));
-        let owner = containers.find(|it| items(&it["volumeMounts"]).any(|it| it["name"] == volume));
+        let owner = containers.find(|container| {
+            items(&container["volumeMounts"]).any(|mount| mount["name"] == volume)
+        });
         let owner = owner.unwrap_or(&template["containers"][0]);
         let network = metadata["labels"][NETWORK].as_str().unwrap_or_default();
         json!({
@@ -130,7 +132,7 @@ impl Cluster {
 
     /// Waits until a pod is gone.
     pub async fn wait_until_gone(&self, pod: &Key, limit: Duration) -> Result<(), Error> {
-        self.wait_for_pod(pod, limit, |it| it.is_none()).await
+        self.wait_for_pod(pod, limit, |found| found.is_none()).await
     }
 
     async fn wait_for_pod(
@@ -156,7 +158,7 @@ impl Cluster {
                     .last_event(&pod.namespace, &pod.name, ",type=Warning")
                     .await;
                 let reason = event
-                    .map(|it| format!(": {}", it.message))
+                    .map(|event| format!(": {}", event.message))
                     .unwrap_or_default();
                 return Err(Error::Conflict(format!(
                     "the pod `{pod}` has not started or stopped within {limit:?}{reason}"
@@ -194,8 +196,9 @@ impl Cluster {
             Ok(_) | Err(Error::Conflict(_)) => {}
             Err(error) => return Err(error),
         }
-        let has_started =
-            |it: Option<&objects::Pod>| it.is_none_or(|it| it.status.phase != "Pending");
+        let has_started = |found: Option<&objects::Pod>| {
+            found.is_none_or(|found| found.status.phase != "Pending")
+        };
         if let Err(error) = self.wait_for_pod(&pod, limit, has_started).await {
             let _ = self.unmount(&pod, Duration::ZERO).await;
             return Err(error);
@@ -222,7 +225,7 @@ impl Cluster {
         let labels = format!("{},{}={HELPER}", selector(network), names::COMPONENT);
         for namespace in claims
             .iter()
-            .map(|it| &it.namespace)
+            .map(|claim| &claim.namespace)
             .collect::<BTreeSet<_>>()
         {
             let path = collection("v1", "Pod", namespace).url_path;
@@ -234,8 +237,8 @@ impl Cluster {
                     .spec
                     .volumes
                     .iter()
-                    .flat_map(|it| &it.persistent_volume_claim);
-                if mounted.any(|it| claims.contains(&Key::new(namespace, &it.claim_name))) {
+                    .flat_map(|volume| &volume.persistent_volume_claim);
+                if mounted.any(|source| claims.contains(&Key::new(namespace, &source.claim_name))) {
                     self.unmount(&Key::new(namespace, &pod.metadata.name), limit)
                         .await?;
                 }

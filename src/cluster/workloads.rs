@@ -115,19 +115,24 @@ impl Cluster {
                 .status
                 .conditions
                 .iter()
-                .find(|it| it.r#type == "ReplicaFailure")
+                .find(|condition| condition.r#type == "ReplicaFailure")
             {
                 Some(condition) => Some(condition.message.clone()),
                 None => self
                     .last_event(namespace, &found.metadata.name, ",type=Warning")
                     .await
-                    .map(|it| it.message),
+                    .map(|event| event.message),
             };
         }
 
         let label = |name: &str| found.metadata.labels.get(name).map_or("", String::as_str);
         let main = found.spec.template.spec.containers.first();
-        let package = main.and_then(|it| it.env.iter().find(|it| it.name == "CHAINCODE_ID"));
+        let package = main.and_then(|container| {
+            container
+                .env
+                .iter()
+                .find(|variable| variable.name == "CHAINCODE_ID")
+        });
         let status = &found.status;
         // Only StatefulSets have a revision. Their pods say themselves whether they are outdated.
         let is_replacing = status.update_revision.is_none()
@@ -135,13 +140,15 @@ impl Cluster {
                 != (found.spec.replicas, found.spec.replicas);
         Workload {
             settings: found.settings(),
-            package: package.map(|it| it.value.clone()),
+            package: package.map(|variable| variable.value.clone()),
             is_changing: status.observed_generation < found.metadata.generation
                 || is_replacing
                 || has_old_image,
             network: label("app.kubernetes.io/instance").to_owned(),
             is_node: matches!(label("app.kubernetes.io/component"), "peer" | "orderer"),
-            image: main.map(|it| it.image.clone()).unwrap_or_default(),
+            image: main
+                .map(|container| container.image.clone())
+                .unwrap_or_default(),
             replicas: found.spec.replicas,
             revision: Revision {
                 uid: found.metadata.uid.clone(),
@@ -160,7 +167,7 @@ impl Cluster {
         }
         if matches!(pod.state, PodState::Starting | PodState::NotReady) && pod.details.is_empty() {
             let event = self.last_event(namespace, &pod.name, ",type=Warning").await;
-            pod.details.extend(event.map(|it| it.message));
+            pod.details.extend(event.map(|event| event.message));
         }
         if !matches!(pod.state, PodState::Unschedulable | PodState::Starting) {
             return;
@@ -170,22 +177,25 @@ impl Cluster {
             .spec
             .volumes
             .iter()
-            .flat_map(|it| &it.persistent_volume_claim)
+            .flat_map(|volume| &volume.persistent_volume_claim)
         {
             let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
             let selection =
                 ListParams::default().fields(&format!("metadata.name={}", source.claim_name));
             let claims: Vec<Claim> = self.list(path, &selection).await.unwrap_or_default();
-            let Some(claim) = claims.into_iter().find(|it| it.status.phase != "Bound") else {
+            let Some(claim) = claims
+                .into_iter()
+                .find(|claim| claim.status.phase != "Bound")
+            else {
                 continue;
             };
             let event = self.last_event(namespace, &claim.metadata.name, "").await;
             // Most classes bind a claim only after its pod has a machine.
             if !event
                 .as_ref()
-                .is_some_and(|it| it.reason.starts_with("WaitFor"))
+                .is_some_and(|event| event.reason.starts_with("WaitFor"))
             {
-                pod.details.splice(..0, event.map(|it| it.message));
+                pod.details.splice(..0, event.map(|event| event.message));
                 pod.state = PodState::UnboundClaim {
                     claim: claim.metadata.name,
                 };
@@ -196,7 +206,7 @@ impl Cluster {
         if pod
             .details
             .iter()
-            .any(|it| it.contains("unbound immediate PersistentVolumeClaims"))
+            .any(|detail| detail.contains("unbound immediate PersistentVolumeClaims"))
         {
             (pod.state, pod.details) = (PodState::Starting, Vec::new());
         }
@@ -217,7 +227,7 @@ impl Cluster {
         events
             .ok()?
             .into_iter()
-            .max_by_key(|it: &Event| it.last_timestamp.clone())
+            .max_by_key(|event: &Event| event.last_timestamp.clone())
     }
 }
 
@@ -234,10 +244,11 @@ fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
         status
             .conditions
             .iter()
-            .find(|it| it.r#type == name && it.status == value)
+            .find(|condition| condition.r#type == name && condition.status == value)
     };
-    let main = pod.spec.containers.first().map(|it| &it.name);
-    let is_running = containers().any(|it| Some(&it.name) == main && it.state.running.is_some());
+    let main = pod.spec.containers.first().map(|container| &container.name);
+    let is_running = containers()
+        .any(|container| Some(&container.name) == main && container.state.running.is_some());
 
     let state = if pod.metadata.deletion_timestamp.is_some() {
         PodState::Stopping
@@ -253,23 +264,27 @@ fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
         PodState::NotReady
     };
 
-    let of_containers = containers().filter_map(|it| match &it.state.waiting {
-        Some(waiting) if waiting.reason == "CrashLoopBackOff" => it.last_state.terminated.as_ref(),
-        waiting => waiting.as_ref().or(it.state.terminated.as_ref()),
+    let of_containers = containers().filter_map(|container| match &container.state.waiting {
+        Some(waiting) if waiting.reason == "CrashLoopBackOff" => {
+            container.last_state.terminated.as_ref()
+        }
+        waiting => waiting.as_ref().or(container.state.terminated.as_ref()),
     });
     let messages = of_containers
-        .map(|it| &it.message)
-        .chain(condition("PodScheduled", "False").map(|it| &it.message));
+        .map(|state| &state.message)
+        .chain(condition("PodScheduled", "False").map(|condition| &condition.message));
     Pod {
         name: pod.metadata.name.clone(),
         uid: pod.metadata.uid.clone(),
         state,
         is_running,
-        restarts: containers().fold(0, |sum, it| it.restart_count.saturating_add(sum)),
+        restarts: containers().fold(0, |sum, container| {
+            container.restart_count.saturating_add(sum)
+        }),
         is_outdated: revision.is_some()
             && pod.metadata.labels.get("controller-revision-hash") != revision,
         details: messages
-            .filter(|it| !it.is_empty())
+            .filter(|message| !message.is_empty())
             .take(1)
             .cloned()
             .collect(),
@@ -277,7 +292,12 @@ fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
 }
 
 fn failure(status: &ContainerStatus) -> Option<PodState> {
-    let ended = match status.state.waiting.as_ref().map(|it| it.reason.as_str()) {
+    let ended = match status
+        .state
+        .waiting
+        .as_ref()
+        .map(|waiting| waiting.reason.as_str())
+    {
         Some(reason) if IMAGE_ERRORS.contains(&reason) => {
             return Some(PodState::NoImage {
                 image: status.image.clone(),
@@ -290,7 +310,7 @@ fn failure(status: &ContainerStatus) -> Option<PodState> {
             .state
             .terminated
             .as_ref()
-            .filter(|it| it.exit_code != 0)?,
+            .filter(|ended| ended.exit_code != 0)?,
     };
     let container = status.name.clone();
     Some(match &*ended.reason {

@@ -222,13 +222,14 @@ fn adopted(live: &Value) -> Option<Vec<Value>> {
     }
 
     let entries = live["metadata"]["managedFields"].as_array()?;
-    entries.iter().find(|it| is_kubectl(it))?;
-    let is_own =
-        |it: &Value| is_kubectl(it) || it["manager"] == MANAGER && it["operation"] == "Apply";
+    entries.iter().find(|entry| is_kubectl(entry))?;
+    let is_own = |entry: &Value| {
+        is_kubectl(entry) || entry["manager"] == MANAGER && entry["operation"] == "Apply"
+    };
     let (own, mut others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(is_own);
     let mut fields = json!({});
     own.iter()
-        .for_each(|it| unite(&mut fields, &it["fieldsV1"]));
+        .for_each(|entry| unite(&mut fields, &entry["fieldsV1"]));
     others.push(json!({
         "manager": MANAGER,
         "operation": "Apply",

@@ -79,7 +79,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
     let text = cluster
         .bundle(bundle, checksum)
         .await
-        .map_err(|it| it.to_string())?;
+        .map_err(|error| error.to_string())?;
     let text =
         text.ok_or_else(|| format!("the ConfigMaps of `{bundle}` were rendered from other files"))?;
     let Bundle { desired, payload } = Bundle::from_text(&text).ok_or(
@@ -106,7 +106,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
             let identities = identities.map_err(|_| wrong())?;
             let newest = identities
                 .last()
-                .filter(|it| digest(&it.certificate().pem) == org.admin_certificate);
+                .filter(|identity| digest(&identity.certificate().pem) == org.admin_certificate);
             let admin = Credentials::mounted(newest.ok_or_else(wrong)?, &dir.join("tls"));
             wallet
                 .users

@@ -49,8 +49,8 @@ impl Live {
         all.retain(|namespace| desired.can_own(namespace, ""));
         let workloads = objects
             .iter()
-            .filter(|it| it.is_workload())
-            .map(|it| &it.key);
+            .filter(|object| object.is_workload())
+            .map(|object| &object.key);
         let workloads: Vec<&Key> = workloads
             .chain(desired.workloads.iter().map(|workload| &workload.key))
             .collect();
@@ -113,7 +113,7 @@ impl Live {
         let (cluster, network) = (&self.cluster, &self.desired.name);
         let namespaces: BTreeSet<_> = teardown.namespaces.iter().map(String::as_str).collect();
         let delete = async |objects: &[ObjectKey]| {
-            let deletions = objects.iter().map(|it| cluster.delete(it));
+            let deletions = objects.iter().map(|object| cluster.delete(object));
             concurrently(deletions)
                 .await
                 .into_iter()

@@ -62,8 +62,8 @@ impl Live {
             .desired
             .nodes
             .iter()
-            .filter(|it| it.role == Role::Orderer);
-        for orderer in orderers.filter_map(|it| self.own_orderer(it, channel).ok()) {
+            .filter(|node| node.role == Role::Orderer);
+        for orderer in orderers.filter_map(|node| self.own_orderer(node, channel).ok()) {
             if let Ok(block) = orderer.blocks(channel).get(Position::Number(0)).await {
                 return Some(block.to_bytes());
             }
@@ -181,7 +181,11 @@ impl Caller {
             Role::Orderer => {
                 let blocks = self.live.orderer(node, &self.user)?.blocks(&self.channel);
                 let newest = blocks.get(Position::Newest).await;
-                (newest.map(|it| it.number().saturating_add(1)), blocks, None)
+                (
+                    newest.map(|block| block.number().saturating_add(1)),
+                    blocks,
+                    None,
+                )
             }
         };
         let height = height.map_err(|error| match error {

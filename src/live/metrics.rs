@@ -28,17 +28,24 @@ impl Metrics {
     /// Notes the newest plan.
     pub fn update(&self, desired: &Desired, observed: &Observed, plan: &Plan) {
         let mut lags = Vec::new();
-        for node in desired.nodes.iter().filter(|it| desired.manages(&it.org)) {
+        for node in desired
+            .nodes
+            .iter()
+            .filter(|node| desired.manages(&node.org))
+        {
             for (name, channel) in &observed.channels {
                 let lag = observed
                     .ledger(node, name)
-                    .map(|it| channel.height.saturating_sub(it.height));
-                lags.extend(
-                    lag.map(|it| (format!(r#"{{channel="{name}",member="{}"}}"#, node.key), it)),
-                );
+                    .map(|ledger| channel.height.saturating_sub(ledger.height));
+                lags.extend(lag.map(|lag| {
+                    (
+                        format!(r#"{{channel="{name}",member="{}"}}"#, node.key),
+                        lag,
+                    )
+                }));
             }
         }
-        let pending = plan.steps.iter().filter(|it| it.effect != Effect::None);
+        let pending = plan.steps.iter().filter(|step| step.effect != Effect::None);
         let blocked = plan.refusals.len() + plan.obstacles.len();
         let one = |value: u64| vec![(String::new(), value)];
         let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();

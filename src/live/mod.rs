@@ -192,9 +192,10 @@ impl Live {
             .desired
             .nodes
             .iter()
-            .filter(|it| self.desired.manages(&it.org));
+            .filter(|other| self.desired.manages(&other.org));
         let is_partner = self.desired.is_partner(&node.key.namespace);
-        let caller = own.find(|it| is_partner && it.channels.iter().any(|it| it == channel));
+        let caller =
+            own.find(|other| is_partner && other.channels.iter().any(|name| name == channel));
         let org = &caller.unwrap_or(node).org;
         let admin = self.admin(org).map_err(Error::Credentials)?;
         self.session(node, |session| match session.orderers.entry(org.clone()) {
@@ -205,7 +206,7 @@ impl Live {
 
     fn org(&self, name: &str) -> std::result::Result<(&Org, &Wallet), String> {
         let mut all = self.desired.orgs.iter().zip(&self.wallets);
-        all.find(|it| it.0.name == name)
+        all.find(|(org, _)| org.name == name)
             .ok_or_else(|| format!("unknown organization `{name}`"))
     }
 
@@ -250,7 +251,7 @@ impl Live {
         let tls = match port.security {
             Security::Plain => None,
             Security::Tls => Some(Tls::new(roots, None)?),
-            Security::MutualTls => Some(Tls::new(roots, user.and_then(|it| it.tls()))?),
+            Security::MutualTls => Some(Tls::new(roots, user.and_then(|user| user.tls()))?),
         };
         let Key { namespace, name } = node.pod();
         let dialer = if self.route == Route::Services {

@@ -36,7 +36,10 @@ impl Caller {
         let Gateway { node, peer, .. } = self.gateway(timeout).await?;
         let proposal = invocation.sign(&*self.user).map_err(at(node))?;
         let answer = match peer.evaluate(&proposal).await {
-            Err(Error::Unsupported(_)) => peer.endorse(&proposal).await.map(|it| it.result),
+            Err(Error::Unsupported(_)) => peer
+                .endorse(&proposal)
+                .await
+                .map(|endorsement| endorsement.result),
             answer => answer,
         };
         answer.map_err(at(node))
@@ -170,7 +173,7 @@ impl Caller {
         let others = |layout: &Vec<EndorserGroup>| {
             layout
                 .iter()
-                .filter(|it| !has_org(it, gateway.node))
+                .filter(|group| !has_org(group, gateway.node))
                 .count()
         };
         layouts.sort_by_key(others);
@@ -210,14 +213,17 @@ impl Caller {
         let mut unused = self.nodes(Role::Peer);
         unused.sort_by_key(|node| node.key != gateway.node.key);
         let mut answers = Vec::new();
-        for group in layout.iter().flat_map(|it| (0..it.needed).map(move |_| it)) {
+        for group in layout
+            .iter()
+            .flat_map(|group| (0..group.needed).map(move |_| group))
+        {
             let reason = "peers of other companies must endorse, and fabkube reaches them only through the gateway of Fabric 2.4 or later";
             let mut failure = at(gateway.node)(Error::Unsupported(reason.to_owned()));
             loop {
                 let node = unused.remove(
                     unused
                         .iter()
-                        .position(|it| has_org(group, it))
+                        .position(|node| has_org(group, node))
                         .ok_or(failure)?,
                 );
                 let peer = self.live.peer(node, &self.user).map_err(at(node))?;

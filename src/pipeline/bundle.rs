@@ -42,16 +42,16 @@ pub(super) fn bundle(
         wanted.revoked = public.revocations.names().collect();
         wanted.is_locked_out = public
             .admin(org)
-            .is_some_and(|it| public.revocations.has(&it.certificate));
+            .is_some_and(|admin| public.revocations.has(&admin.certificate));
     }
     let system_channel = Some(&generated.previous.system_channel);
-    let former = system_channel.filter(|it| !it.is_empty() && network.channel(it).is_none());
+    let former = system_channel.filter(|name| !name.is_empty() && network.channel(name).is_none());
     desired.former_system_channel = former.cloned();
 
     // Other messages guess what a running channel has. A plan knows it.
     let mut found = Problems::new();
     let configs = configs(generated, &mut found);
-    found.retain(|it| it.severity == Severity::Error);
+    found.retain(|problem| problem.severity == Severity::Error);
     problems.append(found);
     let payload = Payload {
         configs: configs?,
@@ -73,8 +73,11 @@ pub(super) fn text(
     add_checksums(manifests, &mut bundle.desired);
     for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
         wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
-        let admin = public.org(org.id).admin(org).map(|it| &it.certificate.pem);
-        wanted.admin_certificate = admin.map(|it| digest(it)).unwrap_or_default();
+        let admin = public
+            .org(org.id)
+            .admin(org)
+            .map(|admin| &admin.certificate.pem);
+        wanted.admin_certificate = admin.map(|pem| digest(pem)).unwrap_or_default();
     }
 
     let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
@@ -90,7 +93,11 @@ pub(super) fn text(
 /// Adds what shows whether others have applied the manifests.
 pub(super) fn add_checksums(manifests: &Manifests, desired: &mut Desired) {
     // Their own manifests contain the checksum of the bundle.
-    for workload in desired.workloads.iter_mut().filter(|it| !it.is_operator()) {
+    for workload in desired
+        .workloads
+        .iter_mut()
+        .filter(|workload| !workload.is_operator())
+    {
         workload.settings = manifests.settings(&workload.key);
     }
 }
@@ -110,13 +117,14 @@ pub(super) fn configs(
     };
     let mut all = channel::wanted(encoding, Extent::Everything, foreign, problems)?;
     let mut channels = network.channels.iter();
-    if let Some(index) = channels.position(|it| it.begins_with == Beginning::SystemBlock) {
+    if let Some(index) = channels.position(|channel| channel.begins_with == Beginning::SystemBlock)
+    {
         let system = all[index].clone();
-        all.iter_mut().for_each(|it| it.inherit(&system));
+        all.iter_mut().for_each(|config| config.inherit(&system));
     }
     Ok(all
         .into_iter()
-        .map(|it| (it.channel().to_owned(), it))
+        .map(|config| (config.channel().to_owned(), config))
         .collect())
 }
 
@@ -128,7 +136,7 @@ fn beginnings(
     let mut all = BTreeMap::new();
     for channel in &generated.network.channels {
         let mut blocks = generated.artifacts.blocks.iter();
-        let bytes = match blocks.find(|it| it.channel == channel.name) {
+        let bytes = match blocks.find(|block| block.channel == channel.name) {
             Some(block) => block.bytes.clone(),
             None => {
                 let creation = channel::channel_creation(channel)?;
@@ -156,13 +164,13 @@ fn packages(
             };
             let org = network.org(install.org);
             let name = &desired.orgs[org.id.index()].name;
-            for peer in desired.nodes.iter_mut().filter(|it| it.org == *name) {
+            for peer in desired.nodes.iter_mut().filter(|node| node.org == *name) {
                 peer.packages.push(package.id.clone());
             }
             for defined in desired
                 .channels
                 .iter_mut()
-                .flat_map(|it| &mut it.chaincodes)
+                .flat_map(|channel| &mut channel.chaincodes)
             {
                 if defined.name == chaincode.name && defined.definition.version == chaincode.version
                 {

@@ -122,7 +122,7 @@ fn prepare(
     let signs = |(org, wallet): &(&Org, &Wallet)| {
         let has_admin = org
             .admin()
-            .is_some_and(|it| wallet.users.contains_key(&it.common_name));
+            .is_some_and(|admin| wallet.users.contains_key(&admin.common_name));
         only.is_none_or(|only| only.id == org.id) && (has_admin || wallet.authorities.is_empty())
     };
     let signers = network.orgs.iter().zip(&wallets).filter(signs);
@@ -134,7 +134,7 @@ fn prepare(
         problems,
     )?;
     let manifests = Manifests::new(&all, |namespace, org| {
-        only.is_none_or(|only| org.map_or(only.namespace == namespace, |it| it == only.name))
+        only.is_none_or(|only| org.map_or(only.namespace == namespace, |name| name == only.name))
     });
     let mode = match options.applied_by {
         AppliedBy::Fabkube => desired::Mode::WithManifests(manifests.keys()),
@@ -178,7 +178,7 @@ pub fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String
     for channel in network
         .channels
         .iter()
-        .filter(|it| it.begins_with == Beginning::Transaction)
+        .filter(|channel| channel.begins_with == Beginning::Transaction)
     {
         if !store.has(Path::new(&format!("{}.block", channel.name)))? {
             names.push(channel.name.clone());

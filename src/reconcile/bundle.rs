@@ -53,7 +53,7 @@ impl Payload {
             let wanted = self.configs.get(&channel.name);
             channel.genesis = Some(Genesis {
                 hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
-                comparison: wanted.and_then(|it| current.compare(it).ok()),
+                comparison: wanted.and_then(|wanted| current.compare(wanted).ok()),
             });
         }
         Ok(())
@@ -65,14 +65,18 @@ impl Bundle {
     pub fn into_text(self) -> String {
         let encoded = |all: BTreeMap<String, Vec<u8>>| {
             let all = all.into_iter();
-            all.map(|(key, it)| (key, BASE64_STANDARD.encode(it)))
+            all.map(|(key, bytes)| (key, BASE64_STANDARD.encode(bytes)))
                 .collect()
         };
         let configs = self.payload.configs.into_iter();
         let json = Json {
             format: FORMAT,
             network: self.desired,
-            configs: encoded(configs.map(|(key, it)| (key, it.to_bytes())).collect()),
+            configs: encoded(
+                configs
+                    .map(|(key, config)| (key, config.to_bytes()))
+                    .collect(),
+            ),
             beginnings: encoded(self.payload.beginnings),
             packages: encoded(self.payload.packages),
         };
@@ -82,14 +86,15 @@ impl Bundle {
     /// Reads the result of [`Self::into_text`]. `None` if another version of fabkube has written it.
     pub fn from_text(text: &str) -> Option<Self> {
         let json = serde_json::from_str(text).ok();
-        let json = json.filter(|it: &Json| it.format == FORMAT)?;
+        let json = json.filter(|json: &Json| json.format == FORMAT)?;
         let decoded = |all: BTreeMap<String, String>| -> Option<BTreeMap<_, _>> {
             let all = all.into_iter();
-            all.map(|(key, it)| Some((key, BASE64_STANDARD.decode(it).ok()?)))
+            all.map(|(key, encoded)| Some((key, BASE64_STANDARD.decode(encoded).ok()?)))
                 .collect()
         };
         let configs = decoded(json.configs)?.into_iter();
-        let configs = configs.map(|(key, it)| Some((key, Wanted::read(&it, &Place::default())?)));
+        let configs =
+            configs.map(|(key, bytes)| Some((key, Wanted::read(&bytes, &Place::default())?)));
         let payload = Payload {
             configs: configs.collect::<Option<_>>()?,
             beginnings: decoded(json.beginnings)?,

@@ -88,8 +88,12 @@ impl Inventory {
         sequence: u64,
         checksum: &str,
     ) -> impl Iterator<Item = &Signature> {
-        self.signatures.iter().filter(move |it| {
-            (&*it.channel, it.sequence, &*it.checksum) == (channel, sequence, checksum)
+        self.signatures.iter().filter(move |signature| {
+            (
+                &*signature.channel,
+                signature.sequence,
+                &*signature.checksum,
+            ) == (channel, sequence, checksum)
         })
     }
 }
@@ -156,14 +160,14 @@ impl Observed {
 
     /// The names of the network's peers and orderers that the files lack.
     pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &String> {
-        let known: BTreeSet<_> = desired.nodes.iter().map(|it| &it.key).collect();
+        let known: BTreeSet<_> = desired.nodes.iter().map(|node| &node.key).collect();
         let nodes = self
             .workloads
             .iter()
-            .filter(|(_, it)| it.is_node && it.network == desired.name);
+            .filter(|(_, workload)| workload.is_node && workload.network == desired.name);
         nodes
-            .filter(move |it| !known.contains(it.0))
-            .map(|it| &it.0.name)
+            .filter(move |(key, _)| !known.contains(key))
+            .map(|(key, _)| &key.name)
     }
 
     /// Whether a backup has stopped a StatefulSet, and nobody has changed it since.
@@ -393,7 +397,7 @@ impl Chaincode {
     /// Whether an org has approved the definition in the files as the next one.
     pub fn is_approved_by(&self, msp_id: &str) -> bool {
         let mut pending = self.pending.iter();
-        pending.any(|it| it.approvals.get(msp_id) == Some(&true))
+        pending.any(|definition| definition.approvals.get(msp_id) == Some(&true))
     }
 }
 
@@ -401,9 +405,9 @@ impl Chaincode {
 pub fn collections(
     of: &lifecycle::Definition,
 ) -> BTreeMap<&str, &lifecycle::StaticCollectionConfig> {
-    let all = of.collections.iter().flat_map(|it| &it.config);
-    all.filter_map(|it| it.static_collection_config.as_ref())
-        .map(|it| (&*it.name, it))
+    let all = of.collections.iter().flat_map(|package| &package.config);
+    all.filter_map(|config| config.static_collection_config.as_ref())
+        .map(|collection| (&*collection.name, collection))
         .collect()
 }
 
@@ -424,7 +428,11 @@ impl Definition {
     pub fn new(content: lifecycle::Definition, approvals: Approvals) -> Self {
         Self {
             version: content.version.clone(),
-            sequence: content.sequence.try_into().ok().filter(|it| *it > 0),
+            sequence: content
+                .sequence
+                .try_into()
+                .ok()
+                .filter(|sequence| *sequence > 0),
             approvals,
             content,
         }
@@ -455,7 +463,10 @@ impl Definition {
                 found.validation_plugin != wanted.validation_plugin,
             ),
         ];
-        differences.iter().find(|it| it.1).map(|it| it.0)
+        differences
+            .iter()
+            .find(|(_, differs)| *differs)
+            .map(|(what, _)| *what)
     }
 
     /// Whether it is the definition in the files.

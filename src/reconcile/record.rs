@@ -131,7 +131,7 @@ impl Record {
     ) -> Option<Origin> {
         if running == wanted {
             self.values
-                .extend(running.map(|it| (key, vec![it.to_owned()])));
+                .extend(running.map(|digest| (key, vec![digest.to_owned()])));
             return None;
         }
 
@@ -140,7 +140,7 @@ impl Record {
             None => Vec::new(),
             Some(before) => (before.values.get(&key).cloned()).unwrap_or(vec![ABSENT.to_owned()]),
         };
-        let has = |digest| known.iter().any(|it| it == digest);
+        let has = |digest| known.iter().any(|other| other == digest);
         let origin = match (has(running), has(wanted)) {
             (true, _) => Origin::Files,
             _ if known.is_empty() && running == ABSENT => Origin::Files,
@@ -158,13 +158,13 @@ impl Record {
     /// Accepts both sides of a change: a run can be killed before or after it, and the files can
     /// then be reverted.
     pub fn announce(&mut self, key: String, running: Option<&str>, wanted: Option<&str>) {
-        let both = [running, wanted].map(|it| it.unwrap_or(ABSENT).to_owned());
+        let both = [running, wanted].map(|digest| digest.unwrap_or(ABSENT).to_owned());
         self.values.insert(key, both.into());
     }
 
     /// Keeps the entry of a value that cannot be seen now.
     pub fn keep(&mut self, before: Option<&Record>, key: String) {
-        match before.map(|it| it.values.get(&key)) {
+        match before.map(|record| record.values.get(&key)) {
             None => self.values.insert(key, Vec::new()),
             Some(Some(known)) => self.values.insert(key, known.clone()),
             Some(None) => self.values.remove(&key),
@@ -181,7 +181,7 @@ mod tests {
         let (mut before, mut origin) = (None, None);
         for (running, wanted) in history {
             let [running, wanted] =
-                [running, wanted].map(|it| Some(*it).filter(|it| !it.is_empty()));
+                [running, wanted].map(|digest| Some(*digest).filter(|digest| !digest.is_empty()));
             let mut record = Record::default();
             origin = record.compare(before.as_ref(), "key".into(), running, wanted);
             before = Some(record);

@@ -100,12 +100,13 @@ impl World {
             .channels
             .iter()
             .copied()
-            .filter(|it| self.has_quorum(it));
+            .filter(|channel| self.has_quorum(channel));
         // With one or two consenters, no restart can keep the quorum.
-        let can_keep =
-            |it: &&str| self.channels[*it].config.consenters.len() > self.channels[*it].quorum();
+        let can_keep = |channel: &str| {
+            self.channels[channel].config.consenters.len() > self.channels[channel].quorum()
+        };
         let mut working: Vec<_> = in_use
-            .filter(|it| can_keep(it) || !matches!(action, Action::Restart { .. }))
+            .filter(|channel| can_keep(channel) || !matches!(action, Action::Restart { .. }))
             .collect();
 
         // A known gap: fabkube does not ask orderers that the files no longer have, and counts on them.
@@ -197,13 +198,15 @@ impl World {
             .files
             .channels
             .iter()
-            .filter_map(|it| self.channels.get(*it))
+            .filter_map(|channel| self.channels.get(*channel))
         {
             assert!(
                 !channel.config.consenters.contains(name),
                 "deletes the consenter {name}"
             );
-            let is_used = channel.package(org(name)).is_some_and(|it| it == name);
+            let is_used = channel
+                .package(org(name))
+                .is_some_and(|package| package == name);
             assert!(
                 !is_used || !channel.config.members.contains(org(name)),
                 "deletes {name}, which is in use"
@@ -213,19 +216,20 @@ impl World {
     }
 
     fn restart(&mut self, node: &str, unjoin: &[String], consent: Consent) {
-        let serves = |it: &str| {
-            let volume = self.volumes.get(it);
-            self.runs(it)
-                && volume.is_some_and(|it| !it.heights.is_empty() && !it.packages.is_empty())
+        let serves = |peer: &str| {
+            let volume = self.volumes.get(peer);
+            self.runs(peer)
+                && volume
+                    .is_some_and(|volume| !volume.heights.is_empty() && !volume.packages.is_empty())
         };
         let nodes = self.files.nodes();
         let siblings: Vec<_> = nodes
             .iter()
-            .filter(|it| org(it) == org(node) && *it != node)
+            .filter(|other| org(other) == org(node) && *other != node)
             .collect();
         if serves(node) && !siblings.is_empty() {
             assert!(
-                siblings.iter().any(|it| serves(it)),
+                siblings.iter().any(|sibling| serves(sibling)),
                 "restarts {node}, the last peer that serves"
             );
         }
@@ -240,7 +244,7 @@ impl World {
         if self
             .workloads
             .keys()
-            .all(|it| self.height(it, name).is_none())
+            .all(|other| self.height(other, name).is_none())
         {
             self.found(name);
         }
@@ -259,7 +263,8 @@ impl World {
                 "{node} has forgotten its votes, and crashes"
             );
             let mut consenters = channel.config.consenters.iter();
-            let is_kept = consenters.any(|it| self.height(it, name) == Some(channel.height));
+            let is_kept =
+                consenters.any(|consenter| self.height(consenter, name) == Some(channel.height));
             assert!(
                 is_kept || channel.height == 1,
                 "{node} would create other blocks"
@@ -311,7 +316,7 @@ impl World {
         };
         let consenters = keys
             .iter()
-            .filter(|it| matches!(it.part, Part::Consenter(_)));
+            .filter(|key| matches!(key.part, Part::Consenter(_)));
         assert!(consenters.count() <= 1, "changes several consenters");
         for key in keys {
             let orderer = match &key.part {
@@ -389,7 +394,8 @@ impl World {
                     .count()
             };
             let shares_more = committed.sequence > 0 && readers(definition) > readers(&committed);
-            let [old, new] = [&committed, definition].map(|it| it.version.parse().unwrap_or(0));
+            let [old, new] =
+                [&committed, definition].map(|definition| definition.version.parse().unwrap_or(0));
             if new < old || shares_more {
                 consent.require("goes back, or shares private data");
             }

@@ -100,7 +100,7 @@ impl Default for Files {
 impl Files {
     pub fn nodes(&self) -> Vec<String> {
         let orgs = [(&"o", &self.orderers)].into_iter().chain(&self.peers);
-        orgs.flat_map(|(org, count)| (0..*count).map(move |it| format!("{org}{it}")))
+        orgs.flat_map(|(org, count)| (0..*count).map(move |index| format!("{org}{index}")))
             .collect()
     }
 
@@ -111,7 +111,7 @@ impl Files {
     pub fn workloads(&self) -> Vec<String> {
         self.nodes()
             .into_iter()
-            .chain(self.peers.keys().map(|it| self.server(it)))
+            .chain(self.peers.keys().map(|org| self.server(org)))
             .collect()
     }
 
@@ -233,17 +233,26 @@ impl Files {
             language: None,
             init_arguments: Vec::new(),
             orgs: self.peers.keys().map(ToString::to_string).collect(),
-            servers: self.peers.keys().map(|it| key(&self.server(it))).collect(),
+            servers: self
+                .peers
+                .keys()
+                .map(|org| key(&self.server(org)))
+                .collect(),
             packages: self
                 .peers
                 .keys()
-                .map(|it| (it.to_string(), self.server(it)))
+                .map(|org| (org.to_string(), self.server(org)))
                 .collect(),
             place: Place::default(),
         };
         let channel = |name: &&str| desired::Channel {
             name: name.to_string(),
-            consenters: self.config().consenters.iter().map(|it| key(it)).collect(),
+            consenters: self
+                .config()
+                .consenters
+                .iter()
+                .map(|name| key(name))
+                .collect(),
             chaincodes: vec![chaincode(name)],
             beginning: Beginning::Block,
             is_bft: self.consensus == "BFT",
@@ -334,9 +343,9 @@ impl Config {
     }
 
     fn majority(&self, role: PrincipalRole) -> Rule {
-        let rules = self.members.iter().map(|it| {
+        let rules = self.members.iter().map(|member| {
             Rule::SignedBy(Principal {
-                msp_id: it.clone(),
+                msp_id: member.clone(),
                 role,
             })
         });
@@ -400,11 +409,14 @@ impl Config {
             add(&["Application", member], Part::Group, ("", ""));
             add(&["Application", member], value("MSP"), ("ID", member));
         }
-        let endpoints = all.iter_mut().find(|it| it.0.lists_orderers()).unwrap().1;
+        let (_, endpoints) = all
+            .iter_mut()
+            .find(|(key, _)| key.lists_orderers())
+            .unwrap();
         endpoints.facts = self
             .endpoints
             .iter()
-            .map(|it| (it.clone(), String::new()))
+            .map(|address| (address.clone(), String::new()))
             .collect();
         all
     }

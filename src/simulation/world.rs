@@ -86,24 +86,27 @@ impl Channel {
 
     pub fn has_approved(&self, org: &str, definition: &Definition) -> bool {
         let approval = self.approvals.get(&(org.into(), definition.sequence));
-        approval.is_some_and(|it| {
+        approval.is_some_and(|approved| {
             Definition {
                 source: None,
-                ..it.clone()
+                ..approved.clone()
             } == *definition
         })
     }
 
     fn with_approvals(&self, definition: &Definition) -> observed::Definition {
         let orgs = self.config.members.iter();
-        let approvals = orgs.map(|it| (it.clone(), self.has_approved(it, definition)));
+        let approvals = orgs.map(|org| (org.clone(), self.has_approved(org, definition)));
         observed::Definition::new(definition.clone(), approvals.collect())
     }
 }
 
 impl World {
     pub fn runs(&self, name: &str) -> bool {
-        self.workloads.get(name).is_some_and(|it| it.has_started) && !self.down.contains(name)
+        self.workloads
+            .get(name)
+            .is_some_and(|workload| workload.has_started)
+            && !self.down.contains(name)
     }
 
     pub fn height(&self, node: &str, channel: &str) -> Option<u64> {
@@ -135,7 +138,7 @@ impl World {
     pub fn has_quorum(&self, name: &str) -> bool {
         self.channels
             .get(name)
-            .is_some_and(|it| self.votes(name) >= it.quorum())
+            .is_some_and(|channel| self.votes(name) >= channel.quorum())
     }
 
     /// Pods start and nodes fetch blocks, each if `happens` says so.
@@ -151,7 +154,7 @@ impl World {
             let nodes = self
                 .volumes
                 .keys()
-                .filter(|it| self.runs(it) && self.height(it, &name).is_some());
+                .filter(|node| self.runs(node) && self.height(node, &name).is_some());
             for node in nodes.cloned().collect::<Vec<_>>() {
                 let is_consenter = self.can_vote(&node, &name);
                 let channel = self.channels.get_mut(&name).unwrap();
@@ -179,7 +182,7 @@ impl World {
             assert!(self.runs(&node) && self.workloads[&node].key == self.files.key(&node));
             assert!(self.volumes[&node].heights.keys().eq(&self.files.channels));
         }
-        for channel in self.files.channels.iter().map(|it| &self.channels[*it]) {
+        for channel in self.files.channels.iter().map(|name| &self.channels[*name]) {
             let mut committed = channel.committed.clone().unwrap();
             committed.sequence = 0;
             assert_eq!(
@@ -289,12 +292,12 @@ impl World {
             let heights = desired
                 .nodes
                 .iter()
-                .filter_map(|it| Some((it, observed.ledger(it, name)?.height)));
-            let Some(height) = heights.clone().map(|it| it.1).max() else {
+                .filter_map(|node| Some((node, observed.ledger(node, name)?.height)));
+            let Some(height) = heights.clone().map(|(_, height)| height).max() else {
                 continue;
             };
-            let orgs = heights.filter(|(node, it)| *it == height && node.org != "o");
-            let found = self.channel(name, height, &orgs.map(|it| &*it.0.org).collect());
+            let orgs = heights.filter(|(node, reached)| *reached == height && node.org != "o");
+            let found = self.channel(name, height, &orgs.map(|(node, _)| &*node.org).collect());
             observed.channels.insert(name.clone(), found);
         }
     }
@@ -331,7 +334,7 @@ impl World {
         let mut packages: observed::Packages = volume
             .packages
             .iter()
-            .map(|it| (it.clone(), Vec::new()))
+            .map(|package| (package.clone(), Vec::new()))
             .collect();
         let ledgers = volume.heights.iter().map(|(of, &height)| {
             let channel = &self.channels[of];
@@ -354,7 +357,7 @@ impl World {
             let mut runnable = Runnable::NoPackage;
             if let Some(uses) = channel
                 .package(org(name))
-                .and_then(|it| packages.get_mut(it))
+                .and_then(|package| packages.get_mut(package))
             {
                 uses.push(PackageUse {
                     channel: of.clone(),
@@ -399,7 +402,10 @@ impl World {
             comparison: channel.config.compare(&self.files),
         }));
 
-        let sequence = channel.committed.as_ref().map_or(0, |it| it.sequence);
+        let sequence = channel
+            .committed
+            .as_ref()
+            .map_or(0, |committed| committed.sequence);
         let approved = |org: &&str| {
             let of = |sequence| channel.approvals.get(&(org.to_string(), sequence)).cloned();
             (
@@ -419,7 +425,7 @@ impl World {
             committed: channel
                 .committed
                 .as_ref()
-                .map(|it| channel.with_approvals(it)),
+                .map(|committed| channel.with_approvals(committed)),
             pending: Some(channel.with_approvals(&next)),
             approved: orgs.iter().map(approved).collect(),
             is_initialized: None,

@@ -74,7 +74,7 @@ impl SettingKey {
     /// The key of a part of the group with this path.
     pub fn new(group: &[impl AsRef<str>], part: Part) -> Self {
         Self {
-            group: group.iter().map(|it| it.as_ref().to_owned()).collect(),
+            group: group.iter().map(|name| name.as_ref().to_owned()).collect(),
             part,
         }
     }
@@ -134,7 +134,7 @@ impl Setting {
     pub fn new(facts: Facts, guard: Rule) -> Self {
         let text: String = facts
             .iter()
-            .flat_map(|(name, it)| [name, "\0", it, "\0"])
+            .flat_map(|(name, value)| [name, "\0", value, "\0"])
             .collect();
         Self {
             digest: digest(text.as_bytes()),
@@ -169,13 +169,14 @@ impl Setting {
     pub fn lacks_revocations_of(&self, old: &Self) -> bool {
         old.facts
             .keys()
-            .any(|it| is_revocation(it) && !self.facts.contains_key(it))
+            .any(|fact| is_revocation(fact) && !self.facts.contains_key(fact))
     }
 
     /// For an MSP: whether it differs from another version only in revocations and administrators.
     pub fn only_revokes(&self, old: &Self) -> bool {
-        let is_other =
-            |it: &(&String, &String)| !is_revocation(it.0) && !it.0.starts_with("admincerts ");
+        let is_other = |(fact, _): &(&String, &String)| {
+            !is_revocation(fact) && !fact.starts_with("admincerts ")
+        };
         self.facts
             .iter()
             .filter(is_other)
@@ -205,11 +206,15 @@ impl Current {
             (settings(&self.group), Membership::of_group(&self.group));
         let replaced = replaced_keys(&self.group, &target.group);
         for (new, old) in &replaced {
-            let key = |it: &String| SettingKey::new(&["Orderer"], Part::Consenter(it.clone()));
+            let key =
+                |tls_key: &String| SettingKey::new(&["Orderer"], Part::Consenter(tls_key.clone()));
             let setting = running.remove(&key(old));
-            running.extend(setting.map(|it| (key(new), it)));
-            let listed = membership.consenters.iter_mut().filter(|it| *it == old);
-            listed.for_each(|it| it.clone_from(new));
+            running.extend(setting.map(|setting| (key(new), setting)));
+            let listed = membership
+                .consenters
+                .iter_mut()
+                .filter(|consenter| *consenter == old);
+            listed.for_each(|consenter| consenter.clone_from(new));
         }
         Ok(Comparison {
             running,
@@ -226,11 +231,11 @@ impl Current {
         let wanted = settings(&target.group);
         for (key, old) in settings(&self.group)
             .iter()
-            .filter(|it| it.0.is_value("MSP"))
+            .filter(|(key, _)| key.is_value("MSP"))
         {
             if wanted
                 .get(key)
-                .is_some_and(|it| it.lacks_revocations_of(old))
+                .is_some_and(|new| new.lacks_revocations_of(old))
             {
                 let message = format!("the update would undo a revocation of `{}`", old.fact("ID"));
                 let help = "get the newest files of its folder `msp/crls`; to undo the revocation, run `fabkube apply`";
@@ -250,17 +255,17 @@ pub(super) fn replaced_keys(
     target: &ConfigGroup,
 ) -> BTreeMap<String, String> {
     let [old, new] = [current, target].map(|group| {
-        let entry = |it: Consenter| (tls_key(&it), (it.host, it.port));
+        let entry = |consenter: Consenter| (tls_key(&consenter), (consenter.host, consenter.port));
         consenters(group)
             .into_iter()
             .map(entry)
             .collect::<BTreeMap<_, _>>()
     });
-    let added = new.iter().filter(|it| !old.contains_key(it.0));
+    let added = new.iter().filter(|(key, _)| !old.contains_key(*key));
     let pairs = added.filter_map(|(key, address)| {
-        let (former, _) = old
-            .iter()
-            .find(|it| it.1 == address && !new.contains_key(it.0))?;
+        let (former, _) = old.iter().find(|(old_key, old_address)| {
+            *old_address == address && !new.contains_key(*old_key)
+        })?;
         Some((key.clone(), former.clone()))
     });
     pairs.collect()
@@ -270,12 +275,14 @@ pub(super) fn replaced_keys(
 /// LifecycleEndorsementPolicyAsBytes).
 fn commit_policy(root: &ConfigGroup) -> Rule {
     let application = root.at(&["Application"]);
-    if application.is_some_and(|it| it.policies.contains_key("LifecycleEndorsement")) {
+    if application.is_some_and(|group| group.policies.contains_key("LifecycleEndorsement")) {
         return required(root, &["Application"], "LifecycleEndorsement");
     }
-    let orgs = application.into_iter().flat_map(|it| it.groups.keys());
+    let orgs = application
+        .into_iter()
+        .flat_map(|group| group.groups.keys());
     let rules: Vec<_> = orgs
-        .map(|it| required(root, &["Application", it], "Readers"))
+        .map(|org| required(root, &["Application", org], "Readers"))
         .collect();
     Rule::OutOf {
         n: u32::try_from(rules.len() / 2 + 1).unwrap_or(u32::MAX),
@@ -287,9 +294,13 @@ pub(super) fn settings(root: &ConfigGroup) -> Settings {
     let mut all = Settings::new();
     add_group(root, &[], &mut all);
 
-    let orderer = root.at(&["Orderer"]).map(|it| &it.values);
-    let list = orderer.and_then(|it| it.get("Orderers").or(it.get("ConsensusType")));
-    let guard = required(root, &["Orderer"], list.map_or("", |it| &it.mod_policy));
+    let orderer = root.at(&["Orderer"]).map(|group| &group.values);
+    let list = orderer.and_then(|values| values.get("Orderers").or(values.get("ConsensusType")));
+    let guard = required(
+        root,
+        &["Orderer"],
+        list.map_or("", |value| &value.mod_policy),
+    );
     for consenter in consenters(root) {
         let certificates = [
             &*consenter.client_tls_cert,
@@ -317,7 +328,7 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
     let mut add = |part, setting| all.insert(SettingKey::new(path, part), setting);
     add(Part::Group, setting(Facts::new(), &group.mod_policy));
 
-    for (key, value) in group.values.iter().filter(|it| it.0 != "Orderers") {
+    for (key, value) in group.values.iter().filter(|(key, _)| *key != "Orderers") {
         let mut facts = changes::facts(path, key, &value.value);
         if key == "ConsensusType" {
             facts.retain(|name, _| name != "state" && !name.starts_with("consenter "));
@@ -326,14 +337,14 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
         if let Some(msp) = (key == "MSP").then(|| msp_of(group)).flatten() {
             let roots = msp.root_certs.iter().chain(&msp.tls_root_certs);
             setting.roots = roots
-                .flat_map(|it| Trusted::all("", it))
-                .map(|it| it.fingerprint)
+                .flat_map(|pem| Trusted::all("", pem))
+                .map(|trusted| trusted.fingerprint)
                 .collect();
         }
         add(Part::Value(key.clone()), setting);
     }
 
-    let is_bft = || consensus::of_channel(root).is_some_and(|it| it.r#type == BFT);
+    let is_bft = || consensus::of_channel(root).is_some_and(|consensus| consensus.r#type == BFT);
     for (name, policy) in &group.policies {
         let text = match name == "BlockValidation" && is_bft() {
             // It changes with each consenter.
@@ -368,7 +379,7 @@ mod tests {
     fn adding_a_member_needs_a_majority_of_administrators() {
         let all = settings(&group(&raft_two_orgs(), Hosts::AsWritten));
         let guard = &all[&SettingKey::new(&["Application"], Part::Group)].guard;
-        assert!(guard.holds(&|it| it.msp_id.starts_with("Org")));
-        assert!(!guard.holds(&|it| it.msp_id == "Org1MSP"));
+        assert!(guard.holds(&|principal| principal.msp_id.starts_with("Org")));
+        assert!(!guard.holds(&|principal| principal.msp_id == "Org1MSP"));
     }
 }

@@ -244,7 +244,7 @@ impl Args {
             .scope
             .org
             .as_ref()
-            .map(|it| format!("{it}'s part of "))
+            .map(|org| format!("{org}'s part of "))
             .unwrap_or_default();
         report::line(format!(
             "{part}the network `{}` equals your files",
@@ -320,7 +320,7 @@ impl Args {
                 .options(project, Generate::Missing, templates, &bar);
             let prepared = pipeline::deployment_of(Some(target.network.clone()), options, problems);
             // The rehearsal has reported the others.
-            problems.retain(|it| it.severity == Severity::Error);
+            problems.retain(|problem| problem.severity == Severity::Error);
             prepared
         })?;
         let generated = &prepared.generated;
@@ -369,16 +369,16 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
     let steps: Vec<_> = plan
         .steps
         .iter()
-        .filter(|it| !it.others.is_empty())
+        .filter(|step| !step.others.is_empty())
         .collect();
-    let is_update = |it: &&Step| matches!(it.action, Action::Update { .. });
+    let is_update = |step: &&Step| matches!(step.action, Action::Update { .. });
     // A proposal knows who has signed it.
     let of_steps = steps
         .iter()
-        .filter(|it| waiting.is_empty() || !is_update(it))
-        .flat_map(|it| &it.others);
+        .filter(|step| waiting.is_empty() || !is_update(step))
+        .flat_map(|step| &step.others);
     let others: BTreeSet<_> = of_steps
-        .chain(waiting.iter().flat_map(|it| &it.missing))
+        .chain(waiting.iter().flat_map(|proposal| &proposal.missing))
         .collect();
     let help = match waiting {
         [] if steps.iter().any(is_update) => {
@@ -391,7 +391,7 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
     let shown: Vec<_> = steps
         .iter()
         .copied()
-        .filter(|it| waiting.is_empty() || !is_update(it))
+        .filter(|step| waiting.is_empty() || !is_update(step))
         .collect();
     let (others, steps) = (one_line(&first(10, others.iter())), text::steps(&shown));
     let mut text = Text::from(format!("waiting for {others}:\n"));
@@ -433,9 +433,9 @@ pub(super) fn explain(
             let waits: BTreeSet<_> = plan
                 .steps
                 .iter()
-                .filter_map(|it| match &it.wait {
+                .filter_map(|step| match &step.wait {
                     Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
-                    None => Some(format!("\n  {}", it.label())),
+                    None => Some(format!("\n  {}", step.label())),
                     Some(Wait::Earlier | Wait::Others) => None,
                 })
                 .collect();

@@ -56,7 +56,7 @@ impl Args {
             if self.check && plan.changes().next().is_some() {
                 return Err(Stop::Reported.into());
             }
-            let is_waiting = plan.steps.iter().any(|it| it.effect == Effect::Wait);
+            let is_waiting = plan.steps.iter().any(|step| step.effect == Effect::Wait);
             anyhow::ensure!(
                 !(self.check && is_waiting),
                 "not everything could be checked\n  help: try again when the nodes work; `fabkube status` shows their problems"
@@ -68,8 +68,7 @@ impl Args {
 
 fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {
     let desired = &target.live.desired;
-    let problem =
-        |it: &Problem| json!({"code": it.code.to_string(), "message": it.message, "help": it.help});
+    let problem = |problem: &Problem| json!({"code": problem.code.to_string(), "message": problem.message, "help": problem.help});
     let step = |step: &Step| {
         let mut fields = json!(step);
         fields["destructive"] = text::harms(step).into();

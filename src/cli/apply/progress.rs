@@ -53,11 +53,15 @@ impl Printer {
             Event::Locked(holder) => self.line(&locked(holder)),
             Event::Planned(..) => {}
             Event::Done(steps) => {
-                let visible: Vec<_> = steps.iter().copied().filter(|it| it.is_change()).collect();
+                let visible: Vec<_> = steps
+                    .iter()
+                    .copied()
+                    .filter(|step| step.is_change())
+                    .collect();
                 for group in text::groups(&visible, |one, other| {
                     (&one.title, &one.reason) == (&other.title, &other.reason)
                 }) {
-                    let subjects = first(4, group.iter().map(|it| &it.subject));
+                    let subjects = first(4, group.iter().map(|step| &step.subject));
                     let Step { title, reason, .. } = group[0];
                     let reason = if reason.is_empty() {
                         String::new()
@@ -85,10 +89,11 @@ impl Printer {
     /// Shows the most common reason. Each has the form `subject: reason`.
     fn wait(&self, reasons: &[&str]) {
         let mut subjects = BTreeMap::<_, BTreeSet<_>>::new();
-        for (subject, reason) in reasons.iter().filter_map(|it| it.split_once(": ")) {
+        for (subject, reason) in reasons.iter().filter_map(|line| line.split_once(": ")) {
             subjects.entry(reason).or_default().insert(subject);
         }
-        let Some((reason, subjects)) = subjects.iter().max_by_key(|it| it.1.len()) else {
+        let Some((reason, subjects)) = subjects.iter().max_by_key(|(_, subjects)| subjects.len())
+        else {
             return;
         };
         let subject = subjects.first().unwrap_or(&"");

@@ -28,7 +28,7 @@ pub(super) fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<
         let mut all = Vec::<Signable>::new();
         for file in files {
             let proposal = Signable::read(file, problems)?;
-            if !all.iter_mut().any(|it| it.merge(&proposal)) {
+            if !all.iter_mut().any(|known| known.merge(&proposal)) {
                 all.push(proposal);
             }
         }
@@ -103,16 +103,17 @@ pub(super) fn text(proposal: &Signable, review: &Review) -> String {
         true => "  it has no valid signature of an administrator".to_owned(),
         false => format!("  signed by {}", first(usize::MAX, review.signers.iter())),
     });
-    lines.extend(
-        review
-            .missing()
-            .map(|it| format!("  needs more signatures, from {}", first(10, it.iter()))),
-    );
+    lines.extend(review.missing().map(|missing| {
+        format!(
+            "  needs more signatures, from {}",
+            first(10, missing.iter())
+        )
+    }));
     lines.extend(
         review
             .hazards
             .iter()
-            .map(|it| format!("  destructive: {it}")),
+            .map(|hazard| format!("  destructive: {hazard}")),
     );
     let lines = lines.iter().map(|line| one_line(line) + "\n");
     lines.collect::<String>() + "\n"
@@ -160,13 +161,17 @@ pub(super) async fn write(
     let observed = target.live.survey(&target.deployment).await?;
     let proposals = Proposals::new(&target.live, &target.deployment, &observed);
     let mut channels = BTreeSet::new();
-    for step in plan.steps.iter().filter(|it| it.wait == Some(Wait::Others)) {
+    for step in plan
+        .steps
+        .iter()
+        .filter(|step| step.wait == Some(Wait::Others))
+    {
         let Some(proposal) = proposals.of_step(step).await? else {
             continue;
         };
         if channels.insert(proposal.channel.clone())
             && let Some(review) = review(&proposals, &proposal, args).await?
-            && waiting.iter().all(|it| it.changes != review.changes)
+            && waiting.iter().all(|other| other.changes != review.changes)
         {
             waiting.extend(sign(&proposals, proposal, args).await?);
         }
@@ -176,12 +181,12 @@ pub(super) async fn write(
 
 /// What to do with the files.
 pub(super) fn help(waiting: &[Waiting]) -> String {
-    let line = |it: &Waiting| {
-        let name = it.file.file_name().unwrap_or_default().display();
-        let others = one_line(&first(10, it.missing.iter()));
+    let line = |proposal: &Waiting| {
+        let name = proposal.file.file_name().unwrap_or_default().display();
+        let others = one_line(&first(10, proposal.missing.iter()));
         format!(
             "send `{}` to {others}, who sign it with `fabkube apply --proposal {name}`",
-            it.file.display()
+            proposal.file.display()
         )
     };
     waiting

@@ -65,7 +65,7 @@ pub fn groups<'a>(
 ) -> Vec<Vec<&'a Step>> {
     let mut groups: Vec<Vec<&Step>> = Vec::new();
     for &step in steps {
-        match groups.iter_mut().find(|it| is_alike(it[0], step)) {
+        match groups.iter_mut().find(|group| is_alike(group[0], step)) {
             Some(group) => group.push(step),
             None => groups.push(vec![step]),
         }
@@ -114,7 +114,7 @@ fn notes(step: &Step) -> Vec<String> {
             .then(|| format!("{intro} {}", first(10, names.iter())))
     };
     let mut notes: Vec<_> = Some(step.reason.clone())
-        .filter(|it| !it.is_empty())
+        .filter(|reason| !reason.is_empty())
         .into_iter()
         .collect();
     notes.extend(step.details.iter().cloned());
@@ -139,14 +139,14 @@ pub fn harms(step: &Step) -> Option<String> {
 
 fn summary(plan: &Plan) -> String {
     let steps = visible(plan);
-    let number = |effect| steps.iter().filter(|it| it.effect == effect).count();
+    let number = |effect| steps.iter().filter(|step| step.effect == effect).count();
     let [add, change, remove] = [Effect::Add, Effect::Change, Effect::Remove].map(number);
     let mut summary = match add + change + remove {
         _ if !plan.refusals.is_empty() => return "refused".to_owned(),
         0 if steps.is_empty() && plan.obstacles.is_empty() => return "no changes".to_owned(),
         _ => format!("{add} to add, {change} to change, {remove} to remove"),
     };
-    let destructive = steps.iter().filter(|it| !it.hazards.is_empty()).count();
+    let destructive = steps.iter().filter(|step| !step.hazards.is_empty()).count();
     for (number, text) in [
         (destructive, format!("{destructive} destructive")),
         (

@@ -85,7 +85,12 @@ fn nodes(status: &Status) -> Table {
             cell(node.outdated.then_some("yes")),
             match is_large || ledgers.len() > MOST_CHANNELS {
                 true => lags(&ledgers),
-                false => first(MOST_CHANNELS, ledgers.iter().map(|it| height(it.0, it.1))),
+                false => first(
+                    MOST_CHANNELS,
+                    ledgers
+                        .iter()
+                        .map(|(channel, ledger)| height(channel, ledger)),
+                ),
             },
         ];
         match rows
@@ -99,7 +104,7 @@ fn nodes(status: &Status) -> Table {
 
     let mut table = Table::new(&["NODE", "READY", "VERSION", "RESTARTS", "OUTDATED", "HEIGHT"]);
     for (nodes, cells) in rows {
-        let names = first(2, nodes.iter().map(|it| &it.name));
+        let names = first(2, nodes.iter().map(|node| &node.name));
         table.row(&[&[names], &cells[..]].concat());
     }
     table
@@ -113,10 +118,18 @@ fn height(channel: &str, ledger: &LedgerStatus) -> String {
 }
 
 fn lags(ledgers: &[(&str, &LedgerStatus)]) -> String {
-    let behind: Vec<_> = ledgers.iter().filter(|it| it.1.lag != Some(0)).collect();
+    let behind: Vec<_> = ledgers
+        .iter()
+        .filter(|(_, ledger)| ledger.lag != Some(0))
+        .collect();
     match behind[..] {
         [] => format!("up to date in {}", count(ledgers.len(), "channel")),
-        _ => first(MOST_CHANNELS, behind.iter().map(|it| height(it.0, it.1))),
+        _ => first(
+            MOST_CHANNELS,
+            behind
+                .iter()
+                .map(|(channel, ledger)| height(channel, ledger)),
+        ),
     }
 }
 
@@ -145,7 +158,7 @@ fn channels(status: &Status) -> Table {
 
 fn chaincodes(status: &Status) -> Table {
     let share = |all: &BTreeMap<String, bool>| {
-        let yes = all.values().filter(|it| **it).count();
+        let yes = all.values().filter(|is_yes| **is_yes).count();
         (!all.is_empty()).then(|| format!("{yes} of {}", all.len()))
     };
     let mut table = Table::new(&[
@@ -161,9 +174,9 @@ fn chaincodes(status: &Status) -> Table {
             table.row(&[
                 chaincode.name.clone(),
                 chaincode.channel.clone(),
-                cell(definition.map(|it| &it.version)) + remark,
-                cell(definition.and_then(|it| it.sequence)),
-                cell(definition.and_then(|it| share(&it.approvals))),
+                cell(definition.map(|definition| &definition.version)) + remark,
+                cell(definition.and_then(|definition| definition.sequence)),
+                cell(definition.and_then(|definition| share(&definition.approvals))),
                 cell(servers),
             ]);
         };
@@ -184,7 +197,7 @@ fn chaincodes(status: &Status) -> Table {
 }
 
 fn cell(value: Option<impl ToString>) -> String {
-    value.map_or_else(|| "-".to_owned(), |it| it.to_string())
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
 fn paint(color: AnsiColor, word: &str) -> Text {
@@ -217,7 +230,7 @@ mod tests {
         let table = nodes(&status).text();
         let names: Vec<_> = table
             .lines()
-            .filter_map(|it| it.split("  ").next())
+            .filter_map(|line| line.split("  ").next())
             .collect();
         assert_eq!(names, ["NODE", "peer0, peer1 and 97 more", "peer57"]);
     }

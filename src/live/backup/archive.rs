@@ -79,7 +79,7 @@ impl Store {
                 encoder.write_all(raw)?;
                 encoder
                     .finish()
-                    .map(|it| (hex::encode(Sha256::digest(&it)), it))
+                    .map(|compressed| (hex::encode(Sha256::digest(&compressed)), compressed))
             };
             let (sha256, file) = in_worker(raw, compress).await?.map_err(internal)?;
             self.put(&path(backup, folder, number), file).await?;
@@ -133,7 +133,7 @@ impl Store {
             );
             let parts = self.read_parts(index, volume);
             parts
-                .map_ok(|it| report.advance(it.len() as u64))
+                .map_ok(|part| report.advance(part.len() as u64))
                 .try_collect::<()>()
                 .await?;
         }
@@ -147,7 +147,7 @@ impl Store {
             .list()
             .await?
             .into_iter()
-            .filter(|it| it.0.starts_with(prefix));
+            .filter(|(name, _)| name.starts_with(prefix));
         let (mut kept, mut deleted) = (0, Vec::new());
         for (name, index) in all.rev() {
             let path = format!("{name}/{INDEX}");
@@ -239,7 +239,12 @@ mod tests {
             store.prune("daily-", 1).await.unwrap(),
             ["daily-3", "daily-1"]
         );
-        let left = store.list().await.unwrap().into_iter().map(|it| it.0);
+        let left = store
+            .list()
+            .await
+            .unwrap()
+            .into_iter()
+            .map(|(name, _)| name);
         assert_eq!(
             left.collect::<Vec<_>>(),
             ["before-upgrade", "daily-0", "daily-2"]

@@ -68,7 +68,7 @@ impl<'a> Run<'a> {
             }
         };
         if timeout(TIME_TO_RECOVER, attempts).await.is_err() {
-            let nodes = first(3, self.stopped.borrow().iter().map(|it| &it.key.name));
+            let nodes = first(3, self.stopped.borrow().iter().map(|set| &set.key.name));
             self.report
                 .note(&format!("cannot start {nodes} again: run `fabkube apply`"));
         }
@@ -107,7 +107,7 @@ impl<'a> Run<'a> {
 
         let goal = backup::heights(&observed);
         let (orderer, observed) = self
-            .wait(|it| backup::saved_orderer(desired, it, &goal))
+            .wait(|observed| backup::saved_orderer(desired, observed, &goal))
             .await?;
         index.log_users = backup::log_users(desired, &observed);
         self.copy(orderer.as_slice(), run, &mut index).await?;
@@ -122,8 +122,8 @@ impl<'a> Run<'a> {
     }
 
     async fn wait_to_stop(&self, before: &Observed) -> Result<Observed, Error> {
-        let check = |it: &Observed| {
-            backup::wait_to_stop(&self.live.desired, it, before).map_or(Ok(()), Err)
+        let check = |observed: &Observed| {
+            backup::wait_to_stop(&self.live.desired, observed, before).map_or(Ok(()), Err)
         };
         Ok(self.wait(check).await?.1)
     }
@@ -189,7 +189,7 @@ impl<'a> Run<'a> {
             .await;
         let size = size
             .ok()
-            .and_then(|it| it.split_whitespace().next()?.parse::<u64>().ok());
+            .and_then(|output| output.split_whitespace().next()?.parse::<u64>().ok());
         self.report.begin(
             &format!("saving {claim}"),
             size.unwrap_or(0).saturating_mul(1024),

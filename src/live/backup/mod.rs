@@ -134,7 +134,7 @@ impl<'a> Run<'a> {
         let mut claims = BTreeSet::new();
         for wanted in self.live.desired.stateful_sets() {
             let set = &stateful_set(&self.live.cluster, &wanted.key).await?;
-            let of_pod = |ordinal| set.volumes().map(move |it| set.claim(it, ordinal));
+            let of_pod = |ordinal| set.volumes().map(move |volume| set.claim(volume, ordinal));
             claims.extend((0..wanted.stateful_pods).flat_map(of_pod));
         }
         Ok(claims)
@@ -191,7 +191,10 @@ impl<'a> Run<'a> {
         let (stopped, mut result) = (self.stopped.borrow().clone(), Ok(()));
         for set in stopped {
             match self.live.cluster.scale(&set.key, set.stateful_pods).await {
-                Ok(()) => self.stopped.borrow_mut().retain(|it| it.key != set.key),
+                Ok(()) => self
+                    .stopped
+                    .borrow_mut()
+                    .retain(|other| other.key != set.key),
                 failed => result = failed,
             }
         }

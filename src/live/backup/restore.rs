@@ -27,7 +27,10 @@ impl<'a> Run<'a> {
     ) -> Result<(), Error> {
         let restore = Restore {
             backup: index.name.clone(),
-            sets: targets.iter().map(|it| it.set.key.clone()).collect(),
+            sets: targets
+                .iter()
+                .map(|target| target.set.key.clone())
+                .collect(),
         };
         let work = async {
             self.check_covers(&restore).await?;
@@ -62,10 +65,13 @@ impl<'a> Run<'a> {
                 observed
                     .workloads
                     .get(key)
-                    .is_some_and(|it| it.pods.iter().any(|it| it.is_running))
+                    .is_some_and(|workload| workload.pods.iter().any(|pod| pod.is_running))
             };
-            let stopped = targets.iter().map(|it| &it.set.key).find(|it| !runs(it));
-            stopped.map_or(Ok(()), |it| Err(format!("{it}: the pod does not run")))
+            let stopped = targets
+                .iter()
+                .map(|target| &target.set.key)
+                .find(|key| !runs(key));
+            stopped.map_or(Ok(()), |key| Err(format!("{key}: the pod does not run")))
         };
         self.wait(waiting).await.map(drop)
     }
@@ -79,9 +85,12 @@ impl<'a> Run<'a> {
         let mut left = desired
             .workloads
             .iter()
-            .filter(|it| !restore.sets.contains(&it.key));
-        let earlier = earlier.filter(|earlier| left.any(|it| earlier.sets.contains(&it.key)));
-        earlier.map_or(Ok(()), |it| Err(cluster::Error::Restoring(it.backup)))
+            .filter(|workload| !restore.sets.contains(&workload.key));
+        let earlier =
+            earlier.filter(|earlier| left.any(|workload| earlier.sets.contains(&workload.key)));
+        earlier.map_or(Ok(()), |earlier| {
+            Err(cluster::Error::Restoring(earlier.backup))
+        })
     }
 
     async fn replace(
@@ -100,7 +109,7 @@ impl<'a> Run<'a> {
         // All stop first, so that none receives newer data from another.
         self.report.note("stopping the nodes");
         let sets = self
-            .stop(&targets.iter().map(|it| it.set).collect::<Vec<_>>())
+            .stop(&targets.iter().map(|target| target.set).collect::<Vec<_>>())
             .await?;
         for (target, set) in targets.iter().zip(&sets) {
             for ordinal in 0..target.set.stateful_pods {
@@ -109,7 +118,7 @@ impl<'a> Run<'a> {
                     let volume = index
                         .volumes
                         .iter()
-                        .find(|it| it.owner == owner && it.name == name);
+                        .find(|volume| volume.owner == owner && volume.name == name);
                     let verb = if volume.is_some() {
                         "restoring"
                     } else {
@@ -151,7 +160,7 @@ impl<'a> Run<'a> {
                 let found = cluster.claims(&set.key.namespace, &[]).await?;
                 let lacks = |ordinal| {
                     set.volumes()
-                        .any(|it| !found.contains_key(&set.claim(it, ordinal)))
+                        .any(|volume| !found.contains_key(&set.claim(volume, ordinal)))
                 };
                 if !(0..target.set.stateful_pods).any(lacks) {
                     break;
@@ -184,7 +193,7 @@ impl<'a> Run<'a> {
             .await?;
         let mut parts = pin!(self.store.read_parts(index, volume));
         // The problem would say that nothing was changed.
-        let failed = |it: Error| Error::Failed(it.to_string());
+        let failed = |error: Error| Error::Failed(error.to_string());
         while let Some(part) = parts.try_next().await.map_err(failed)? {
             if !input.write(&part).await {
                 break;

@@ -39,11 +39,11 @@ enum Kind {
 fn failed(error: impl ToString) -> Error {
     // The query of a URL can contain a token.
     let text = error.to_string();
-    let words = text.split(' ').map(|it| {
-        if it.contains("://") {
-            it.split('?').next().unwrap_or(it)
+    let words = text.split(' ').map(|word| {
+        if word.contains("://") {
+            word.split('?').next().unwrap_or(word)
         } else {
-            it
+            word
         }
     });
     Error::Store(format!("{:.600}", words.collect::<Vec<_>>().join(" ")))
@@ -58,7 +58,10 @@ struct Location<'a> {
 
 impl<'a> Location<'a> {
     fn new(url: &'a str) -> Self {
-        let end = url.match_indices('/').nth(2).map_or(url.len(), |it| it.0);
+        let end = url
+            .match_indices('/')
+            .nth(2)
+            .map_or(url.len(), |(index, _)| index);
         let (origin, path) = url.split_at(end);
         let path = path.trim_start_matches('/');
         let (bucket, folder) = path.split_once('/').unwrap_or((path, ""));
@@ -96,15 +99,15 @@ impl Store {
         desired: &Desired,
         cluster: &Result<Cluster, crate::cluster::Error>,
     ) -> Result<Self, Error> {
-        let namespace = desired.orgs.first().map_or("", |it| &it.secret.namespace);
+        let namespace = desired.orgs.first().map_or("", |org| &org.secret.namespace);
         let credentials = async |secret: &Option<String>, variable: &str| {
             let Some(name) = secret.as_ref().filter(|_| env::var_os(variable).is_none()) else {
                 return Ok(None);
             };
             let found = async { cluster.clone()?.secret(&Key::new(namespace, name)).await };
-            let reason = |it| {
+            let reason = |error| {
                 Error::Store(format!(
-                    "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: {it}"
+                    "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: {error}"
                 ))
             };
             found.await.map(Some).map_err(reason)
@@ -123,7 +126,7 @@ impl Store {
                 let node = desired
                     .nodes
                     .iter()
-                    .find(|it| it.key.namespace == namespace);
+                    .find(|node| node.key.namespace == namespace);
                 let node = node.ok_or_else(|| {
                     Error::Store(format!("the namespace `{namespace}` has no node"))
                 })?;
@@ -213,7 +216,7 @@ impl Store {
                     .await;
                 if written
                     .as_ref()
-                    .is_err_and(|it| it.to_string().contains("501 Not Implemented"))
+                    .is_err_and(|error| error.to_string().contains("501 Not Implemented"))
                 {
                     written = store.put(path, payload).await;
                 }
@@ -273,7 +276,7 @@ impl Store {
                 stream.finish().await.map(|()| bytes).map_err(failed)?
             }
         };
-        Ok(Some(bytes).filter(|it| !it.is_empty()))
+        Ok(Some(bytes).filter(|bytes| !bytes.is_empty()))
     }
 
     /// The names of the folders at the top.
@@ -298,7 +301,7 @@ impl Store {
                     .collect()
             }
         };
-        names.retain(|it| it != "lost+found");
+        names.retain(|name| name != "lost+found");
         Ok(names)
     }
 
@@ -313,7 +316,7 @@ impl Store {
                 }
             }
             Kind::Objects(store) => {
-                let files = store.list(Some(path)).map_ok(|it| it.location).boxed();
+                let files = store.list(Some(path)).map_ok(|file| file.location).boxed();
                 store
                     .delete_stream(files)
                     .try_for_each(async |_| Ok(()))

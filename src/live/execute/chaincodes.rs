@@ -37,8 +37,9 @@ impl Executor<'_> {
         endorsers: &[&Node],
     ) -> Result<(), Error> {
         let channels = self.live.desired.channels.iter();
-        let mut all = (channels.filter(|it| it.name == channel)).flat_map(|it| &it.chaincodes);
-        let chaincode = all.find(|it| it.name == definition.name);
+        let mut all = (channels.filter(|wanted| wanted.name == channel))
+            .flat_map(|wanted| &wanted.chaincodes);
+        let chaincode = all.find(|chaincode| chaincode.name == definition.name);
         let (Some(chaincode), Some(&first)) = (chaincode, endorsers.first()) else {
             return Err(Error::Outdated(format!(
                 "no peer runs `{}`",
@@ -105,7 +106,7 @@ impl Executor<'_> {
             .observed
             .channels
             .get(channel)
-            .map_or(0, |it| it.height);
+            .map_or(0, |found| found.height);
         let commit = self
             .peer(first, CALL_DEADLINE)?
             .wait_for_commit(transaction, height)

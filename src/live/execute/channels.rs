@@ -45,7 +45,8 @@ impl Executor<'_> {
     }
 
     pub(super) async fn leave(&self, orderer: &Node, channel: &str) -> Result<(), Failure> {
-        self.live.session(orderer, |it| it.genesis.remove(channel));
+        self.live
+            .session(orderer, |session| session.genesis.remove(channel));
         match self.participation(orderer)?.remove(channel).await {
             Err(fabric_client::Error::NotFound(_)) => Ok(()),
             removed => removed.map_err(at(orderer)),
@@ -54,11 +55,11 @@ impl Executor<'_> {
 
     pub(super) fn blocks(&self, node: &Node, channel: &str) -> Result<Blocks, Failure> {
         let blocks = match node.role {
-            Role::Peer => self.live.own_peer(node).map(|it| it.blocks(channel)),
+            Role::Peer => self.live.own_peer(node).map(|peer| peer.blocks(channel)),
             Role::Orderer => self
                 .live
                 .own_orderer(node, channel)
-                .map(|it| it.blocks(channel)),
+                .map(|orderer| orderer.blocks(channel)),
         };
         blocks.map_err(at(node))
     }

@@ -125,7 +125,7 @@ impl Executor<'_> {
                 endorsers,
             } => {
                 let endorsers: Result<Vec<_>, _> =
-                    endorsers.iter().map(|it| self.node(it)).collect();
+                    endorsers.iter().map(|key| self.node(key)).collect();
                 self.call(channel, *call, definition, &endorsers?).await?;
             }
             other => {
@@ -139,7 +139,7 @@ impl Executor<'_> {
     }
 
     fn node(&self, key: &Key) -> Result<&Node, Error> {
-        let node = self.live.desired.nodes.iter().find(|it| it.key == *key);
+        let node = self.live.desired.nodes.iter().find(|node| node.key == *key);
         node.ok_or_else(|| Error::Outdated(format!("unknown node `{key}`")))
     }
 
@@ -208,8 +208,8 @@ impl Executor<'_> {
                 ))
             })
             .collect();
-        found.sort_by_key(|it| std::cmp::Reverse((it.0, it.1)));
-        found.into_iter().map(|it| it.2).collect()
+        found.sort_by_key(|&(is_leader, height, _)| std::cmp::Reverse((is_leader, height)));
+        found.into_iter().map(|(_, _, node)| node).collect()
     }
 
     /// Sends a transaction to the first orderer that takes it, and returns that node. If the project

@@ -67,13 +67,13 @@ impl<'a> Proposals<'a> {
             let Standing::Open(review) = &standing else {
                 break;
             };
-            if review.missing().is_some_and(|it| it.contains(id))
+            if review.missing().is_some_and(|missing| missing.contains(id))
                 && live.desired.scope.signers.contains(id)
                 && current.accepts(id, admin.certificate())
             {
                 proposal
                     .add_signature(admin)
-                    .map_err(|it| Error::Outdated(it.to_string()))?;
+                    .map_err(|error| Error::Outdated(error.to_string()))?;
                 standing = current.review(proposal, wanted);
             }
         }
@@ -85,7 +85,12 @@ impl<'a> Proposals<'a> {
         let Executor { live, observed, .. } = self.0;
         // A Lease needs its namespace, and new ones are not created yet.
         let mut namespaces = live.desired.managed_namespaces();
-        namespaces.retain(|it| observed.workloads.keys().any(|key| key.namespace == *it));
+        namespaces.retain(|namespace| {
+            observed
+                .workloads
+                .keys()
+                .any(|key| key.namespace == *namespace)
+        });
         let work = async {
             live.check_no_restore().await?;
             self.0
@@ -101,8 +106,13 @@ impl<'a> Proposals<'a> {
     async fn current(&self, channel: &str) -> Result<Current, Error> {
         let nodes = [Role::Orderer, Role::Peer]
             .into_iter()
-            .flat_map(|it| self.0.serving(it, channel));
-        let newest = nodes.max_by_key(|it| self.0.observed.ledger(it, channel).map(|it| it.height));
+            .flat_map(|role| self.0.serving(role, channel));
+        let newest = nodes.max_by_key(|node| {
+            self.0
+                .observed
+                .ledger(node, channel)
+                .map(|ledger| ledger.height)
+        });
         let node = newest.ok_or_else(|| {
             Error::Outdated(format!("none of your nodes serves the channel `{channel}`"))
         })?;

@@ -20,7 +20,7 @@ impl Executor<'_> {
                 tokio::time::sleep(POLL_PERIOD).await;
             }
             let channels = peer.channels().await.map_err(at(node))?;
-            Ok::<_, Error>(channels.iter().any(|it| it == channel))
+            Ok::<_, Error>(channels.iter().any(|joined| joined == channel))
         };
 
         let (pod, copy) = (
@@ -79,7 +79,7 @@ impl Executor<'_> {
             .await
             .map_err(at(source))?
             .iter())
-        .any(|it| *it <= height)
+        .any(|pending| *pending <= height)
         {
             tokio::time::sleep(POLL_PERIOD).await;
         }
@@ -95,7 +95,10 @@ impl Executor<'_> {
             arguments: &[&folder],
         };
         let names = self.live.cluster.exec(list).await?;
-        let newest = names.lines().filter_map(|it| it.parse::<u64>().ok()).max();
+        let newest = names
+            .lines()
+            .filter_map(|name| name.parse::<u64>().ok())
+            .max();
         let missing = || fabric_client::Error::NotFound(format!("`{folder}` has no snapshot"));
         Ok(format!(
             "{folder}/{}",

@@ -36,7 +36,7 @@ fn signatures(
 ) -> fabric_client::Result<Vec<ConfigSignature>> {
     let signers = signers.iter();
     signers
-        .map(|it| ConfigSignature::new(update, *it))
+        .map(|signer| ConfigSignature::new(update, *signer))
         .collect()
 }
 
@@ -78,8 +78,8 @@ fn is_denied(failure: &Failure) -> bool {
 impl Executor<'_> {
     pub(super) async fn create(&self, channel: &str, signers: &[String]) -> Result<(), Error> {
         let mut channels = self.live.desired.channels.iter();
-        let system = channels.find(|it| it.beginning == Beginning::SystemBlock);
-        let orderers = self.serving(Role::Orderer, system.map_or("", |it| &it.name));
+        let system = channels.find(|other| other.beginning == Beginning::SystemBlock);
+        let orderers = self.serving(Role::Orderer, system.map_or("", |system| &system.name));
         let signers = self.signers(signers);
         let (Some(&node), Some(&sender)) = (orderers.first(), signers.first()) else {
             return Err(Error::Outdated(
@@ -124,7 +124,7 @@ impl Executor<'_> {
             let reason = problems
                 .iter()
                 .next()
-                .map_or("it changes nothing", |it| &it.message);
+                .map_or("it changes nothing", |problem| &problem.message);
             at(source)(fabric_client::Error::Refused(reason.to_owned())).into()
         })
     }
@@ -139,11 +139,11 @@ impl Executor<'_> {
         let desired = &self.live.desired;
         let own = self
             .published(update)
-            .filter(|it| desired.scope.signers.contains(&it.msp_id));
+            .filter(|signature| desired.scope.signers.contains(&signature.msp_id));
         let mut own: Vec<_> = own.cloned().collect();
         for signer in self.signers(update.signers) {
             let signed = ConfigSignature::new(&update.bytes, signer)
-                .map_err(|it| failure_of(update.channel, it))?;
+                .map_err(|error| failure_of(update.channel, error))?;
             own.push(Signature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
@@ -162,11 +162,12 @@ impl Executor<'_> {
 
     pub(super) async fn update(&self, update: &Update<'_>) -> Result<(), Error> {
         let signers = self.signers(update.signers);
-        let mut signatures =
-            signatures(&update.bytes, &signers).map_err(|it| failure_of(update.channel, it))?;
+        let mut signatures = signatures(&update.bytes, &signers)
+            .map_err(|error| failure_of(update.channel, error))?;
         let of_others = self.published(update);
-        let of_others =
-            of_others.filter(|it| it.edit == *update.edit && !update.signers.contains(&it.msp_id));
+        let of_others = of_others.filter(|signature| {
+            signature.edit == *update.edit && !update.signers.contains(&signature.msp_id)
+        });
         signatures.extend(of_others.map(Signature::decoded));
 
         let signed = ConfigUpdateEnvelope {
@@ -196,7 +197,7 @@ impl Executor<'_> {
             let signatures = update.signatures.clone();
             let transaction =
                 Transaction::config_update(channel, &update.config_update, signatures, sender);
-            self.submit(&transaction.map_err(|it| failure_of(channel, it))?)
+            self.submit(&transaction.map_err(|error| failure_of(channel, error))?)
                 .await
         };
         let node = until_admitted(senders, submit).await?;
@@ -234,7 +235,7 @@ impl Executor<'_> {
             }
             Role::Orderer => {
                 let block = self.blocks(node, channel)?.get(Position::Config).await;
-                block.and_then(|it| it.config())
+                block.and_then(|block| block.config())
             }
         };
         config.map_err(at(node))
@@ -243,8 +244,8 @@ impl Executor<'_> {
     /// The administrators of these MSPs.
     fn signers(&self, msp_ids: &[String]) -> Vec<&dyn Signer> {
         let all = self.deployment.administrators.iter();
-        all.filter(|it| msp_ids.iter().any(|id| id == it.msp_id()))
-            .map(|it| it as &dyn Signer)
+        all.filter(|admin| msp_ids.iter().any(|id| id == admin.msp_id()))
+            .map(|admin| admin as &dyn Signer)
             .collect()
     }
 }

@@ -30,10 +30,16 @@ pub(super) async fn observe(
     height: u64,
 ) -> Channel {
     let name = &desired.name;
-    let height_of = |probe: &Probe<'_>| Some(probe.ledgers().find(|it| it.0 == name)?.1.height);
-    let mut members: Vec<_> = probes.iter().filter(|it| height_of(it).is_some()).collect();
+    let height_of = |probe: &Probe<'_>| {
+        let (_, ledger) = probe.ledgers().find(|(channel, _)| *channel == name)?;
+        Some(ledger.height)
+    };
+    let mut members: Vec<_> = probes
+        .iter()
+        .filter(|probe| height_of(probe).is_some())
+        .collect();
     // Peers are already connected.
-    members.sort_by_key(|it| Reverse((height_of(it), it.node.role)));
+    members.sort_by_key(|probe| Reverse((height_of(probe), probe.node.role)));
 
     let mut config = None;
     for probe in &members {
@@ -78,7 +84,7 @@ pub(super) async fn observe(
             orgs: BTreeMap::new(),
             has_partners: probe.live.desired.partners().next().is_some(),
         };
-        for (probe, peer) in peers.filter(|it| height_of(it.0) >= Some(height)) {
+        for (probe, peer) in peers.filter(|(probe, _)| height_of(probe) >= Some(height)) {
             witnesses
                 .orgs
                 .entry(&probe.node.msp_id)
@@ -88,12 +94,12 @@ pub(super) async fn observe(
         let answers = desired
             .chaincodes
             .iter()
-            .map(|it| async { (it.name.clone(), chaincode(&witnesses, it).await) });
+            .map(|wanted| async { (wanted.name.clone(), chaincode(&witnesses, wanted).await) });
         chaincodes.extend(concurrently(answers).await);
     }
     Channel {
         height,
-        config: config.map(|it| it.map(|it| Membership::of(&it))),
+        config: config.map(|answer| answer.map(|config| Membership::of(&config))),
         comparison,
         chaincodes,
     }
@@ -132,7 +138,10 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         Err(Error::NotFound(_)) => {}
         Err(error) => return Err(error),
     }
-    let is_committed = found.committed.as_ref().is_some_and(|it| it.is(desired));
+    let is_committed = found
+        .committed
+        .as_ref()
+        .is_some_and(|committed| committed.is(desired));
     // Only a plan knows the packages.
     if is_committed && desired.packages.is_empty() {
         return Ok(found);
@@ -153,8 +162,11 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         .into_iter()
         .collect::<Fact<_>>()?;
 
-    if is_committed && !found.approved.values().any(|it| it.is_lost) {
-        let running = desired.orgs.iter().find_map(|it| witnesses.orgs.get(&**it));
+    if is_committed && !found.approved.values().any(|approved| approved.is_lost) {
+        let running = desired
+            .orgs
+            .iter()
+            .find_map(|org| witnesses.orgs.get(&**org));
         if let Some(peers) = running.filter(|_| desired.definition.init_required) {
             found.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
@@ -179,7 +191,7 @@ async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> F
         .commit_readiness(channel, &wanted)
         .await
         .unwrap_or_else(|_| Approvals::new());
-    if approvals.values().any(|it| *it) {
+    if approvals.values().any(|has_approved| *has_approved) {
         found.pending = Some(Definition::new(wanted, approvals));
     }
     Ok(found)

@@ -127,7 +127,7 @@ impl Live {
                 {
                     Ok((namespace, Default::default()))
                 }
-                answer => answer.map(|it| (namespace, it)),
+                answer => answer.map(|notes| (namespace, notes)),
             }
         });
 
@@ -145,23 +145,23 @@ impl Live {
             // An agent speaks only for the orgs of its namespace.
             let is_its = |signature: &Signature| {
                 let mut orgs = desired.orgs.iter();
-                orgs.any(|it| it.msp_id == signature.msp_id && it.secret.namespace == namespace)
+                orgs.any(|org| org.msp_id == signature.msp_id && org.secret.namespace == namespace)
             };
             let own = notes
                 .signatures
                 .into_iter()
-                .filter(|it| it.0 == desired.name);
+                .filter(|(network, _)| *network == desired.name);
             inventory
                 .signatures
-                .extend(own.flat_map(|it| it.1).filter(is_its));
+                .extend(own.flat_map(|(_, signatures)| signatures).filter(is_its));
         }
 
         // Each agent counts the revisions of its own record.
         let is_agent = desired.agent().is_some();
         let prefers_home = is_agent || !desired.operated_namespaces().is_empty();
         let home = desired.home();
-        records.sort_by_key(|(namespace, it)| {
-            Reverse((prefers_home && *namespace == home, it.revision))
+        records.sort_by_key(|(namespace, record)| {
+            Reverse((prefers_home && *namespace == home, record.revision))
         });
         for (_, record) in records {
             match inventory.records.entry(record.channel.clone()) {
@@ -176,7 +176,7 @@ impl Live {
     /// See [`Inventory::bundles`].
     async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
         let (desired, name) = (&self.desired, names::operator(&self.desired.name));
-        let operators = readable(desired).map(|it| Key::new(it, &name));
+        let operators = readable(desired).map(|namespace| Key::new(namespace, &name));
         let keys: BTreeSet<_> = operators.chain(desired.agent().cloned()).collect();
         let answers = keys.into_iter().map(|key| async move {
             let is_needed =
@@ -206,8 +206,8 @@ fn readable(desired: &Desired) -> impl Iterator<Item = &str> {
         desired
             .orgs
             .iter()
-            .any(|it| it.secret.namespace == namespace)
+            .any(|org| org.secret.namespace == namespace)
     };
     let all = desired.namespaces().into_iter();
-    all.filter(move |it| !desired.is_partner(it) || has_org(it))
+    all.filter(move |namespace| !desired.is_partner(namespace) || has_org(namespace))
 }

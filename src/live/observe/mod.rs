@@ -47,11 +47,16 @@ pub(super) async fn ask_nodes(
         let pod = observed.workloads.get(&node.key)?.pods.first()?;
         pod.is_running.then(|| Probe::new(live, node, pod))
     });
-    let managed = desired.nodes.iter().filter(|it| desired.manages(&it.org));
-    let channels = &managed.flat_map(|it| &it.channels).collect::<BTreeSet<_>>();
+    let managed = desired
+        .nodes
+        .iter()
+        .filter(|node| desired.manages(&node.org));
+    let channels = &managed
+        .flat_map(|node| &node.channels)
+        .collect::<BTreeSet<_>>();
     let of_partners = (desired.nodes.iter())
-        .filter(|it| it.role == Role::Orderer && desired.is_partner(&it.key.namespace))
-        .map(|it| Probe::of_partner(live, it, channels));
+        .filter(|node| node.role == Role::Orderer && desired.is_partner(&node.key.namespace))
+        .map(|node| Probe::of_partner(live, node, channels));
     let (mut probes, of_partners) = tokio::join!(concurrently(running), concurrently(of_partners));
 
     let mut heights = BTreeMap::new();
@@ -74,9 +79,11 @@ pub(super) async fn ask_nodes(
         Some(async { (wanted.name.clone(), found.await) })
     });
     observed.channels.extend(concurrently(channels).await);
-    observed
-        .nodes
-        .extend(probes.into_iter().map(|it| (it.node.key.clone(), it.found)));
+    observed.nodes.extend(
+        probes
+            .into_iter()
+            .map(|probe| (probe.node.key.clone(), probe.found)),
+    );
 }
 
 /// What Kubernetes knows.
@@ -84,12 +91,12 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     let desired = &live.desired;
     let mut observed = Observed::default();
     let (of_partners, namespaces): (Vec<_>, Vec<_>) =
-        (desired.namespaces().into_iter()).partition(|it| desired.is_partner(it));
-    let hidden = |it: &str| (it.to_owned(), "it has its own agent".to_owned());
+        (desired.namespaces().into_iter()).partition(|namespace| desired.is_partner(namespace));
+    let hidden = |namespace: &str| (namespace.to_owned(), "it has its own agent".to_owned());
     observed.hidden.extend(of_partners.into_iter().map(hidden));
     let lists = namespaces
         .into_iter()
-        .map(|it| async move { (it, live.cluster.workloads(it).await) });
+        .map(|namespace| async move { (namespace, live.cluster.workloads(namespace).await) });
     let mut lists = stream::iter(lists).buffer_unordered(CONCURRENCY);
     while let Some((namespace, list)) = lists.next().await {
         match list {
@@ -111,20 +118,24 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
             Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
             files => files?,
         };
-        let keys = files.values().filter_map(|it| key_fingerprint(it));
+        let keys = files.values().filter_map(|pem| key_fingerprint(pem));
         observed
             .authorities
             .insert(org.secret.clone(), keys.collect());
     }
 
     // A restart is the moment when a node reads its Secrets.
-    for node in desired.nodes.iter().filter(|it| desired.manages(&it.org)) {
+    for node in desired
+        .nodes
+        .iter()
+        .filter(|node| desired.manages(&node.org))
+    {
         let mut pods = observed
             .workloads
             .get(&node.key)
             .into_iter()
-            .flat_map(|it| &it.pods);
-        let is_outdated = !desired.applies_manifests() && pods.any(|it| it.is_outdated);
+            .flat_map(|workload| &workload.pods);
+        let is_outdated = !desired.applies_manifests() && pods.any(|pod| pod.is_outdated);
         for (name, wanted) in node.secrets.iter().filter(|_| is_outdated) {
             let files = match live
                 .cluster
@@ -135,7 +146,7 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
                 Err(cluster::Error::NotFound(_)) => BTreeMap::new(),
                 files => files?,
             };
-            if !files.values().any(|it| digest(it) == *wanted) {
+            if !files.values().any(|file| digest(file) == *wanted) {
                 observed.other_secrets.insert(node.key.clone());
             }
         }

@@ -54,7 +54,7 @@ impl<'a> Probe<'a> {
             let mut operations = Operations::new(endpoint);
             if version.is_none() {
                 version = Some(operations.version().await?);
-                live.session(node, |it| it.version.clone_from(&version));
+                live.session(node, |session| session.version.clone_from(&version));
             }
             match node.role {
                 Role::Orderer => metrics = Some(operations.metrics().await?),
@@ -66,7 +66,7 @@ impl<'a> Probe<'a> {
         let ledgers = async {
             client
                 .as_mut()
-                .map_err(|it| it.clone())?
+                .map_err(|error| error.clone())?
                 .ledgers(&node.channels)
                 .await
         };
@@ -75,9 +75,9 @@ impl<'a> Probe<'a> {
         // Before its upgrade, an orderer may lack the admin port that the files give it.
         let running = version
             .as_ref()
-            .and_then(|it| it.parse::<FabricVersion>().ok());
+            .and_then(|version| version.parse::<FabricVersion>().ok());
         if let Ok(Client::Orderer(orderer, Some(_))) = &client
-            && running.is_some_and(|it| !it.features().channel_participation)
+            && running.is_some_and(|version| !version.features().channel_participation)
         {
             let mut old = Client::Orderer(orderer.clone(), None);
             ledgers = old.ledgers(&node.channels).await;
@@ -127,10 +127,10 @@ impl<'a> Probe<'a> {
     ) -> Self {
         let mut client = Err(Error::NotFound("it has none of these channels".to_owned()));
         let mut ledgers = Ledgers::new();
-        for channel in node.channels.iter().filter(|it| channels.contains(it)) {
+        for channel in node.channels.iter().filter(|name| channels.contains(name)) {
             client = live
                 .own_orderer(node, channel)
-                .map(|it| Client::Orderer(it, None));
+                .map(|orderer| Client::Orderer(orderer, None));
             let Ok(client) = &mut client else { break };
             match client.ledgers(std::slice::from_ref(channel)).await {
                 Ok(found) => ledgers.extend(found),
@@ -203,14 +203,18 @@ impl<'a> Probe<'a> {
         let Ok(ledgers) = &mut self.found.ledgers else {
             return;
         };
-        for channel in desired.channels.iter().filter(|it| it.genesis.is_some()) {
+        for channel in desired
+            .channels
+            .iter()
+            .filter(|channel| channel.genesis.is_some())
+        {
             let name = &channel.name;
             let (Some(Ok(ledger)), Ok(client)) = (ledgers.get_mut(name), &self.client) else {
                 continue;
             };
             if let Some(known) = self
                 .live
-                .session(self.node, |it| it.genesis.get(name).cloned())
+                .session(self.node, |session| session.genesis.get(name).cloned())
             {
                 ledger.genesis = known;
                 continue;
@@ -223,10 +227,11 @@ impl<'a> Probe<'a> {
             // A peer from a snapshot lacks the block, and one that has left the channel may not read it.
             let block = blocks.get(Position::Number(0)).await;
             if !block.as_ref().is_err_and(Error::is_transient) {
-                ledger.genesis = block.ok().map(|it| it.data_hash());
+                ledger.genesis = block.ok().map(|block| block.data_hash());
                 let known = ledger.genesis.clone();
-                self.live
-                    .session(self.node, |it| it.genesis.insert(name.clone(), known));
+                self.live.session(self.node, |session| {
+                    session.genesis.insert(name.clone(), known)
+                });
             }
         }
     }
@@ -241,17 +246,21 @@ impl<'a> Probe<'a> {
         let joined = desired
             .channels
             .iter()
-            .filter(|it| matches!(ledgers.get(&it.name), Some(Ok(_))));
-        let wanted =
-            joined.flat_map(|channel| channel.chaincodes.iter().map(|it| (&channel.name, it)));
+            .filter(|channel| matches!(ledgers.get(&channel.name), Some(Ok(_))));
+        let wanted = joined.flat_map(|channel| {
+            channel
+                .chaincodes
+                .iter()
+                .map(|chaincode| (&channel.name, chaincode))
+        });
         let wanted: Vec<_> = wanted
-            .filter(|(_, it)| it.orgs.contains(&self.node.msp_id))
+            .filter(|(_, chaincode)| chaincode.orgs.contains(&self.node.msp_id))
             .collect();
 
         let answers = concurrently(
             wanted
                 .iter()
-                .map(|(channel, it)| runnable(peer, packages, channel, it)),
+                .map(|(channel, chaincode)| runnable(peer, packages, channel, chaincode)),
         )
         .await;
         for ((channel, chaincode), answer) in wanted.into_iter().zip(answers) {
@@ -273,7 +282,7 @@ impl Client {
                     .filter(|_| admin.tls().is_some());
                 Self::Orderer(
                     live.own_orderer(node, "")?,
-                    endpoint.map(|it| Box::new(Participation::new(it))),
+                    endpoint.map(|endpoint| Box::new(Participation::new(endpoint))),
                 )
             }
             (Err(_), _) => Self::Anonymous(Operations::new(live.endpoint(
@@ -294,11 +303,12 @@ impl Client {
         match self {
             Self::Peer(peer) => {
                 let channels = peer.channels().await?;
-                let heights = concurrently(channels.iter().map(|it| peer.height(it))).await;
+                let heights =
+                    concurrently(channels.iter().map(|channel| peer.height(channel))).await;
                 ledgers.extend(
                     channels
                         .into_iter()
-                        .zip(heights.into_iter().map(|it| it.map(at))),
+                        .zip(heights.into_iter().map(|height| height.map(at))),
                 );
             }
             Self::Orderer(_, Some(admin)) => {
@@ -350,8 +360,8 @@ async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&
         let Ok(ledger) = ledger else { return };
         ledger.is_leader = leadership.get(&**channel).copied();
         // The leader tells the others this number, unless it runs Fabric 1.4.
-        let active = active.get(&**channel).filter(|it| **it > 0);
-        ledger.active_consenters = active.map(|it| *it as usize);
+        let active = active.get(&**channel).filter(|count| **count > 0);
+        ledger.active_consenters = active.map(|count| *count as usize);
         ledger.has_leader = match (active, client) {
             (Some(_), _) => Some(true),
             (None, Client::Orderer(orderer, _)) => orderer.blocks(channel).is_served().await.ok(),
@@ -365,7 +375,7 @@ async fn packages(peer: &Peer, desired: &Desired) -> Fact<Packages> {
     if !desired.version.features().lifecycle {
         let all = peer.installed_legacy().await?.into_iter();
         return Ok(all
-            .map(|it| (format!("{}:{}", it.name, it.version), Vec::new()))
+            .map(|package| (format!("{}:{}", package.name, package.version), Vec::new()))
             .collect());
     }
 
@@ -373,11 +383,16 @@ async fn packages(peer: &Peer, desired: &Desired) -> Fact<Packages> {
     for package in peer.installed().await? {
         let uses = packages.entry(package.package_id).or_default();
         for (channel, references) in package.references {
-            uses.extend(references.chaincodes.into_iter().map(|it| PackageUse {
-                channel: channel.clone(),
-                chaincode: it.name,
-                version: it.version,
-            }));
+            uses.extend(
+                references
+                    .chaincodes
+                    .into_iter()
+                    .map(|chaincode| PackageUse {
+                        channel: channel.clone(),
+                        chaincode: chaincode.name,
+                        version: chaincode.version,
+                    }),
+            );
         }
     }
     Ok(packages)
@@ -391,8 +406,9 @@ async fn runnable(
 ) -> Fact<Runnable> {
     let packages = packages.as_ref().map_err(Clone::clone)?;
     let (name, version) = (&chaincode.name, &chaincode.definition.version);
-    let is_it =
-        |it: &PackageUse| (&*it.channel, &it.chaincode, &it.version) == (channel, name, version);
+    let is_it = |used: &PackageUse| {
+        (&*used.channel, &used.chaincode, &used.version) == (channel, name, version)
+    };
     if !packages.values().flatten().any(is_it)
         && !packages.contains_key(&format!("{name}:{version}"))
     {

@@ -49,7 +49,11 @@ impl Rule {
 impl Grant {
     fn new(name: &str, namespace: &str, mut rules: Vec<Rule>, subjects: &[&str]) -> Self {
         // For Kubernetes, an empty list means all objects.
-        rules.retain(|it| it.resource_names.as_ref().is_none_or(|it| !it.is_empty()));
+        rules.retain(|rule| {
+            rule.resource_names
+                .as_ref()
+                .is_none_or(|names| !names.is_empty())
+        });
         Self {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
@@ -86,10 +90,10 @@ fn observe() -> Vec<Rule> {
 /// For the operator or a flow, in its own namespace. The Secrets of Fabric CAs are not among its rights.
 pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
     let (name, namespace) = (&agent.account, &*agent.workload.namespace);
-    let nodes = || network.orgs_in(namespace).flat_map(|it| &it.nodes);
-    let of_nodes = nodes().flat_map(|it| [it.secrets.msp.clone(), it.secrets.tls.clone()]);
-    let notes = network.channels.iter().flat_map(|it| {
-        [names::record, names::signatures].map(|name| name(&network.name, &it.name))
+    let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
+    let of_nodes = nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
+    let notes = network.channels.iter().flat_map(|channel| {
+        [names::record, names::signatures].map(|name| name(&network.name, &channel.name))
     });
 
     let authorities = network.orgs_in(namespace).flat_map(|org| &org.fabric_ca);
@@ -98,7 +102,7 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
     let mut rules = observe();
     rules.extend([
         Rule::new("", "secrets", "get").only(roots(network.orgs_in(namespace)).chain(of_nodes)),
-        Rule::new("", "pods", "delete").only(nodes().map(|it| format!("{}-0", it.name))),
+        Rule::new("", "pods", "delete").only(nodes().map(|node| format!("{}-0", node.name))),
         Rule::new("", "configmaps", "create patch")
             .only(notes.chain([names::history(&network.name)])),
         // To start what a dead backup has stopped.
@@ -120,7 +124,7 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
 
     let mut others = network.org_namespaces();
     let is_first = others.first() == Some(&namespace);
-    others.retain(|it| *it != namespace);
+    others.retain(|other| *other != namespace);
     if !others.is_empty() {
         let mut rules = vec![config_maps()];
         rules.extend(lease().into_iter().filter(|_| is_first));
@@ -138,8 +142,8 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
 pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
     let mut namespaces = network.org_namespaces();
     let first = namespaces.first().copied().unwrap_or_default();
-    let kafka = network.kafka.as_ref().map(|it| &*it.pods.namespace);
-    namespaces.extend(kafka.filter(|it| !namespaces.contains(it)));
+    let kafka = network.kafka.as_ref().map(|kafka| &*kafka.pods.namespace);
+    namespaces.extend(kafka.filter(|namespace| !namespaces.contains(namespace)));
     let credentials = match &network.agents.backups.store {
         Store::S3 { secret, .. } | Store::Azure { secret, .. } => secret.clone(),
         Store::Folder { .. } | Store::Claim { .. } => None,
@@ -163,5 +167,5 @@ pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
 }
 
 fn roots<'a>(orgs: impl Iterator<Item = &'a Org>) -> impl Iterator<Item = String> {
-    orgs.map(|it| it.secrets.msp.clone())
+    orgs.map(|org| org.secrets.msp.clone())
 }

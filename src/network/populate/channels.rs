@@ -26,10 +26,13 @@ pub fn files_of(network: &Network, channel: &Channel) -> String {
 
 /// Orderers join channels with a genesis block. Those of a system channel create the other channels automatically.
 fn of_orderers(network: &Network, org: &Org, channels: &[&Channel]) -> Option<Step> {
-    let ordering = |channel: &&&Channel| {
+    let ordering = |channel: &Channel| {
         channel.begins_with == Beginning::Block && channel.config.is_ordered_by(org.id)
     };
-    let joined: Vec<&&Channel> = channels.iter().filter(ordering).collect();
+    let joined: Vec<&&Channel> = channels
+        .iter()
+        .filter(|channel| ordering(channel))
+        .collect();
     let joins = joined
         .iter()
         .flat_map(|channel| org.nodes.iter().map(move |node| (channel, node)));

@@ -65,24 +65,26 @@ impl Volume {
     pub fn size(&self) -> u64 {
         self.parts
             .iter()
-            .fold(0, |sum, it| it.size.saturating_add(sum))
+            .fold(0, |sum, part| part.size.saturating_add(sum))
     }
 }
 
 impl Index {
     /// A backup without volumes and records.
     pub fn new(name: &str, desired: &Desired, created: i64) -> Self {
-        let orgs = desired.orgs.iter().filter(|it| desired.manages(&it.name));
-        let blocks = desired
-            .channels
-            .iter()
-            .filter_map(|it| Some((it.name.clone(), hex::encode(&it.genesis.as_ref()?.hash))));
+        let orgs = desired.orgs.iter().filter(|org| desired.manages(&org.name));
+        let blocks = desired.channels.iter().filter_map(|channel| {
+            Some((
+                channel.name.clone(),
+                hex::encode(&channel.genesis.as_ref()?.hash),
+            ))
+        });
         Self {
             name: name.to_owned(),
             network: desired.name.clone(),
             created,
             authorities: orgs
-                .map(|it| (it.name.clone(), it.authorities.clone()))
+                .map(|org| (org.name.clone(), org.authorities.clone()))
                 .collect(),
             blocks: blocks.collect(),
             ..Self::default()
@@ -103,8 +105,8 @@ impl Index {
     /// Reads the result of [`Self::to_bytes`]. Fails if it is damaged, or has another format.
     pub fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
         let file = serde_json::from_slice::<File>(bytes).ok();
-        let file = file.filter(|it| it.checksum == digest(it.index.to_string().as_bytes()));
-        let reason = match file.map(|it| (it.format, serde_json::from_value(it.index))) {
+        let file = file.filter(|file| file.checksum == digest(file.index.to_string().as_bytes()));
+        let reason = match file.map(|file| (file.format, serde_json::from_value(file.index))) {
             Some((FORMAT, Ok(index))) => {
                 return Ok(Self {
                     name: name.to_owned(),
@@ -129,7 +131,7 @@ impl Index {
         let shared = desired
             .orgs
             .iter()
-            .filter_map(|it| Some((it, self.authorities.get(&it.name)?)));
+            .filter_map(|org| Some((org, self.authorities.get(&org.name)?)));
         let shared: Vec<_> = shared
             .map(|(org, saved)| !saved.is_disjoint(&org.authorities))
             .collect();
@@ -143,7 +145,7 @@ impl Index {
         match self
             .blocks
             .iter()
-            .find(|(name, it)| own.get(*name).is_some_and(|own| own != *it))
+            .find(|(name, hash)| own.get(*name).is_some_and(|own| own != *hash))
         {
             Some((name, _)) => Err(Self::unusable(
                 &self.name,

@@ -46,12 +46,15 @@ impl Workload {
 impl Desired {
     /// The StatefulSets that this run may stop.
     pub fn stateful_sets(&self) -> impl Iterator<Item = &Workload> {
-        let all = self.workloads.iter().filter(|it| it.stateful_pods > 0);
-        all.filter(|it| self.manages(&it.org))
+        let all = self
+            .workloads
+            .iter()
+            .filter(|workload| workload.stateful_pods > 0);
+        all.filter(|workload| self.manages(&workload.org))
     }
 
     fn orderers(&self) -> impl Iterator<Item = &Node> {
-        self.nodes.iter().filter(|it| it.role == Role::Orderer)
+        self.nodes.iter().filter(|node| node.role == Role::Orderer)
     }
 
     /// Whether the files make an orderer a consenter. Solo and Kafka have none, and channels that a
@@ -60,7 +63,7 @@ impl Desired {
         let system = self
             .channels
             .iter()
-            .find(|it| it.beginning == Beginning::SystemBlock);
+            .find(|channel| channel.beginning == Beginning::SystemBlock);
         let channel = system
             .filter(|_| channel.consenters.is_empty())
             .unwrap_or(channel);
@@ -71,8 +74,14 @@ impl Desired {
 /// One orderer's data works for all only if all have the same channels.
 pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
     let all: Vec<_> = desired.orderers().collect();
-    let managed = all.iter().filter(|it| desired.manages(&it.org)).count();
-    let message = match all.iter().find(|it| it.channels != all[0].channels) {
+    let managed = all
+        .iter()
+        .filter(|orderer| desired.manages(&orderer.org))
+        .count();
+    let message = match all
+        .iter()
+        .find(|orderer| orderer.channels != all[0].channels)
+    {
         _ if managed == 0 => return Ok(()),
         _ if desired.scope.orgs.is_some() => {
             "orderers can only be saved and restored with the whole network".to_owned()
@@ -96,8 +105,8 @@ fn candidates(desired: &Desired) -> impl Iterator<Item = &Node> {
         let mut own = desired
             .channels
             .iter()
-            .filter(|it| orderer.channels.contains(&it.name));
-        desired.manages(&orderer.org) && own.all(|it| desired.is_consenter(orderer, it))
+            .filter(|channel| orderer.channels.contains(&channel.name));
+        desired.manages(&orderer.org) && own.all(|channel| desired.is_consenter(orderer, channel))
     })
 }
 
@@ -105,7 +114,7 @@ fn candidates(desired: &Desired) -> impl Iterator<Item = &Node> {
 pub fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
     desired
         .stateful_sets()
-        .filter(|it| !it.is_orderer() && !it.is_broker())
+        .filter(|set| !set.is_orderer() && !set.is_broker())
 }
 
 /// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages that
@@ -113,7 +122,7 @@ pub fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
 pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
     desired
         .stateful_sets()
-        .filter(|it| it.is_broker())
+        .filter(|set| set.is_broker())
         .collect()
 }
 
@@ -121,7 +130,7 @@ pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
 pub fn heights(observed: &Observed) -> Heights {
     let channels = observed.channels.iter();
     channels
-        .map(|(name, it)| (name.clone(), it.height))
+        .map(|(name, channel)| (name.clone(), channel.height))
         .collect()
 }
 
@@ -138,18 +147,22 @@ pub fn saved_orderer<'a>(
     let ledgers = |node: &'a Node| {
         node.channels
             .iter()
-            .map(move |it| (it, observed.ledger(node, it)))
+            .map(move |name| (name, observed.ledger(node, name)))
     };
     let complete = candidates(desired).filter(|node| {
-        ledgers(node).all(|(name, it)| {
-            it.is_some_and(|it| !it.is_passive && Some(&it.height) >= goal.get(name))
+        ledgers(node).all(|(name, ledger)| {
+            ledger
+                .is_some_and(|ledger| !ledger.is_passive && Some(&ledger.height) >= goal.get(name))
         })
     });
     let best = complete.min_by_key(|node| {
-        ledgers(node).any(|it| it.1.is_some_and(|it| it.is_leader == Some(true)))
+        ledgers(node).any(|(_, ledger)| ledger.is_some_and(|ledger| ledger.is_leader == Some(true)))
     });
     let best = best.ok_or("no orderer is known to have all blocks")?;
-    Ok(desired.workloads.iter().find(|it| it.key == best.key))
+    Ok(desired
+        .workloads
+        .iter()
+        .find(|workload| workload.key == best.key))
 }
 
 /// Why no pod may stop now: another one is not ready, or has not caught up with `before`.
@@ -159,12 +172,16 @@ pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -
             .workloads
             .get(&set.key)
             .into_iter()
-            .flat_map(|it| &it.pods);
-        if pods.filter(|it| it.state == PodState::Ready).count() < set.stateful_pods {
+            .flat_map(|workload| &workload.pods);
+        if pods.filter(|pod| pod.state == PodState::Ready).count() < set.stateful_pods {
             return Some(format!("{}: the pod is not ready", set.key));
         }
     }
-    for node in desired.nodes.iter().filter(|it| desired.manages(&it.org)) {
+    for node in desired
+        .nodes
+        .iter()
+        .filter(|node| desired.manages(&node.org))
+    {
         for channel in &node.channels {
             let Some(old) = before.ledger(node, channel) else {
                 continue;
@@ -176,7 +193,7 @@ pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -
                     && old
                         .chaincodes
                         .iter()
-                        .all(|(name, it)| *it != Ok(Runnable::Yes) || runs(name))
+                        .all(|(name, runnable)| *runnable != Ok(Runnable::Yes) || runs(name))
             });
             if !is_back {
                 return Some(format!("{}: does not serve `{channel}` yet", node.key));
@@ -191,19 +208,19 @@ pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -
 pub fn log_users(desired: &Desired, observed: &Observed) -> BTreeMap<String, BTreeSet<String>> {
     let users = |channel: &Channel| {
         let found = observed.channels.get(&channel.name);
-        let running = found.and_then(|it| it.config.as_ref()?.as_ref().ok());
+        let running = found.and_then(|found| found.config.as_ref()?.as_ref().ok());
         let users = desired
             .orderers()
             .filter(|node| match (running, &node.tls_key) {
                 (Some(running), Some(key)) => running.is_raft() && running.consenters.contains(key),
                 _ => !channel.is_bft && desired.is_consenter(node, channel),
             });
-        users.map(|it| it.key.name.clone()).collect()
+        users.map(|node| node.key.name.clone()).collect()
     };
     desired
         .channels
         .iter()
-        .map(|it| (it.name.clone(), users(it)))
+        .map(|channel| (channel.name.clone(), users(channel)))
         .collect()
 }
 
@@ -219,17 +236,22 @@ pub struct Target<'a> {
 /// start empty, because they would be ahead.
 pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<'a>>, Problem> {
     index.check_network(desired)?;
-    let is_saved = |set: &Workload| index.volumes.iter().any(|it| it.owner == set.owner(0));
+    let is_saved = |set: &Workload| {
+        index
+            .volumes
+            .iter()
+            .any(|volume| volume.owner == set.owner(0))
+    };
     let goes_back = desired
         .stateful_sets()
-        .any(|it| it.is_orderer() && is_saved(it));
+        .any(|set| set.is_orderer() && is_saved(set));
     if goes_back {
         check_orderers(desired)?;
     }
     if let Some(channel) = desired
         .channels
         .iter()
-        .find(|it| goes_back && it.has_other_consenters)
+        .find(|channel| goes_back && channel.has_other_consenters)
     {
         let message = format!(
             "the orderers of others in `{}` would not be restored",
@@ -243,16 +265,16 @@ pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<
 
     let sets = desired
         .stateful_sets()
-        .filter(|it| is_saved(it) || goes_back && it.component != names::CA);
+        .filter(|set| is_saved(set) || goes_back && set.component != names::CA);
     let targets: Vec<_> = sets
         .map(|set| {
             let logs = index
                 .log_users
                 .iter()
-                .filter(|it| set.is_orderer() && !it.1.contains(&set.key.name));
+                .filter(|(_, users)| set.is_orderer() && !users.contains(&set.key.name));
             Target {
                 set,
-                without_logs: logs.map(|it| &**it.0).collect(),
+                without_logs: logs.map(|(channel, _)| &**channel).collect(),
             }
         })
         .collect();
@@ -283,5 +305,5 @@ pub fn check_other_nodes(
 
 /// Whether a restore replaces the ledgers of orderers.
 pub fn goes_back(targets: &[Target<'_>]) -> bool {
-    targets.iter().any(|it| it.set.is_orderer())
+    targets.iter().any(|target| target.set.is_orderer())
 }

@@ -12,7 +12,7 @@ fn saved() -> (Case, Index) {
         .desired
         .workloads
         .iter()
-        .map(|it| it.owner(0))
+        .map(|workload| workload.owner(0))
         .collect();
     index.volumes.extend(owners.into_iter().map(|owner| Volume {
         owner,
@@ -51,7 +51,7 @@ fn next_node_stops_only_after_the_previous_one_is_back() {
 #[test]
 fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
     let (mut case, mut index) = saved();
-    index.volumes.retain(|it| it.owner != "a/a1-0");
+    index.volumes.retain(|volume| volume.owner != "a/a1-0");
     assert_eq!(targets(&case.desired, &index).unwrap().len(), 7);
 
     index.authorities.insert("a".into(), ["ca".into()].into());
@@ -64,9 +64,13 @@ fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
     index.log_users.get_mut("one").unwrap().remove("o2");
     let targets = targets(&case.desired, &index).unwrap();
-    let without = targets.iter().filter(|it| !it.without_logs.is_empty());
+    let without = targets
+        .iter()
+        .filter(|target| !target.without_logs.is_empty());
     assert_eq!(
-        without.map(|it| &it.set.key.name).collect::<Vec<_>>(),
+        without
+            .map(|target| &target.set.key.name)
+            .collect::<Vec<_>>(),
         ["o2"]
     );
 }
@@ -87,7 +91,7 @@ fn a_backup_of_another_network_is_refused() {
     let (mut keys, mut blocks) = (index.clone(), index);
     keys.authorities
         .values_mut()
-        .for_each(|it| *it = ["other".into()].into());
+        .for_each(|authorities| *authorities = ["other".into()].into());
     blocks.blocks.insert("one".into(), "00".into());
     for index in [keys, blocks] {
         assert_eq!(

@@ -18,14 +18,14 @@ impl Desired {
         let names: Vec<_> = network
             .orgs
             .iter()
-            .map(|it| unique_name(network, it))
+            .map(|org| unique_name(network, org))
             .collect();
         let orgs = network.orgs.iter().zip(wallets).map(|(org, wallet)| Org {
             name: names[org.id.index()].clone(),
             msp_id: org.msp_id.clone(),
             admin: org
                 .admin()
-                .map(|it| it.common_name.clone())
+                .map(|admin| admin.common_name.clone())
                 .unwrap_or_default(),
             secret: Key {
                 namespace: org.namespace.clone(),
@@ -39,46 +39,52 @@ impl Desired {
         let stopped = servers.filter(|server| server.replicas == 0);
         let stopped: BTreeSet<_> = stopped.map(|server| Key::from(&server.workload)).collect();
         let of_orgs = (network.orgs.iter().zip(&names))
-            .flat_map(|(org, name)| org.workloads().map(move |it| (it, &**name)));
+            .flat_map(|(org, name)| org.workloads().map(move |workload| (workload, &**name)));
         let kafka = network.kafka.iter();
         let pod_sets: Vec<_> = kafka
-            .flat_map(|it| [&it.pods, &it.zookeeper.pods])
+            .flat_map(|kafka| [&kafka.pods, &kafka.zookeeper.pods])
             .collect();
-        let of_kafka = pod_sets.iter().map(|it| &it.workload);
+        let of_kafka = pod_sets.iter().map(|set| &set.workload);
         let volumes = volumes(network);
-        let mut stateful: BTreeMap<_, _> =
-            volumes.iter().map(|it| (it.workload.clone(), 1)).collect();
+        let mut stateful: BTreeMap<_, _> = volumes
+            .iter()
+            .map(|volume| (volume.workload.clone(), 1))
+            .collect();
         stateful.extend(
             pod_sets
                 .iter()
-                .map(|it| (Key::from(&it.workload), it.replicas)),
+                .map(|set| (Key::from(&set.workload), set.replicas)),
         );
         let operators = network.operators();
-        let of_operators = operators.iter().map(|it| &it.workload);
+        let of_operators = operators.iter().map(|operator| &operator.workload);
         let workloads = of_orgs
-            .chain(of_kafka.chain(of_operators).map(|it| (it, "")))
-            .map(|(it, org)| Workload {
-                key: it.into(),
-                image: it.image.reference.clone(),
+            .chain(of_kafka.chain(of_operators).map(|workload| (workload, "")))
+            .map(|(workload, org)| Workload {
+                key: workload.into(),
+                image: workload.image.reference.clone(),
                 settings: BTreeSet::new(),
                 org: org.to_owned(),
-                stateful_pods: stateful.get(&it.into()).copied().unwrap_or(0),
-                component: it.labels.get(names::COMPONENT).cloned().unwrap_or_default(),
+                stateful_pods: stateful.get(&workload.into()).copied().unwrap_or(0),
+                component: workload
+                    .labels
+                    .get(names::COMPONENT)
+                    .cloned()
+                    .unwrap_or_default(),
             })
-            .filter(|it| !stopped.contains(&it.key));
+            .filter(|workload| !stopped.contains(&workload.key));
 
         let installed: Vec<_> = network.installed_chaincodes().collect();
         let channels = network.channels.iter().map(|channel| Channel {
             name: channel.name.clone(),
             consenters: (channel.config.consenters().iter())
-                .filter_map(|it| Some(Key::from(&network.node(it.node()?).workload)))
+                .filter_map(|consenter| Some(Key::from(&network.node(consenter.node()?).workload)))
                 .collect(),
             chaincodes: (defined(&installed, Some(&channel.name)).into_iter())
-                .filter(|it| {
-                    it.chaincode.lifecycle == Lifecycle::Instantiation
+                .filter(|defined| {
+                    defined.chaincode.lifecycle == Lifecycle::Instantiation
                         || channel.takes_definitions()
                 })
-                .map(|it| chaincode(network, it))
+                .map(|defined| chaincode(network, defined))
                 .collect(),
             beginning: channel.begins_with,
             is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
@@ -86,7 +92,7 @@ impl Desired {
                 .config
                 .consenters()
                 .iter()
-                .any(|it| it.node().is_none()),
+                .any(|consenter| consenter.node().is_none()),
             genesis: None,
             others: (channel.config.orgs())
                 .filter(|(_, org)| org.org().is_none())
@@ -116,9 +122,9 @@ impl Desired {
             workloads: workloads.collect(),
             nodes: network
                 .nodes()
-                .map(|it| {
-                    let org = it.id.org().index();
-                    node(network, it, &names[org], &wallets[org])
+                .map(|member| {
+                    let org = member.id.org().index();
+                    node(network, member, &names[org], &wallets[org])
                 })
                 .collect(),
             channels: channels.collect(),
@@ -160,7 +166,7 @@ pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool 
     let mut system = network
         .channels
         .iter()
-        .filter(|it| it.begins_with == Beginning::SystemBlock);
+        .filter(|other| other.begins_with == Beginning::SystemBlock);
     let inherits_orderers = channel.config.orderer_orgs().is_empty();
     channel.members.contains(&org) || orders(channel) || inherits_orderers && system.any(orders)
 }
@@ -173,7 +179,7 @@ fn volumes(network: &Network) -> Vec<Volume> {
     };
     let of_nodes = network.nodes().flat_map(|node| {
         let claims = node.claims.iter();
-        claims.map(|it| volume(&node.workload, it.name, &it.storage))
+        claims.map(|claim| volume(&node.workload, claim.name, &claim.storage))
     });
     let authorities = network.orgs.iter().flat_map(|org| &org.fabric_ca);
     of_nodes
@@ -182,7 +188,7 @@ fn volumes(network: &Network) -> Vec<Volume> {
 }
 
 fn unique_name(network: &Network, org: &network::Org) -> String {
-    match (network.orgs.iter()).any(|it| it.name == org.name && it.id != org.id) {
+    match (network.orgs.iter()).any(|other| other.name == org.name && other.id != org.id) {
         true => format!("{}.{}", org.name, org.namespace),
         false => org.name.clone(),
     }
@@ -212,19 +218,19 @@ fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> 
     let channels = network
         .channels
         .iter()
-        .filter(|it| joins(network, node.id.org(), it));
+        .filter(|channel| joins(network, node.id.org(), channel));
     let mut entries = wallet.certificates.iter();
-    let tls = entries.find(|it| it.usage == Usage::Tls && it.name == node.common_name);
+    let tls = entries.find(|entry| entry.usage == Usage::Tls && entry.name == node.common_name);
     Node {
         key: Key::from(&node.workload),
         role: node.role,
         org: org.to_owned(),
         msp_id: node.msp_id.clone(),
         common_name: node.common_name.clone(),
-        tls_key: tls.and_then(|it| Some(it.certificate.as_ref()?.key_fingerprint.clone())),
+        tls_key: tls.and_then(|entry| Some(entry.certificate.as_ref()?.key_fingerprint.clone())),
         signing_key: String::new(),
         has_revoked_key: false,
-        channels: channels.map(|it| it.name.clone()).collect(),
+        channels: channels.map(|channel| channel.name.clone()).collect(),
         join_by: node.join_by,
         packages: Vec::new(),
         host: node.host.clone(),
@@ -237,18 +243,21 @@ fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chain
     let orgs = || of.orgs.iter().map(|org| network.org(*org));
     let servers = orgs()
         .flat_map(|org| &org.chaincodes)
-        .filter(|it| it.chaincode == chaincode.name && it.version == chaincode.version);
+        .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
     Chaincode {
         name: chaincode.name.clone(),
         definition: crate::channel::definition(chaincode, of),
         lifecycle: chaincode.lifecycle,
-        language: chaincode.installs.iter().find_map(|it| match it.content {
-            Content::Source { language, .. } => Some(language),
-            Content::Service { .. } | Content::Job { .. } => None,
-        }),
+        language: chaincode
+            .installs
+            .iter()
+            .find_map(|install| match install.content {
+                Content::Source { language, .. } => Some(language),
+                Content::Service { .. } | Content::Job { .. } => None,
+            }),
         init_arguments: chaincode.init_arguments.clone(),
         orgs: orgs().map(|org| org.msp_id.clone()).collect(),
-        servers: servers.map(|it| Key::from(&it.workload)).collect(),
+        servers: servers.map(|server| Key::from(&server.workload)).collect(),
         packages: BTreeMap::new(),
         place: chaincode.place.clone(),
     }

@@ -364,34 +364,38 @@ impl Desired {
     /// Whether the objects and nodes of an org may change.
     pub fn manages(&self, org: &str) -> bool {
         let orgs = self.scope.orgs.as_ref();
-        orgs.is_none_or(|it| it.contains(org))
+        orgs.is_none_or(|orgs| orgs.contains(org))
     }
 
     /// Whether the agent of another namespace acts for the objects in this one. Agents see only
     /// their own namespace, and each has only the keys of its own administrators.
     pub fn is_partner(&self, namespace: &str) -> bool {
-        self.agent().is_some_and(|it| it.namespace != namespace)
+        self.agent()
+            .is_some_and(|agent| agent.namespace != namespace)
     }
 
     /// The orgs in those namespaces.
     pub fn partners(&self) -> impl Iterator<Item = &Org> {
         let orgs = self.orgs.iter();
-        orgs.filter(|it| self.is_partner(&it.secret.namespace))
+        orgs.filter(|org| self.is_partner(&org.secret.namespace))
     }
 
     /// The namespaces that have an operator.
     pub fn operated_namespaces(&self) -> BTreeSet<&str> {
-        let operators = self.workloads.iter().filter(|it| it.is_operator());
-        operators.map(|it| &*it.key.namespace).collect()
+        let operators = self
+            .workloads
+            .iter()
+            .filter(|workload| workload.is_operator());
+        operators.map(|workload| &*workload.key.namespace).collect()
     }
 
     /// The namespaces in which objects and nodes may change.
     pub fn managed_namespaces(&self) -> BTreeSet<&str> {
         let keys = self
             .managed_workloads()
-            .map(|it| &it.key)
+            .map(|workload| &workload.key)
             .chain(self.agent());
-        keys.map(|it| &*it.namespace).collect()
+        keys.map(|key| &*key.namespace).collect()
     }
 
     /// Whether an object with the network's labels can be this project's. Partners propose their
@@ -425,19 +429,22 @@ impl Desired {
     /// The namespace in which this run keeps its records. The orderers come first, and their
     /// namespace is the least likely to be removed.
     pub fn home(&self) -> &str {
-        let nodes = self.nodes.iter().filter(|it| self.manages(&it.org));
-        let mut keys = self.agent().into_iter().chain(nodes.map(|it| &it.key));
-        keys.next().map_or("", |it| &it.namespace)
+        let nodes = self.nodes.iter().filter(|node| self.manages(&node.org));
+        let mut keys = self.agent().into_iter().chain(nodes.map(|node| &node.key));
+        keys.next().map_or("", |key| &key.namespace)
     }
 
     /// The namespaces of all workloads.
     pub fn namespaces(&self) -> BTreeSet<&str> {
-        self.workloads.iter().map(|it| &*it.key.namespace).collect()
+        self.workloads
+            .iter()
+            .map(|workload| &*workload.key.namespace)
+            .collect()
     }
 
     /// Each chaincode, once for each of its channels.
     pub fn chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
-        self.channels.iter().flat_map(|it| &it.chaincodes)
+        self.channels.iter().flat_map(|channel| &channel.chaincodes)
     }
 
     /// The nodes that join a channel.

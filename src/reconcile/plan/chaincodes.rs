@@ -30,11 +30,17 @@ impl<'a> Planner<'a> {
         for &peer in &view.peers {
             orgs.entry(&*peer.msp_id).or_default().push(peer);
         }
-        let is_visible = view.peers.iter().any(|it| self.synced(it, view).is_some());
+        let is_visible = view
+            .peers
+            .iter()
+            .any(|peer| self.synced(peer, view).is_some());
         // Until the first peer has joined, a channel without transactions has no definitions.
         let is_unused = view.desired.others.is_empty() && (view.is_new || view.height == 1);
         let undefined = observed::Chaincode::default();
-        let has_peers = view.peers.iter().any(|it| self.desired.manages(&it.org));
+        let has_peers = view
+            .peers
+            .iter()
+            .any(|peer| self.desired.manages(&peer.org));
 
         for chaincode in &view.desired.chaincodes {
             if !self.is_selected(chaincode) || !has_peers {
@@ -44,14 +50,17 @@ impl<'a> Planner<'a> {
                 out.record.keep(known, record_key(chaincode));
                 continue;
             }
-            let found = match view.found.and_then(|it| it.chaincodes.get(&chaincode.name)) {
+            let found = match view
+                .found
+                .and_then(|channel| channel.chaincodes.get(&chaincode.name))
+            {
                 Some(Ok(found)) if is_visible => found,
                 _ if is_unused => &undefined,
                 found => {
                     out.record.keep(view.recorded, record_key(chaincode));
                     // Otherwise, the peers have steps of their own.
                     if let Some(Err(error)) = found
-                        && !view.peers.iter().any(|it| self.is_outdated(it))
+                        && !view.peers.iter().any(|peer| self.is_outdated(peer))
                     {
                         let reason =
                             format!("cannot read its definition in `{}`: {error}", view.name());
@@ -73,14 +82,17 @@ impl<'a> Planner<'a> {
                 orgs: &orgs,
                 is_changing: out.is_changing,
             };
-            let is_committed = found.committed.as_ref().is_some_and(|it| it.is(chaincode));
+            let is_committed = found
+                .committed
+                .as_ref()
+                .is_some_and(|committed| committed.is(chaincode));
             let is_lost = found
                 .approved
                 .iter()
-                .any(|(org, it)| it.is_lost && self.acts_for(&rollout, org))
+                .any(|(org, approved)| approved.is_lost && self.acts_for(&rollout, org))
                 // That is why a partner approves the committed definition again.
                 || view.desired.others.is_empty()
-                    && self.desired.partners().any(|it| found.is_approved_by(&it.msp_id));
+                    && self.desired.partners().any(|partner| found.is_approved_by(&partner.msp_id));
             let mut is_unconfirmed = false;
             let mut steps = match chaincode.lifecycle {
                 Lifecycle::Instantiation if is_committed => Vec::new(),
@@ -110,12 +122,12 @@ impl<'a> Planner<'a> {
 
     pub(super) fn is_selected(&self, chaincode: &Chaincode) -> bool {
         let selected = self.desired.scope.chaincodes.as_ref();
-        selected.is_none_or(|it| it.contains(&chaincode.name))
+        selected.is_none_or(|names| names.contains(&chaincode.name))
     }
 
     fn acts_for(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
         let mut peers = rollout.orgs.get(org).into_iter().flatten();
-        peers.any(|it| self.desired.manages(&it.org))
+        peers.any(|peer| self.desired.manages(&peer.org))
     }
 
     /// The approvals and the commit of the next definition.
@@ -129,9 +141,9 @@ impl<'a> Planner<'a> {
         } = *rollout;
         let committed = found.committed.as_ref();
         let sequence = committed
-            .map_or(0, |it| it.content.sequence)
+            .map_or(0, |committed| committed.content.sequence)
             .saturating_add(1);
-        let reason = match committed.map(|it| it.difference(chaincode)) {
+        let reason = match committed.map(|committed| committed.difference(chaincode)) {
             None => String::new(),
             Some(Some(key)) => format!("your files change `{key}`"),
             Some(None) if view.desired.others.is_empty() => {
@@ -152,17 +164,20 @@ impl<'a> Planner<'a> {
         };
 
         let mut steps = Vec::new();
-        for &org in orgs.keys().filter(|it| self.acts_for(rollout, it)) {
+        for &org in orgs.keys().filter(|org| self.acts_for(rollout, org)) {
             let wanted = approval(chaincode, org, sequence);
-            let approved = found.approved.get(org).and_then(|it| it.next.as_ref());
+            let approved = found
+                .approved
+                .get(org)
+                .and_then(|approved| approved.next.as_ref());
             let is_counted = found.is_approved_by(org);
             // If the org has lost this approval, its hash still counts, and it cannot approve again.
-            if !is_counted || approved.is_some_and(|it| it.source != wanted.source) {
+            if !is_counted || approved.is_some_and(|approved| approved.source != wanted.source) {
                 steps.push(self.approve(rollout, org, wanted).because(&reason));
             }
         }
         let is_approving = !steps.is_empty();
-        if orgs.keys().any(|it| self.acts_for(rollout, it)) {
+        if orgs.keys().any(|org| self.acts_for(rollout, org)) {
             steps.push(
                 self.commit(rollout, sequence)
                     .because(reason)
@@ -180,8 +195,8 @@ impl<'a> Planner<'a> {
             found,
             ..
         } = *rollout;
-        let committed = found.committed.as_ref().map(|it| &it.content);
-        let sequence = committed.map_or(0, |it| it.sequence);
+        let committed = found.committed.as_ref().map(|committed| &committed.content);
+        let sequence = committed.map_or(0, |committed| committed.sequence);
         let mut steps = Vec::new();
         for &org in rollout
             .orgs
@@ -212,10 +227,17 @@ impl<'a> Planner<'a> {
             let reason = format!("cannot find out whether it is initialized: {error}");
             steps.push(Step::waiting(&chaincode.name, reason));
         } else if found.is_initialized == Some(Ok(false)) {
-            let runs = |it: &&&Node| {
-                self.desired.manages(&it.org) && self.runnable(rollout, it) == Some(Runnable::Yes)
+            let runs = |peer: &Node| {
+                self.desired.manages(&peer.org)
+                    && self.runnable(rollout, peer) == Some(Runnable::Yes)
             };
-            let peer: Vec<_> = view.peers.iter().find(runs).copied().into_iter().collect();
+            let peer: Vec<_> = view
+                .peers
+                .iter()
+                .copied()
+                .find(|peer| runs(peer))
+                .into_iter()
+                .collect();
             let step = self.call(rollout, Call::Init, chaincode.definition.clone(), &peer);
             let reason = format!(
                 "{}: the peers have not found enough endorsers yet",
@@ -253,20 +275,21 @@ impl<'a> Planner<'a> {
             ..
         } = *rollout;
         let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
-        let own: Vec<_> = orgs.keys().filter(|it| has_approved(it)).collect();
+        let own: Vec<_> = orgs.keys().filter(|org| has_approved(org)).collect();
         let mut endorsers: Vec<_> = own
             .iter()
-            .filter_map(|it| self.endorsing(rollout, it).first().copied())
+            .filter_map(|org| self.endorsing(rollout, org).first().copied())
             .collect();
-        endorsers.sort_by_key(|it| !self.desired.manages(&it.org));
+        endorsers.sort_by_key(|peer| !self.desired.manages(&peer.org));
 
-        let policy = view.comparison.map(|it| &it.commit_policy);
+        let policy = view.comparison.map(|comparison| &comparison.commit_policy);
         let holds = |endorses: &dyn Fn(&str) -> bool| {
-            policy
-                .is_none_or(|rule| rule.holds(&|it| it.role.is_of_peers() && endorses(&it.msp_id)))
+            policy.is_none_or(|rule| {
+                rule.holds(&|principal| principal.role.is_of_peers() && endorses(&principal.msp_id))
+            })
         };
-        let reached: BTreeSet<_> = endorsers.iter().map(|it| &*it.msp_id).collect();
-        let call = if holds(&|it| reached.contains(it)) {
+        let reached: BTreeSet<_> = endorsers.iter().map(|peer| &*peer.msp_id).collect();
+        let call = if holds(&|org| reached.contains(org)) {
             Call::Commit
         } else {
             Call::CommitWithOthers
@@ -279,18 +302,18 @@ impl<'a> Planner<'a> {
         // Transactions that were endorsed with the old definition are invalid after the commit.
         step.interrupts = found.committed.is_some();
         // A partner approves when its peers and its server are ready for the commit.
-        let partners = self.desired.partners().map(|it| &*it.msp_id);
-        let mut missing: BTreeSet<_> = partners.filter(|it| orgs.contains_key(it)).collect();
+        let partners = self.desired.partners().map(|partner| &*partner.msp_id);
+        let mut missing: BTreeSet<_> = partners.filter(|org| orgs.contains_key(org)).collect();
         if !holds(&has_approved) {
             missing.extend(policy.into_iter().flat_map(Rule::msp_ids));
         }
-        missing.retain(|it| !has_approved(it));
+        missing.retain(|org| !has_approved(org));
         if (!missing.is_empty() || !holds(&has_approved)) && !rollout.is_changing {
             step.others = missing.into_iter().map(str::to_owned).collect();
             return step.after(Some(Wait::Others));
         }
 
-        let mut managed = orgs.keys().filter(|it| self.acts_for(rollout, it));
+        let mut managed = orgs.keys().filter(|org| self.acts_for(rollout, org));
         step.later_if(
             managed.any(|org| !reached.contains(org) || self.awaits_package(rollout, org)),
         )
@@ -303,7 +326,7 @@ impl<'a> Planner<'a> {
         let mut orgs = chaincode
             .orgs
             .iter()
-            .filter(|it| self.acts_for(rollout, it));
+            .filter(|org| self.acts_for(rollout, org));
         let mut peers = self.endorsing(rollout, orgs.clone().next()?);
         peers.truncate(1);
         let call = if found.committed.is_some() {
@@ -343,7 +366,7 @@ impl<'a> Planner<'a> {
             channel: channel.to_owned(),
             call,
             definition,
-            endorsers: peers.iter().map(|it| it.key.clone()).collect(),
+            endorsers: peers.iter().map(|peer| peer.key.clone()).collect(),
         };
         Step::new(action, effect, title, &channel).later_if(peers.is_empty())
     }
@@ -351,9 +374,9 @@ impl<'a> Planner<'a> {
     /// The peers of an org that have all blocks, and are not about to restart.
     fn endorsing(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Vec<&'a Node> {
         let peers = rollout.orgs.get(org).into_iter().flatten().copied();
-        let stays = |it: &Node| !self.is_outdated(it) || !self.desired.manages(&it.org);
+        let stays = |peer: &Node| !self.is_outdated(peer) || !self.desired.manages(&peer.org);
         peers
-            .filter(|it| self.synced(it, rollout.view).is_some() && stays(it))
+            .filter(|peer| self.synced(peer, rollout.view).is_some() && stays(peer))
             .collect()
     }
 

@@ -80,26 +80,26 @@ impl<'a> Planner<'a> {
         let mut before = view.recorded.cloned().unwrap_or_default();
         before
             .nodes
-            .extend(self.desired.nodes.iter().map(|it| it.key.name.clone()));
+            .extend(self.desired.nodes.iter().map(|node| node.key.name.clone()));
         let orgs = self.desired.orgs.iter();
         let oldest = self
             .desired
             .nodes
             .iter()
-            .filter_map(|it| self.version(it))
+            .filter_map(|node| self.version(node))
             .min();
         // A namespace stays until its last object is deleted.
         let objects = self.observed.inventory.objects.iter();
-        let extra = objects.filter(|it| matches!(it.1, Object::Extra { .. }));
-        let namespaces =
-            (self.desired.namespaces().into_iter()).chain(extra.map(|(it, _)| &*it.key.namespace));
+        let extra = objects.filter(|(_, state)| matches!(state, Object::Extra { .. }));
+        let namespaces = (self.desired.namespaces().into_iter())
+            .chain(extra.map(|(object, _)| &*object.key.namespace));
         Record {
             channel: view.name().to_owned(),
-            authorities: orgs.flat_map(|it| it.authorities.clone()).collect(),
+            authorities: orgs.flat_map(|org| org.authorities.clone()).collect(),
             namespaces: &namespaces.map(str::to_owned).collect() | &self.desired.other_namespaces,
             is_shared: !view.desired.others.is_empty(),
             fabric_version: oldest
-                .map(|it| it.to_string())
+                .map(|version| version.to_string())
                 .or(before.fabric_version.clone()),
             values: Default::default(),
             ..before
@@ -122,7 +122,7 @@ impl<'a> Planner<'a> {
         // Other orderers fetch blocks only now and then.
         for &node in quorum.own.iter().chain(&view.peers) {
             let found = self.observed.nodes.get(&node.key);
-            let reason = match found.and_then(|it| it.ledgers.as_ref().ok()?.get(name)) {
+            let reason = match found.and_then(|found| found.ledgers.as_ref().ok()?.get(name)) {
                 _ if !self.desired.manages(&node.org) => continue,
                 Some(Err(Error::Denied(_))) if !companies.is_empty() => {
                     let mut step =
@@ -132,10 +132,10 @@ impl<'a> Planner<'a> {
                     continue;
                 }
                 Some(Err(error)) => format!("cannot read `{name}`: {error}"),
-                Some(Ok(it)) if it.is_passive && view.has_consenter(node) => {
+                Some(Ok(ledger)) if ledger.is_passive && view.has_consenter(node) => {
                     format!("does not order `{name}` yet")
                 }
-                Some(Ok(it)) if !it.is_passive && view.lags(node, it) => {
+                Some(Ok(ledger)) if !ledger.is_passive && view.lags(node, ledger) => {
                     format!("is fetching the blocks of `{name}`")
                 }
                 _ => continue,
@@ -152,7 +152,10 @@ impl<'a> Planner<'a> {
             _ => return,
         };
         let mut step = Step::waiting(&name, reason);
-        let managed = quorum.own.iter().filter(|it| self.desired.manages(&it.org));
+        let managed = quorum
+            .own
+            .iter()
+            .filter(|node| self.desired.manages(&node.org));
         if quorum.size > managed.count() {
             step.others = self.others(view).into_iter().collect();
         }

@@ -18,44 +18,57 @@ impl<'a> Planner<'a> {
             return;
         };
         let all = self.differences(view, lost, out);
-        let (theirs, own): (Vec<_>, Vec<_>) =
-            all.iter().partition(|it| it.origin == Origin::Channel);
+        let (theirs, own): (Vec<_>, Vec<_>) = all
+            .iter()
+            .partition(|difference| difference.origin == Origin::Channel);
         self.report_changes_of_others(view, &theirs, out);
 
         let is_migrating = migration::types(comparison).is_some();
-        let (mut of_consensus, settings): (Vec<_>, Vec<_>) = own.into_iter().partition(|it| {
-            matches!(it.key.part, Part::Consenter(_)) || is_migrating && migration::is_part(it.key)
-        });
+        let (mut of_consensus, settings): (Vec<_>, Vec<_>) =
+            own.into_iter().partition(|difference| {
+                matches!(difference.key.part, Part::Consenter(_))
+                    || is_migrating && migration::is_part(difference.key)
+            });
         // Only who restarts a consenter knows when its key can change.
         let mut of_others = view.orderers.clone();
-        of_others.retain(|it| view.has_old_key(it) && !self.desired.manages(&it.org));
-        of_consensus.retain(|it| {
+        of_others.retain(|node| view.has_old_key(node) && !self.desired.manages(&node.org));
+        of_consensus.retain(|difference| {
             !of_others.iter().any(|node| {
-                Some(&it.key.part) == node.tls_key.clone().map(Part::Consenter).as_ref()
+                Some(&difference.key.part) == node.tls_key.clone().map(Part::Consenter).as_ref()
             })
         });
-        of_consensus.sort_by_key(|it| it.running.or(it.wanted).map(|it| it.fact("address")));
+        of_consensus.sort_by_key(|difference| {
+            difference
+                .running
+                .or(difference.wanted)
+                .map(|setting| setting.fact("address"))
+        });
         // An ordering org stays until its consenters have left.
-        let (last, settings): (Vec<_>, Vec<_>) = settings.into_iter().partition(|it| {
-            let is_org = it.key.part == Part::Group && it.key.group[0] == "Orderer";
-            is_org && it.wanted.is_none() && !of_consensus.is_empty()
+        let (last, settings): (Vec<_>, Vec<_>) = settings.into_iter().partition(|difference| {
+            let is_org = difference.key.part == Part::Group && difference.key.group[0] == "Orderer";
+            is_org && difference.wanted.is_none() && !of_consensus.is_empty()
         });
         // Peers learn about new orderers when these can serve them. Fabric 3 ties the addresses
         // to its capability.
         let is_adding = !is_migrating
-            && of_consensus.iter().any(|it| it.running.is_none())
-            && !settings.iter().any(|it| it.key.is_value("Capabilities"));
+            && of_consensus
+                .iter()
+                .any(|difference| difference.running.is_none())
+            && !settings
+                .iter()
+                .any(|difference| difference.key.is_value("Capabilities"));
         let (endpoints, settings): (Vec<_>, Vec<_>) = settings
             .into_iter()
-            .partition(|it| is_adding && it.key.lists_orderers());
+            .partition(|difference| is_adding && difference.key.lists_orderers());
         let last = [endpoints, last].concat();
         // What needs no other company does not wait for one.
-        let (alone, shared): (Vec<_>, Vec<_>) =
-            settings.into_iter().partition(|it| self.can_sign(it.guard));
+        let (alone, shared): (Vec<_>, Vec<_>) = settings
+            .into_iter()
+            .partition(|difference| self.can_sign(difference.guard));
 
         // Companies sign once for a member with its consenter.
         let (mut shared, mut last) = (shared, last);
-        let is_shared = |it: &&Difference<'a>| !self.can_sign(it.guard);
+        let is_shared = |difference: &&Difference<'a>| !self.can_sign(difference.guard);
         if let [only] = of_consensus[..]
             && is_shared(&only)
             && only.running.zip(only.wanted).is_none()
@@ -65,18 +78,18 @@ impl<'a> Planner<'a> {
             && shared.iter().chain(&last).any(is_shared)
         {
             shared.append(&mut of_consensus);
-            shared.extend(last.extract_if(.., |it| is_shared(it)));
+            shared.extend(last.extract_if(.., |difference| is_shared(difference)));
         }
 
         out.is_changing = !alone.is_empty();
         // A revocation waits for nothing else.
-        let (urgent, alone): (Vec<_>, Vec<_>) = alone.into_iter().partition(|it| {
-            it.revoking().is_some() && self.wait_for_restarts(view, &[it]).is_none()
+        let (urgent, alone): (Vec<_>, Vec<_>) = alone.into_iter().partition(|difference| {
+            difference.revoking().is_some() && self.wait_for_restarts(view, &[difference]).is_none()
         });
         let mut steps = Vec::new();
         for group in [&urgent, &alone, &shared]
             .into_iter()
-            .filter(|it| !it.is_empty())
+            .filter(|group| !group.is_empty())
         {
             steps.push(
                 self.update(view, group)
@@ -90,7 +103,7 @@ impl<'a> Planner<'a> {
             steps.extend(
                 self.begin_migration(view, &of_consensus, out)
                     .into_iter()
-                    .map(|it| it.after(wait.clone())),
+                    .map(|step| step.after(wait.clone())),
             );
             out.is_changing = true;
         }
@@ -112,9 +125,11 @@ impl<'a> Planner<'a> {
         // Each update needs the configuration that the previous one leads to.
         let mut is_taken = false;
         // A new BFT consenter that misses exactly one block does not notice it.
-        let is_joining = view.quorum.own.iter().any(|it| {
-            let ledger = self.observed.ledger(it, view.name());
-            !is_migrating && !view.has_old_key(it) && ledger.is_some_and(|it| it.is_passive)
+        let is_joining = view.quorum.own.iter().any(|node| {
+            let ledger = self.observed.ledger(node, view.name());
+            !is_migrating
+                && !view.has_old_key(node)
+                && ledger.is_some_and(|ledger| ledger.is_passive)
         });
         for step in steps {
             let is_early = is_joining && step.effect != Effect::Remove;
@@ -142,7 +157,7 @@ impl<'a> Planner<'a> {
         };
         // The genesis block is what the files said when it was created.
         let recorded = view.recorded.filter(|_| !view.is_new);
-        let is_lost = |key: &SettingKey| matches!(&key.part, Part::Consenter(key) if lost.iter().any(|it| it.tls_key.as_ref() == Some(key)));
+        let is_lost = |key: &SettingKey| matches!(&key.part, Part::Consenter(key) if lost.iter().any(|node| node.tls_key.as_ref() == Some(key)));
 
         let mut differences = Vec::new();
         for key in comparison
@@ -153,7 +168,8 @@ impl<'a> Planner<'a> {
         {
             let running = comparison.running.get(key);
             let wanted = comparison.wanted.get(key).filter(|_| !is_lost(key));
-            let [old, new] = [running, wanted].map(|it| it.map(|it| &*it.digest));
+            let [old, new] =
+                [running, wanted].map(|setting| setting.map(|setting| &*setting.digest));
             let Some(origin) = out.record.compare(recorded, key.to_string(), old, new) else {
                 continue;
             };
@@ -181,8 +197,10 @@ impl<'a> Planner<'a> {
                 out.record.announce(key.to_string(), old, new);
             }
 
-            let parent = key.parent().filter(|it| comparison.wanted.contains_key(it));
-            let Some(parent) = parent.and_then(|it| comparison.running.get(&it)) else {
+            let parent = key
+                .parent()
+                .filter(|parent| comparison.wanted.contains_key(parent));
+            let Some(parent) = parent.and_then(|parent| comparison.running.get(&parent)) else {
                 continue;
             };
             let owner = match key.part {
@@ -209,12 +227,12 @@ impl<'a> Planner<'a> {
         if theirs.is_empty() {
             return;
         }
-        let lines = theirs.iter().flat_map(|it| {
-            let (running, wanted) = (it.wanted, it.running);
+        let lines = theirs.iter().flat_map(|difference| {
+            let (running, wanted) = (difference.wanted, difference.running);
             Difference {
                 running,
                 wanted,
-                ..**it
+                ..**difference
             }
             .lines()
         });
@@ -237,15 +255,15 @@ impl<'a> Planner<'a> {
         differences: &[&Difference<'a>],
     ) -> Option<Wait> {
         let nodes = view.orderers.iter().chain(&view.peers);
-        let nodes = nodes.filter(|it| self.desired.manages(&it.org));
+        let nodes = nodes.filter(|node| self.desired.manages(&node.org));
         let is_early = |difference: &&Difference<'a>| match difference.revoking() {
             Some(id) => nodes
                 .clone()
-                .any(|it| it.msp_id == id && self.may_use_old_key(it, view)),
+                .any(|node| node.msp_id == id && self.may_use_old_key(node, view)),
             None if difference.key.is_value("Capabilities") || difference.key.is_value("MSP") => {
                 nodes
                     .clone()
-                    .any(|it| self.is_outdated(it) || self.may_use_old_key(it, view))
+                    .any(|node| self.is_outdated(node) || self.may_use_old_key(node, view))
             }
             None => false,
         };
@@ -266,21 +284,33 @@ impl<'a> Planner<'a> {
                     ..
                 },
             ] => Edit::RemoveConsenter(key.clone()),
-            _ => Edit::Settings(differences.iter().map(|it| it.key.clone()).collect()),
+            _ => Edit::Settings(
+                differences
+                    .iter()
+                    .map(|difference| difference.key.clone())
+                    .collect(),
+            ),
         };
-        let mut step = self.signed(view, edit, differences.iter().map(|it| it.guard));
-        step.details = differences.iter().flat_map(|it| it.lines()).collect();
+        let mut step = self.signed(
+            view,
+            edit,
+            differences.iter().map(|difference| difference.guard),
+        );
+        step.details = differences
+            .iter()
+            .flat_map(|difference| difference.lines())
+            .collect();
 
         let hazards = differences
             .iter()
             .flat_map(|difference| difference.hazards(view.name()));
         step.hazards = hazards.collect();
-        let anchors = differences
-            .iter()
-            .filter(|it| it.key.is_value("AnchorPeers") && it.wanted.is_some());
-        let orgs = anchors.filter_map(|it| it.key.group.last());
+        let anchors = differences.iter().filter(|difference| {
+            difference.key.is_value("AnchorPeers") && difference.wanted.is_some()
+        });
+        let orgs = anchors.filter_map(|difference| difference.key.group.last());
         let orgs: Vec<_> = orgs
-            .filter(|it| view.desired.without_anchors.contains(it))
+            .filter(|org| view.desired.without_anchors.contains(org))
             .collect();
         if !orgs.is_empty() {
             step.reason = format!(

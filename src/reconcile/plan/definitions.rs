@@ -158,17 +158,17 @@ impl<'a> Planner<'a> {
 fn members(collection: &StaticCollectionConfig) -> BTreeSet<String> {
     let policy = collection.member_orgs_policy.iter();
     policy
-        .flat_map(|it| &it.signature_policy)
+        .flat_map(|policy| &policy.signature_policy)
         .flat_map(msp_ids)
         .collect()
 }
 
 /// Compares versions such as `1.10` and `v2`. Others, such as commit hashes, have no order.
 fn is_older(version: &str, than: &str) -> Option<bool> {
-    let numbers = |it: &str| -> Option<Vec<u64>> {
-        it.trim_start_matches('v')
+    let numbers = |text: &str| -> Option<Vec<u64>> {
+        text.trim_start_matches('v')
             .split('.')
-            .map(|it| it.parse().ok())
+            .map(|number| number.parse().ok())
             .collect()
     };
     Some(numbers(version)? < numbers(than)?)

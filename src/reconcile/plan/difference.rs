@@ -23,22 +23,22 @@ impl Difference<'_> {
         let key = match (&self.key.part, sides().next()) {
             (Part::Group, _) if self.running.is_none() => return vec![format!("+ {}", self.key)],
             (Part::Group, _) => return vec![format!("- {}", self.key)],
-            (Part::Consenter(_), Some(it)) if self.running.is_none() => {
-                return vec![format!("+ consenter {}", it.fact("address"))];
+            (Part::Consenter(_), Some(setting)) if self.running.is_none() => {
+                return vec![format!("+ consenter {}", setting.fact("address"))];
             }
-            (Part::Consenter(_), Some(it)) if self.wanted.is_none() => {
-                return vec![format!("- consenter {}", it.fact("address"))];
+            (Part::Consenter(_), Some(setting)) if self.wanted.is_none() => {
+                return vec![format!("- consenter {}", setting.fact("address"))];
             }
-            (Part::Consenter(_), Some(it)) => format!("consenter {}", it.fact("address")),
+            (Part::Consenter(_), Some(setting)) => format!("consenter {}", setting.fact("address")),
             _ => self.key.to_string(),
         };
-        let names: BTreeSet<_> = sides().flat_map(|it| it.facts.keys()).collect();
+        let names: BTreeSet<_> = sides().flat_map(|setting| setting.facts.keys()).collect();
         let line = |name: &String| {
-            let [old, new] = [self.running, self.wanted].map(|it| it?.facts.get(name));
+            let [old, new] = [self.running, self.wanted].map(|setting| setting?.facts.get(name));
             let words = |text: &str| {
                 [&key, name, text]
                     .into_iter()
-                    .filter(|it| !it.is_empty())
+                    .filter(|word| !word.is_empty())
                     .collect::<Vec<_>>()
                     .join(" ")
             };

@@ -11,8 +11,9 @@ use std::collections::BTreeSet;
 /// The orderers' addresses, each with the value that lists it.
 fn endpoints(settings: &Settings) -> BTreeSet<String> {
     let all = settings.iter().filter(|(key, _)| key.lists_orderers());
-    all.flat_map(|(key, it)| {
-        it.facts
+    all.flat_map(|(key, setting)| {
+        setting
+            .facts
             .keys()
             .map(move |address| format!("{key} {address}"))
     })

@@ -28,7 +28,7 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
 }
 
 fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
-    if let Some(org) = desired.orgs.iter().find(|it| observed.is_foreign(it)) {
+    if let Some(org) = desired.orgs.iter().find(|org| observed.is_foreign(org)) {
         return Some(format!(
             "the namespace `{}` contains another project's network: the CAs in its Secret `{}` are not in your `crypto-config`",
             org.secret.namespace, org.secret
@@ -36,27 +36,38 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     }
 
     // The Secrets prove nothing if they cannot be read, or if kubectl has just overwritten them.
-    let own: BTreeSet<_> = desired.orgs.iter().flat_map(|it| &it.authorities).collect();
-    let is_own = |record: &Record| record.authorities.iter().any(|it| own.contains(it));
+    let own: BTreeSet<_> = desired
+        .orgs
+        .iter()
+        .flat_map(|org| &org.authorities)
+        .collect();
+    let is_own = |record: &Record| {
+        record
+            .authorities
+            .iter()
+            .any(|authority| own.contains(authority))
+    };
     let inventory = &observed.inventory;
     let is_proven = !observed.authorities.is_empty() && inventory.records.values().any(is_own);
     let mut nodes = observed.nodes.iter().filter(|_| !is_proven);
-    if let Some((key, _)) = nodes.find(|it| matches!(it.1.ledgers, Err(Error::UnknownAuthority))) {
+    if let Some((key, _)) =
+        nodes.find(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)))
+    {
         return Some(format!(
             "the TLS certificate of `{key}` is not from a CA in your `crypto-config`"
         ));
     }
 
     let records = inventory.records.values().chain(&inventory.other_records);
-    let foreign = records.filter(|it| !is_own(it));
-    let names: BTreeSet<_> = foreign.flat_map(|it| &it.nodes).collect();
+    let foreign = records.filter(|record| !is_own(record));
+    let names: BTreeSet<_> = foreign.flat_map(|record| &record.nodes).collect();
     let nodes = desired
         .nodes
         .iter()
-        .filter(|it| names.contains(&it.key.name));
+        .filter(|node| names.contains(&node.key.name));
     let claim = nodes
-        .map(|it| it.key.claim("data"))
-        .find(|it| inventory.claims.contains_key(it))?;
+        .map(|node| node.key.claim("data"))
+        .find(|claim| inventory.claims.contains_key(claim))?;
     Some(format!(
         "the volume `{}/{claim}` belongs to another project's network, with other CAs",
         claim.namespace
@@ -75,7 +86,8 @@ fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
 
     // Two projects can have the same name, and no organization in common.
     let mut all = observed.workloads.iter();
-    let (key, _) = all.find(|(_, it)| it.is_node && it.network == desired.name)?;
+    let (key, _) =
+        all.find(|(_, workload)| workload.is_node && workload.network == desired.name)?;
     let is_known = |node: &Node| observed.workloads.contains_key(&node.key);
     (observed.authorities.is_empty() && !desired.nodes.iter().any(is_known)).then(|| {
         format!(
@@ -90,7 +102,7 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<String> {
         let own = &channel.genesis.as_ref()?.hash;
         let node = desired.members(channel).find(|node| {
             let ledger = observed.ledger(node, &channel.name);
-            ledger.is_some_and(|it| it.genesis.as_ref().is_some_and(|found| found != own))
+            ledger.is_some_and(|ledger| ledger.genesis.as_ref().is_some_and(|found| found != own))
         })?;
         Some(format!(
             "`{}` has another channel `{}`: its genesis block is not the one in your `channel-artifacts`",
@@ -106,7 +118,7 @@ impl Planner<'_> {
         for org in desired
             .orgs
             .iter()
-            .filter(|it| it.is_locked_out && desired.manages(&it.name))
+            .filter(|org| org.is_locked_out && desired.manages(&org.name))
         {
             let message = format!(
                 "your files revoke `{}`, which would lock you out",
@@ -118,8 +130,8 @@ impl Planner<'_> {
 
         let found = self
             .managed_nodes()
-            .filter_map(|it| self.observed.nodes.get(&it.key));
-        let reasons: BTreeSet<_> = found.filter_map(|it| it.anonymous.as_ref()).collect();
+            .filter_map(|node| self.observed.nodes.get(&node.key));
+        let reasons: BTreeSet<_> = found.filter_map(|node| node.anonymous.as_ref()).collect();
         refusals.extend(reasons.into_iter().map(|reason| {
             Problem::new(Code::FK0307, reason).help(
                 "copy the key into `crypto-config`, renew the certificate with `fabkube crypto renew`, or select another organization with `--org`",
@@ -144,7 +156,7 @@ impl Planner<'_> {
         let wanted = self.desired.version;
         let records = self.observed.inventory.records.values();
         let recorded = records
-            .filter_map(|it| it.fabric_version.as_ref()?.parse().ok())
+            .filter_map(|record| record.fabric_version.as_ref()?.parse().ok())
             .max();
         self.managed_nodes().find_map(|node| {
             // After `destroy`, only the volumes and the record are left.
@@ -180,8 +192,12 @@ impl Planner<'_> {
             .observed
             .channels
             .values()
-            .filter_map(|it| it.config.as_ref());
-        if configs.any(|it| it.as_ref().is_ok_and(|it| it.quorum().is_none())) {
+            .filter_map(|channel| channel.config.as_ref());
+        if configs.any(|answer| {
+            answer
+                .as_ref()
+                .is_ok_and(|config| config.quorum().is_none())
+        }) {
             return Some("keep Fabric 2.5, change to Raft");
         }
         self.has_former_system_channel(node)
@@ -191,12 +207,12 @@ impl Planner<'_> {
     /// Whether an orderer still has the system channel that the files no longer have.
     pub(super) fn has_former_system_channel(&self, orderer: &Node) -> bool {
         let name = self.desired.former_system_channel.as_ref();
-        name.is_some_and(|it| self.observed.ledger(orderer, it).is_some())
+        name.is_some_and(|name| self.observed.ledger(orderer, name).is_some())
     }
 
     /// Whether orderers create channels themselves, and cannot join or leave them on request.
     pub(super) fn has_system_channel(&self) -> bool {
         let mut channels = self.desired.channels.iter();
-        channels.any(|it| it.beginning == Beginning::SystemBlock)
+        channels.any(|channel| channel.beginning == Beginning::SystemBlock)
     }
 }

@@ -33,7 +33,7 @@ impl<'a> Planner<'a> {
             let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
             return out.plan.obstacles.push(problem.help(help));
         }
-        let members: BTreeSet<_> = view.peers.iter().map(|it| it.msp_id.clone()).collect();
+        let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
         let step = Step {
             signers: members
                 .intersection(&self.desired.scope.signers)
@@ -47,10 +47,9 @@ impl<'a> Planner<'a> {
             )
         };
         if !step.signers.is_empty() {
-            let is_starting = view
-                .orderers
-                .iter()
-                .any(|it| !self.is_ready(it) && !self.desired.is_partner(&it.key.namespace));
+            let is_starting = view.orderers.iter().any(|orderer| {
+                !self.is_ready(orderer) && !self.desired.is_partner(&orderer.key.namespace)
+            });
             out.plan.add(step.after(wait).later_if(is_starting));
         }
     }
@@ -63,15 +62,15 @@ impl<'a> Planner<'a> {
             .genesis
             .as_ref()
             .filter(|_| view.is_new && view.desired.others.is_empty());
-        let Some(comparison) = genesis.and_then(|it| it.comparison.as_ref()) else {
+        let Some(comparison) = genesis.and_then(|genesis| genesis.comparison.as_ref()) else {
             return;
         };
         let consenters = comparison
             .running
             .keys()
-            .filter(|it| matches!(it.part, Part::Consenter(_)));
+            .filter(|key| matches!(key.part, Part::Consenter(_)));
         let staying = consenters
-            .filter(|it| comparison.wanted.contains_key(it))
+            .filter(|key| comparison.wanted.contains_key(key))
             .count();
         if comparison
             .membership
@@ -97,7 +96,7 @@ impl<'a> Planner<'a> {
         for &node in view
             .orderers
             .iter()
-            .filter(|it| self.desired.manages(&it.org))
+            .filter(|orderer| self.desired.manages(&orderer.org))
         {
             let is_wanted = view.desired.consenters.contains(&node.key);
             let is_consenter = quorum.has(node);
@@ -124,14 +123,17 @@ impl<'a> Planner<'a> {
                 continue;
             }
 
-            let from = view
-                .source
-                .map_or(Source::Genesis, |it| Source::ConfigBlock(it.key.clone()));
+            let from = view.source.map_or(Source::Genesis, |source| {
+                Source::ConfigBlock(source.key.clone())
+            });
             let mut step = self.join(node, view, from);
             // Blocks that only an unreachable node has must not be created a second time.
             let is_certain = view.is_new || view.comparison.is_some();
             // A follower delivers no blocks, so nobody could read a channel that only it has.
-            let is_founded_here = quorum.own.iter().any(|it| self.desired.manages(&it.org));
+            let is_founded_here = quorum
+                .own
+                .iter()
+                .any(|consenter| self.desired.manages(&consenter.org));
             step = step
                 .later_if(!is_certain)
                 .later_if(view.is_new && is_founded_here && !is_consenter)
@@ -141,7 +143,7 @@ impl<'a> Planner<'a> {
             }
             if view
                 .recorded
-                .is_some_and(|it| it.orderers.contains(&node.key.name))
+                .is_some_and(|record| record.orderers.contains(&node.key.name))
             {
                 step = step.because("it has lost its ledger");
             }
@@ -178,11 +180,17 @@ impl<'a> Planner<'a> {
                 .quorum
                 .own
                 .iter()
-                .any(|it| self.desired.manages(&it.org))
-            && view.recorded.is_none_or(|it| it.orderers.is_empty())
+                .any(|consenter| self.desired.manages(&consenter.org))
+            && view
+                .recorded
+                .is_none_or(|record| record.orderers.is_empty())
             && view.height < 2;
 
-        for &peer in view.peers.iter().filter(|it| self.desired.manages(&it.org)) {
+        for &peer in view
+            .peers
+            .iter()
+            .filter(|peer| self.desired.manages(&peer.org))
+        {
             if !matches!(self.presence(peer, name), Presence::Lacks | Presence::New) {
                 continue;
             }
@@ -202,7 +210,7 @@ impl<'a> Planner<'a> {
                 .after(snapshot_wait.clone()),
                 (None, Some(_)) => self.join(peer, view, Source::Genesis),
                 (None, None) => {
-                    let source = view.source.map(|it| it.key.clone());
+                    let source = view.source.map(|source| source.key.clone());
                     self.join(peer, view, Source::FirstBlock(source.unwrap_or_default()))
                         .later_if(view.source.is_none())
                 }
@@ -212,7 +220,7 @@ impl<'a> Planner<'a> {
                 wants_snapshot && snapshot.is_none() && may_have.contains(&peer.org);
             let is_outside = members
                 .as_ref()
-                .is_some_and(|it| !it.contains(&*peer.msp_id));
+                .is_some_and(|members| !members.contains(&*peer.msp_id));
             // In a shared channel, the peer's own blocks may be the only ones that show the update.
             let is_outside = is_outside && view.desired.others.is_empty();
             step = step.later_if(is_early || is_outside || is_source_away);

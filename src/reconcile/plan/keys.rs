@@ -34,12 +34,12 @@ impl<'a> View<'a> {
             (Some(comparison), _) => node
                 .tls_key
                 .iter()
-                .any(|it| comparison.replaced.contains(it)),
+                .any(|key| comparison.replaced.contains(key)),
             (None, Some(record)) if !self.is_new && record.orderers.contains(&node.key.name) => {
                 record
                     .keys
                     .get(&node.key.name)
-                    .is_some_and(|it| !it.starts_with(&tls_digest(node)))
+                    .is_some_and(|digest| !digest.starts_with(&tls_digest(node)))
             }
             (None, _) => false,
         }
@@ -83,11 +83,13 @@ impl<'a> Planner<'a> {
         let ordered = |node: &'a Node| {
             views
                 .iter()
-                .filter(|it| !it.is_new && it.desired.consenters.contains(&node.key))
+                .filter(|view| !view.is_new && view.desired.consenters.contains(&node.key))
         };
-        let orderers = self.managed_nodes().filter(|it| it.role == Role::Orderer);
+        let orderers = self
+            .managed_nodes()
+            .filter(|node| node.role == Role::Orderer);
         let (mut held, others): (Vec<_>, Vec<_>) =
-            orderers.partition(|&node| ordered(node).any(|it| it.has_old_key(node)));
+            orderers.partition(|&node| ordered(node).any(|view| view.has_old_key(node)));
 
         let has_begun = |node: &'a Node| {
             let is_known = |view: &View<'a>| {
@@ -115,18 +117,20 @@ impl<'a> Planner<'a> {
             )
         });
         // The previous one looks healthy until it restarts.
-        let is_busy = others
-            .iter()
-            .any(|&it| ordered(it).any(|view| view.has_consenter(it)) && !self.is_current(it));
-        let has_begun = next.is_some_and(|it| has_begun(it) || !self.is_ready(it));
+        let is_busy = others.iter().any(|&other| {
+            ordered(other).any(|view| view.has_consenter(other)) && !self.is_current(other)
+        });
+        let has_begun = next.is_some_and(|node| has_begun(node) || !self.is_ready(node));
         let turn = next.filter(|_| has_begun || !is_busy);
 
         let restarts_now = |node: &'a Node| {
-            ordered(node).all(|it| !it.has_old_key(node) || self.restarts_first(it))
+            ordered(node).all(|view| !view.has_old_key(node) || self.restarts_first(view))
         };
-        held.retain(|&node| turn.is_none_or(|it| it.key != node.key) || !restarts_now(node));
+        held.retain(|&node| {
+            turn.is_none_or(|chosen| chosen.key != node.key) || !restarts_now(node)
+        });
         Rotation {
-            turn: turn.map(|it| &it.key),
+            turn: turn.map(|node| &node.key),
             has_begun,
             held,
         }
@@ -149,7 +153,7 @@ impl<'a> Planner<'a> {
             && quorum
                 .own
                 .iter()
-                .all(|it| self.desired.scope.signers.contains(&it.msp_id))
+                .all(|consenter| self.desired.scope.signers.contains(&consenter.msp_id))
     }
 
     /// Why a channel cannot get the new key of a consenter now.
@@ -169,10 +173,12 @@ impl<'a> Planner<'a> {
 
     /// Whether a node can still sign with a key that the files have replaced.
     pub(super) fn may_use_old_key(&self, node: &Node, view: &View<'a>) -> bool {
-        let recorded = view.recorded.and_then(|it| it.keys.get(&node.key.name));
+        let recorded = view
+            .recorded
+            .and_then(|record| record.keys.get(&node.key.name));
         let is_old = self.pod(node).is_some()
             && !self.is_current(node)
-            && recorded.map_or(node.has_revoked_key, |it| *it != key_digest(node));
+            && recorded.map_or(node.has_revoked_key, |digest| *digest != key_digest(node));
         is_old || view.has_old_key(node)
     }
 
@@ -187,18 +193,18 @@ impl<'a> Planner<'a> {
                 .or_else(|| known.get(&node.key.name).cloned());
             out.record
                 .keys
-                .extend(key.map(|it| (node.key.name.clone(), it)));
+                .extend(key.map(|key| (node.key.name.clone(), key)));
         }
         for org in self
             .desired
             .orgs
             .iter()
-            .filter(|it| self.desired.manages(&it.name))
+            .filter(|org| self.desired.manages(&org.name))
         {
             out.record
                 .revoked
                 .insert(org.msp_id.clone(), org.revoked.clone());
         }
-        out.record.revoked.retain(|_, it| !it.is_empty());
+        out.record.revoked.retain(|_, revoked| !revoked.is_empty());
     }
 }

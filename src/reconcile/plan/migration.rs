@@ -23,7 +23,7 @@ fn consensus(settings: &Settings) -> Option<&str> {
 fn consenters(settings: &Settings) -> Vec<&SettingKey> {
     settings
         .keys()
-        .filter(|it| matches!(it.part, Part::Consenter(_)))
+        .filter(|key| matches!(key.part, Part::Consenter(_)))
         .collect::<Vec<_>>()
 }
 
@@ -51,7 +51,11 @@ impl View<'_> {
 impl<'a> Planner<'a> {
     /// The changes of the consensus type that Fabric does not allow.
     pub(super) fn impossible_migrations(&self, views: &[View<'a>]) -> Vec<Problem> {
-        let known = || views.iter().filter_map(|it| Some((it, it.comparison?)));
+        let known = || {
+            views
+                .iter()
+                .filter_map(|view| Some((view, view.comparison?)))
+        };
         let mut refusals = Vec::new();
         for (view, comparison) in known() {
             let Some((old, new)) = types(comparison) else {
@@ -61,9 +65,9 @@ impl<'a> Planner<'a> {
                 consenters(&comparison.running),
                 consenters(&comparison.wanted),
             );
-            let stays = known().find(|(_, it)| consensus(&it.wanted) == Some(old));
+            let stays = known().find(|(_, other)| consensus(&other.wanted) == Some(old));
             let help = match (old, new, stays) {
-                _ if view.orderers.iter().any(|it| self.has_former_system_channel(it)) => {
+                _ if view.orderers.iter().any(|orderer| self.has_former_system_channel(orderer)) => {
                     "first change the type with the system channel, and remove that afterwards".to_owned()
                 }
                 ("solo" | "kafka", "etcdraft", Some((other, _))) if self.has_system_channel() => {
@@ -114,7 +118,7 @@ impl<'a> Planner<'a> {
         start
             .into_iter()
             .chain([update])
-            .map(|it| it.later_if(is_early))
+            .map(|step| step.later_if(is_early))
             .collect()
     }
 
@@ -130,9 +134,11 @@ impl<'a> Planner<'a> {
         let orderers = view
             .orderers
             .iter()
-            .filter(|it| self.desired.manages(&it.org));
+            .filter(|orderer| self.desired.manages(&orderer.org));
         let orderers: Vec<_> = orderers.copied().collect();
-        let are_synced = orderers.iter().all(|it| self.synced(it, view).is_some());
+        let are_synced = orderers
+            .iter()
+            .all(|orderer| self.synced(orderer, view).is_some());
         let Some(end) = self.change_state(view, ConsensusState::Normal) else {
             // Peers get no blocks in maintenance mode, so only orderers know that it has ended.
             out.record.migration.take_if(|_| are_synced);
@@ -142,8 +148,8 @@ impl<'a> Planner<'a> {
 
         let Migration::Restarting(old) = migration else {
             if wait.is_none() && are_synced {
-                let pods = orderers.iter().filter_map(|it| self.pod(it));
-                let pods: BTreeSet<_> = pods.map(|it| it.uid.clone()).collect();
+                let pods = orderers.iter().filter_map(|orderer| self.pod(orderer));
+                let pods: BTreeSet<_> = pods.map(|pod| pod.uid.clone()).collect();
                 out.record.migration = Some(Migration::Restarting(pods));
             }
             return out.plan.add(end.after(Some(Wait::Earlier)));
@@ -151,7 +157,7 @@ impl<'a> Planner<'a> {
 
         let mut is_restarting = false;
         for node in orderers {
-            if self.pod(node).is_some_and(|it| old.contains(&it.uid)) {
+            if self.pod(node).is_some_and(|pod| old.contains(&pod.uid)) {
                 is_restarting = true;
                 out.migrating.push(node);
             }
@@ -164,8 +170,13 @@ impl<'a> Planner<'a> {
 
     /// `None` if the channel has this state.
     fn change_state(&self, view: &View<'a>, state: ConsensusState) -> Option<Step> {
-        let comparison = view.comparison.filter(|it| it.state != state)?;
-        let guard = comparison.running.get(&type_key()).map(|it| &it.guard);
+        let comparison = view
+            .comparison
+            .filter(|comparison| comparison.state != state)?;
+        let guard = comparison
+            .running
+            .get(&type_key())
+            .map(|setting| &setting.guard);
         let mut step = self.signed(view, Edit::State(state), guard.into_iter());
         step.interrupts = state == ConsensusState::Maintenance;
         step.title = format!(

@@ -115,7 +115,9 @@ impl<'a> Planner<'a> {
     /// A peer that has blocks cannot change its state database, and Kafka's volumes never change.
     fn check_templates(&self, plan: &mut Plan) {
         let volumes = self.desired.local.volumes.iter();
-        let wanted: BTreeSet<_> = volumes.map(|it| (&it.workload, it.name)).collect();
+        let wanted: BTreeSet<_> = volumes
+            .map(|volume| (&volume.workload, volume.name))
+            .collect();
         let inventory = &self.observed.inventory;
         let has_claim = |of: &Key, name| inventory.claims.contains_key(&of.claim(name));
         for (ObjectKey { kind, key }, found) in &inventory.objects {
@@ -123,7 +125,7 @@ impl<'a> Planner<'a> {
                 Object::Changed(Changed {
                     claims: Some(names),
                     ..
-                }) => names.iter().any(|it| it == "couchdb"),
+                }) => names.iter().any(|name| name == "couchdb"),
                 Object::Missing if kind == "StatefulSet" => has_claim(key, "couchdb"),
                 _ => continue,
             };
@@ -140,7 +142,7 @@ impl<'a> Planner<'a> {
     fn volumes(&self, plan: &mut Plan) {
         let desired = self.desired;
         let managed = desired.managed_workloads();
-        let managed: BTreeSet<_> = managed.map(|it| &it.key).collect();
+        let managed: BTreeSet<_> = managed.map(|workload| &workload.key).collect();
         for Volume {
             workload,
             name,
@@ -180,12 +182,16 @@ impl<'a> Planner<'a> {
 
     /// Only the first volume is reported: they usually have the same cause.
     fn refuse_volume(&self, workload: &Key, message: String, remedy: &str, plan: &mut Plan) {
-        if plan.refusals.iter().all(|it| it.code != Code::FK0921) {
+        if plan
+            .refusals
+            .iter()
+            .all(|refusal| refusal.code != Code::FK0921)
+        {
             let mut help = format!("{remedy} in values.yaml");
             // Only a copy may be deleted. Of two consenters, neither can be spared.
             let nodes = &self.desired.nodes;
-            if let Some(node) = nodes.iter().find(|it| it.key == *workload)
-                && nodes.iter().filter(|it| it.org == node.org).count()
+            if let Some(node) = nodes.iter().find(|node| node.key == *workload)
+                && nodes.iter().filter(|other| other.org == node.org).count()
                     > 1 + usize::from(node.role == Role::Orderer)
                 && (node.role == Role::Peer || !self.has_system_channel())
             {
@@ -231,7 +237,7 @@ impl<'a> Planner<'a> {
                 step = step.destroying(Harm::RemovesNode.of(&change));
             } else if object.is_workload() && component == names::CHAINCODE {
                 let server = self.observed.workloads.get(key);
-                let users = server.and_then(|it| uses.get(it.package.as_ref()?));
+                let users = server.and_then(|server| uses.get(server.package.as_ref()?));
                 for used in users.into_iter().flatten() {
                     if self.is_replaced(used, views) {
                         is_early = true;
@@ -262,7 +268,7 @@ impl<'a> Planner<'a> {
     fn package_uses(&self) -> BTreeMap<&'a String, Vec<&'a PackageUse>> {
         let mut uses = BTreeMap::<_, Vec<_>>::new();
         let peers = self.observed.nodes.values();
-        for (package, users) in peers.flat_map(|it| it.packages.iter().flatten().flatten()) {
+        for (package, users) in peers.flat_map(|peer| peer.packages.iter().flatten().flatten()) {
             uses.entry(package).or_default().extend(users);
         }
         uses
@@ -270,12 +276,12 @@ impl<'a> Planner<'a> {
 
     /// Whether other steps end this use: by a new definition, or because peers leave the channel.
     fn is_replaced(&self, used: &PackageUse, views: &[View<'a>]) -> bool {
-        let view = views.iter().find(|it| it.name() == used.channel);
-        let is_defined = |it: &View<'_>| {
-            it.desired
+        let view = views.iter().find(|view| view.name() == used.channel);
+        let is_defined = |view: &View<'_>| {
+            view.desired
                 .chaincodes
                 .iter()
-                .any(|it| it.name == used.chaincode)
+                .any(|chaincode| chaincode.name == used.chaincode)
         };
         view.is_none_or(is_defined)
     }
@@ -284,9 +290,13 @@ impl<'a> Planner<'a> {
     fn check_consenter(&self, orderer: &Key, views: &[View<'a>], plan: &mut Plan) {
         let prefix = format!("{orderer}.{}.", orderer.namespace);
         for view in views {
-            let mut wanted = view.comparison.into_iter().flat_map(|it| &it.wanted);
-            if wanted.any(|(key, it)| {
-                matches!(key.part, Part::Consenter(_)) && it.fact("address").starts_with(&prefix)
+            let mut wanted = view
+                .comparison
+                .into_iter()
+                .flat_map(|comparison| &comparison.wanted);
+            if wanted.any(|(key, setting)| {
+                matches!(key.part, Part::Consenter(_))
+                    && setting.fact("address").starts_with(&prefix)
             }) {
                 let message = format!(
                     "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",

@@ -9,12 +9,20 @@ use std::collections::BTreeSet;
 impl Planner<'_> {
     pub(super) fn packages(&self) -> Plan {
         let mut plan = Plan::default();
-        let selected = self.desired.chaincodes().filter(|it| self.is_selected(it));
-        let selected: BTreeSet<_> = selected.flat_map(|it| it.packages.values()).collect();
+        let selected = self
+            .desired
+            .chaincodes()
+            .filter(|chaincode| self.is_selected(chaincode));
+        let selected: BTreeSet<_> = selected
+            .flat_map(|chaincode| chaincode.packages.values())
+            .collect();
         let has_selection = self.desired.scope.chaincodes.is_some();
-        for peer in self.managed_nodes().filter(|it| !it.packages.is_empty()) {
+        for peer in self
+            .managed_nodes()
+            .filter(|node| !node.packages.is_empty())
+        {
             let found = self.observed.nodes.get(&peer.key);
-            let wait = match found.and_then(|it| it.packages.as_ref()) {
+            let wait = match found.and_then(|found| found.packages.as_ref()) {
                 // A restart can bring the builder that the package needs.
                 Some(Ok(_)) => self.is_outdated(peer).then_some(Wait::Earlier),
                 Some(Err(error)) if !self.is_outdated(peer) => {
@@ -42,6 +50,6 @@ impl Planner<'_> {
 
     pub(super) fn has_package(&self, peer: &Node, package: &str) -> bool {
         let found = self.observed.nodes.get(&peer.key);
-        matches!(found.and_then(|it| it.packages.as_ref()), Some(Ok(all)) if all.contains_key(package))
+        matches!(found.and_then(|found| found.packages.as_ref()), Some(Ok(all)) if all.contains_key(package))
     }
 }

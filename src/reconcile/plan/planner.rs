@@ -33,7 +33,7 @@ pub(super) struct Rotation<'a> {
 
 impl Rotation<'_> {
     pub fn holds(&self, node: &Node) -> bool {
-        self.held.iter().any(|it| it.key == node.key)
+        self.held.iter().any(|other| other.key == node.key)
     }
 
     pub fn holds_object(&self, object: &ObjectKey) -> bool {
@@ -100,7 +100,10 @@ impl<'a> Planner<'a> {
 
     pub fn managed_nodes(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
         let desired = self.desired;
-        desired.nodes.iter().filter(|it| desired.manages(&it.org))
+        desired
+            .nodes
+            .iter()
+            .filter(|node| desired.manages(&node.org))
     }
 
     pub fn pod(&self, node: &Node) -> Option<&'a Pod> {
@@ -108,14 +111,16 @@ impl<'a> Planner<'a> {
     }
 
     pub fn is_ready(&self, node: &Node) -> bool {
-        self.pod(node).is_some_and(|it| it.state == PodState::Ready)
+        self.pod(node)
+            .is_some_and(|pod| pod.state == PodState::Ready)
     }
 
     /// Whether a node has to restart for the settings in the files.
     pub fn is_outdated(&self, node: &Node) -> bool {
         let is_changing = || self.observed.workloads[&node.key].is_changing;
-        self.pod(node)
-            .is_some_and(|it| it.is_outdated || self.changing.contains(&node.key) || is_changing())
+        self.pod(node).is_some_and(|pod| {
+            pod.is_outdated || self.changing.contains(&node.key) || is_changing()
+        })
     }
 
     /// Whether a node has a pod with the settings and the keys in the files.
@@ -135,8 +140,8 @@ impl<'a> Planner<'a> {
 
     pub fn presence(&self, node: &Node, channel: &str) -> Presence<'a> {
         let found = self.observed.nodes.get(&node.key);
-        let found = found.filter(|it| it.anonymous.is_none());
-        match found.and_then(|it| Some(it.ledgers.as_ref().ok()?.get(channel))) {
+        let found = found.filter(|found| found.anonymous.is_none());
+        match found.and_then(|found| Some(found.ledgers.as_ref().ok()?.get(channel))) {
             Some(Some(Ok(ledger))) => Presence::Has(ledger),
             // Only its own agent can tell a follower from an empty orderer.
             _ if self.desired.is_partner(&node.key.namespace) => Presence::Unknown,
@@ -155,7 +160,7 @@ impl<'a> Planner<'a> {
             }
             // It becomes ready only after this run.
             Some(found) if workload.is_operator() => {
-                let runs = found.pods.iter().any(|it| it.is_running) && !found.is_changing;
+                let runs = found.pods.iter().any(|pod| pod.is_running) && !found.is_changing;
                 (!runs).then_some("the pod does not run")
             }
             Some(found) if !found.is_ready() || found.is_changing => Some("the pod is not ready"),

@@ -49,9 +49,10 @@ impl<'a> Planner<'a> {
                 || reasons.stale_gateways.contains_key(&node.key))
                 && !migrating.contains(&node.key)
         });
-        let (held, todo): (Vec<_>, Vec<_>) = todo.partition(|it| self.rotation.holds(it));
-        let (mut orderers, peers): (Vec<_>, Vec<_>) =
-            todo.into_iter().partition(|it| it.role == Role::Orderer);
+        let (held, todo): (Vec<_>, Vec<_>) = todo.partition(|node| self.rotation.holds(node));
+        let (mut orderers, peers): (Vec<_>, Vec<_>) = todo
+            .into_iter()
+            .partition(|node| node.role == Role::Orderer);
         for node in held {
             let step = self.restart(node, reasons).because("it gets a new key");
             plan.add_for(
@@ -73,17 +74,17 @@ impl<'a> Planner<'a> {
         let works = |node: &Node| {
             views
                 .iter()
-                .all(|it| !it.has_consenter(node) || self.ordering(node, it).is_some())
+                .all(|view| !view.has_consenter(node) || self.ordering(node, view).is_some())
         };
-        orderers.sort_by_key(|it| (self.is_ready(it), works(it), leads(it)));
-        let interrupting: Vec<_> = orderers.iter().map(|it| leads(it)).collect();
+        orderers.sort_by_key(|node| (self.is_ready(node), works(node), leads(node)));
+        let interrupting: Vec<_> = orderers.iter().map(|node| leads(node)).collect();
         for (&node, leads) in orderers.iter().zip(interrupting) {
             let mut step = self.restart(node, reasons);
             if self.is_ready(node) {
                 step = step.later_if(is_taken);
                 for view in views
                     .iter()
-                    .filter(|it| node.channels.contains(&it.desired.name))
+                    .filter(|view| node.channels.contains(&view.desired.name))
                 {
                     let quorum = &view.quorum;
                     step.interrupts |=
@@ -110,20 +111,25 @@ impl<'a> Planner<'a> {
         reasons: &Reasons<'a>,
     ) -> Plan {
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
-        for peer in self.desired.nodes.iter().filter(|it| it.role == Role::Peer) {
+        for peer in self
+            .desired
+            .nodes
+            .iter()
+            .filter(|node| node.role == Role::Peer)
+        {
             orgs.entry(&peer.org).or_default().push(peer);
         }
         // A peer without channels is not ready before it joins, which may need these restarts.
-        let is_empty = |it: &Node| {
-            let found = self.observed.nodes.get(&it.key);
-            self.is_new(it)
-                || found.is_some_and(|it| it.ledgers.as_ref().is_ok_and(BTreeMap::is_empty))
+        let is_empty = |node: &Node| {
+            let found = self.observed.nodes.get(&node.key);
+            self.is_new(node)
+                || found.is_some_and(|found| found.ledgers.as_ref().is_ok_and(BTreeMap::is_empty))
         };
         let mut away = self
             .managed_nodes()
-            .filter(|it| !self.is_ready(it) && !is_empty(it));
-        let away = away.find(|it| it.role == Role::Peer);
-        let away = away.map(|it| Wait::Network(format!("{}: the pod is not ready", it.key)));
+            .filter(|node| !self.is_ready(node) && !is_empty(node));
+        let away = away.find(|node| node.role == Role::Peer);
+        let away = away.map(|node| Wait::Network(format!("{}: the pod is not ready", node.key)));
 
         let (mut plan, mut is_taken) = (Plan::default(), false);
         for node in peers {
@@ -148,7 +154,7 @@ impl<'a> Planner<'a> {
                 if step.wait.is_none() {
                     step.wait = siblings
                         .iter()
-                        .find_map(|it| self.wait_for_peer(node, it, views));
+                        .find_map(|sibling| self.wait_for_peer(node, sibling, views));
                     is_taken = true;
                 }
             }
@@ -162,12 +168,12 @@ impl<'a> Planner<'a> {
         let unjoin = reasons.unjoins.get(&node.key).cloned().unwrap_or_default();
         let channels = unjoin
             .iter()
-            .map(|it| format!("`{it}`"))
+            .map(|channel| format!("`{channel}`"))
             .collect::<Vec<_>>()
             .join(", ");
         let action = Action::Restart {
             node: node.key.clone(),
-            pod: pod.map(|it| it.uid.clone()).unwrap_or_default(),
+            pod: pod.map(|pod| pod.uid.clone()).unwrap_or_default(),
             unjoin: unjoin.clone(),
         };
         let mut step = match channels.is_empty() {
@@ -186,7 +192,7 @@ impl<'a> Planner<'a> {
         };
         if self
             .version(node)
-            .is_some_and(|it| it.major == 1 && self.desired.version.major > 1)
+            .is_some_and(|running| running.major == 1 && self.desired.version.major > 1)
         {
             step = step.destroying(Harm::LeavesFabric1.of(&[&self.desired.version.to_string()]));
         }
@@ -195,12 +201,12 @@ impl<'a> Planner<'a> {
             .observed
             .workloads
             .get(&node.key)
-            .is_some_and(|it| it.is_changing);
-        let is_stopping = pod.is_none_or(|it| it.state == PodState::Stopping);
+            .is_some_and(|workload| workload.is_changing);
+        let is_stopping = pod.is_none_or(|pod| pod.state == PodState::Stopping);
         let wait = Wait::Network(format!("{}: restarting", node.key));
-        let other_secrets = self.observed.other_secrets.get(&node.key).map(|it| {
+        let other_secrets = self.observed.other_secrets.get(&node.key).map(|key| {
             Wait::Network(format!(
-                "{it}: its Secrets have other certificates than your files"
+                "{key}: its Secrets have other certificates than your files"
             ))
         });
         step.later_if(reasons.is_early)
@@ -210,19 +216,20 @@ impl<'a> Planner<'a> {
 
     /// Whether an orderer leads any channel.
     pub(super) fn leads(&self, node: &Node) -> bool {
-        self.ledgers(node).any(|(_, it)| it.is_leader == Some(true))
+        self.ledgers(node)
+            .any(|(_, ledger)| ledger.is_leader == Some(true))
     }
 
     fn ledgers(&self, node: &Node) -> impl Iterator<Item = (&'a String, &'a Ledger)> + use<'a> {
         let found = self.observed.nodes.get(&node.key).into_iter();
-        let all = found.flat_map(|it| it.ledgers.iter().flatten());
+        let all = found.flat_map(|found| found.ledgers.iter().flatten());
         all.filter_map(|(name, ledger)| Some((name, ledger.as_ref().ok()?)))
     }
 
     /// Why a channel cannot do without an orderer now.
     fn wait_for_orderers(&self, node: &Node, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
-        let is_own = |it: &&Node| it.key == node.key;
+        let is_own = |other: &&Node| other.key == node.key;
         let has_no_vote = match self.presence(node, view.name()) {
             Presence::Has(ledger) => ledger.is_passive,
             Presence::Lacks => true,
@@ -235,7 +242,7 @@ impl<'a> Planner<'a> {
         let others = quorum
             .own
             .iter()
-            .filter(|it| !is_own(it) && self.desired.manages(&it.org));
+            .filter(|other| !is_own(other) && self.desired.manages(&other.org));
         for &other in others {
             let works = match self.ordering(other, view) {
                 // After its restart, it must have found the leader, if there is one.
@@ -246,7 +253,11 @@ impl<'a> Planner<'a> {
                 }
                 // An outdated pod can have an expired certificate, or not know the administrator yet.
                 None => {
-                    let found = self.observed.nodes.get(&other.key).map(|it| &it.ledgers);
+                    let found = self
+                        .observed
+                        .nodes
+                        .get(&other.key)
+                        .map(|found| &found.ledgers);
                     let refuses = matches!(found, Some(Err(error)) if !error.is_transient());
                     refuses && self.is_ready(other) && self.is_outdated(other)
                 }
@@ -265,7 +276,7 @@ impl<'a> Planner<'a> {
         let managed = quorum
             .own
             .iter()
-            .filter(|it| self.desired.manages(&it.org))
+            .filter(|consenter| self.desired.manages(&consenter.org))
             .count();
         let left = quorum
             .up
@@ -276,10 +287,11 @@ impl<'a> Planner<'a> {
 
     /// Why another peer of its org cannot serve the clients of a peer now.
     fn wait_for_peer(&self, node: &Node, other: &Node, views: &[View<'a>]) -> Option<Wait> {
-        let is_isolated = |it: &Ledger| {
-            it.chaincodes
+        let is_isolated = |ledger: &Ledger| {
+            ledger
+                .chaincodes
                 .values()
-                .any(|it| *it == Ok(Runnable::NoEndorsers))
+                .any(|runnable| *runnable == Ok(Runnable::NoEndorsers))
         };
         let is_worse = |view: &View<'a>| {
             let Some(own) = self.observed.ledger(node, view.name()) else {
@@ -287,9 +299,13 @@ impl<'a> Planner<'a> {
             };
             let is_member = other.channels.contains(&view.desired.name);
             is_member
-                && self.observed.ledger(other, view.name()).is_none_or(|it| {
-                    it.height < own.height.min(view.height) || is_isolated(it) && !is_isolated(own)
-                })
+                && self
+                    .observed
+                    .ledger(other, view.name())
+                    .is_none_or(|ledger| {
+                        ledger.height < own.height.min(view.height)
+                            || is_isolated(ledger) && !is_isolated(own)
+                    })
         };
         // An outdated peer joins nothing, so waiting for that would never end.
         let works =

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
     pub(super) fn can_sign(&self, rule: &Rule) -> bool {
-        rule.is_signed_by(|it| self.desired.scope.signers.contains(it))
+        rule.is_signed_by(|id| self.desired.scope.signers.contains(id))
     }
 
     /// An update with the signatures that its `guards` need.
@@ -25,32 +25,37 @@ impl<'a> Planner<'a> {
         guards: impl Iterator<Item = &'a Rule>,
     ) -> Step {
         let guards: Vec<_> = guards.collect();
-        let is_own = |it: &str| self.desired.scope.signers.contains(it);
-        let published = self.published(view).filter(|it| it.edit == edit);
-        let published: BTreeSet<_> = published.map(|it| &*it.msp_id).collect();
+        let is_own = |id: &str| self.desired.scope.signers.contains(id);
+        let published = self
+            .published(view)
+            .filter(|signature| signature.edit == edit);
+        let published: BTreeSet<_> = published.map(|signature| &*signature.msp_id).collect();
         let lacking = guards.iter().copied();
         let lacking =
-            lacking.filter(|rule| !rule.is_signed_by(|it| is_own(it) || published.contains(&**it)));
+            lacking.filter(|rule| !rule.is_signed_by(|id| is_own(id) || published.contains(&**id)));
         let lacking: Vec<_> = lacking.collect();
 
         let members = view.members().unwrap_or_default();
-        let named: BTreeSet<_> = guards.iter().flat_map(|it| it.msp_ids()).collect();
+        let named: BTreeSet<_> = guards.iter().flat_map(|guard| guard.msp_ids()).collect();
         let signers = named
             .into_iter()
-            .filter(|it| is_own(it) && members.contains(it));
+            .filter(|id| is_own(id) && members.contains(id));
         let signers: Vec<_> = signers.map(str::to_owned).collect();
 
-        let is_partner = |id: &String| self.desired.partners().any(|it| it.msp_id == *id);
+        let is_partner = |id: &String| self.desired.partners().any(|partner| partner.msp_id == *id);
         let asks_partners = !lacking.is_empty()
             && lacking
                 .iter()
-                .all(|rule| rule.is_signed_by(|it| is_own(it) || is_partner(it)))
-            && signers.iter().any(|it| !published.contains(&**it));
+                .all(|rule| rule.is_signed_by(|id| is_own(id) || is_partner(id)))
+            && signers.iter().any(|id| !published.contains(&**id));
         let action = Action::Update {
             channel: view.name().to_owned(),
             sequence: view.sequence(),
             edit,
-            source: view.source.map(|it| it.key.clone()).unwrap_or_default(),
+            source: view
+                .source
+                .map(|source| source.key.clone())
+                .unwrap_or_default(),
             delivery: if asks_partners {
                 Delivery::Publish
             } else {
@@ -58,10 +63,10 @@ impl<'a> Planner<'a> {
             },
         };
 
-        let others: BTreeSet<_> = lacking.iter().flat_map(|it| it.msp_ids()).collect();
+        let others: BTreeSet<_> = lacking.iter().flat_map(|rule| rule.msp_ids()).collect();
         let others = others
             .into_iter()
-            .filter(|it| !is_own(it) && !published.contains(it));
+            .filter(|id| !is_own(id) && !published.contains(id));
         Step {
             signers,
             others: others.map(str::to_owned).collect(),
@@ -82,8 +87,8 @@ impl<'a> Planner<'a> {
         let Part::Consenter(key) = &key.part else {
             return None;
         };
-        view.orderers.iter().copied().find(|it| {
-            it.tls_key.as_ref() == Some(key) && self.desired.is_partner(&it.key.namespace)
+        view.orderers.iter().copied().find(|orderer| {
+            orderer.tls_key.as_ref() == Some(key) && self.desired.is_partner(&orderer.key.namespace)
         })
     }
 
@@ -95,11 +100,11 @@ impl<'a> Planner<'a> {
         differences: &[Difference<'a>],
         out: &mut Draft<'a>,
     ) {
-        let is_own = |it: &Signature| self.desired.scope.signers.contains(&it.msp_id);
+        let is_own = |signature: &Signature| self.desired.scope.signers.contains(&signature.msp_id);
         let step = self.published(view).find_map(|request| {
             if self
                 .published(view)
-                .any(|it| it.edit == request.edit && is_own(it))
+                .any(|other| other.edit == request.edit && is_own(other))
             {
                 return None;
             }
@@ -124,17 +129,22 @@ impl<'a> Planner<'a> {
     ) -> Option<Vec<&'a Rule>> {
         match &request.edit {
             Edit::Settings(keys) => {
-                let is_due = |it: &&Difference<'a>| it.origin != Origin::Channel;
-                let find = |key| differences.iter().filter(is_due).find(|it| it.key == key);
+                let is_due = |difference: &&Difference<'a>| difference.origin != Origin::Channel;
+                let find = |key| {
+                    differences
+                        .iter()
+                        .filter(is_due)
+                        .find(|difference| difference.key == key)
+                };
                 let all: Vec<_> = keys.iter().map(find).collect::<Option<_>>()?;
                 let is_early = self.wait_for_restarts(view, &all).is_some();
-                (!is_early).then(|| all.iter().map(|it| it.guard).collect())
+                (!is_early).then(|| all.iter().map(|difference| difference.guard).collect())
             }
             Edit::RemoveConsenter(key) => {
                 let key = SettingKey::new(&["Orderer"], Part::Consenter(key.clone()));
                 let owner = &self.partner_consenter(view, &key)?.key.namespace;
                 let mut orgs = self.desired.partners();
-                orgs.find(|it| it.msp_id == request.msp_id && it.secret.namespace == *owner)?;
+                orgs.find(|org| org.msp_id == request.msp_id && org.secret.namespace == *owner)?;
                 Some(vec![&view.comparison?.running.get(&key)?.guard])
             }
             // Each agent with orderers has this step itself.

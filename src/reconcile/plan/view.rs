@@ -39,19 +39,19 @@ impl<'a> View<'a> {
     pub fn sequence(&self) -> u64 {
         let compared = self
             .found
-            .and_then(|it| it.comparison.iter().flatten().next());
-        compared.map_or(0, |it| it.sequence)
+            .and_then(|found| found.comparison.iter().flatten().next());
+        compared.map_or(0, |compared| compared.sequence)
     }
 
     pub fn membership(&self) -> Option<&'a Membership> {
-        self.comparison.map(|it| &it.membership)
+        self.comparison.map(|comparison| &comparison.membership)
     }
 
     /// Whether a node lacks blocks that it will fetch.
     pub fn lags(&self, node: &Node, ledger: &Ledger) -> bool {
         let tolerated = self
             .membership()
-            .map_or(0, |it| it.tolerated_lag(node.role));
+            .map_or(0, |membership| membership.tolerated_lag(node.role));
         ledger.height.saturating_add(tolerated) < self.height
     }
 
@@ -107,19 +107,20 @@ impl<'a> Planner<'a> {
     fn view(&self, desired: &'a Channel) -> View<'a> {
         let name = &desired.name;
         let members = self.desired.members(desired);
-        let (orderers, peers): (Vec<_>, Vec<_>) = members.partition(|it| it.role == Role::Orderer);
+        let (orderers, peers): (Vec<_>, Vec<_>) =
+            members.partition(|node| node.role == Role::Orderer);
         let all = || peers.iter().chain(&orderers).copied();
         let found = self.observed.channels.get(name);
         let recorded = self.observed.inventory.records.get(name);
         // Peers join only after the record lists an orderer, so they need not answer before.
         let is_founding = desired.beginning == Beginning::Block
             && !orderers.is_empty()
-            && recorded.is_some_and(|it| it.orderers.is_empty());
+            && recorded.is_some_and(|record| record.orderers.is_empty());
         // If a partner's nodes have the channel, its record says so.
-        let is_unused = recorded.is_none_or(|it| it.orderers.is_empty());
-        let is_empty = |it: &Node| match self.presence(it, name) {
+        let is_unused = recorded.is_none_or(|record| record.orderers.is_empty());
+        let is_empty = |node: &Node| match self.presence(node, name) {
             Presence::Lacks | Presence::New => true,
-            Presence::Unknown => is_unused && self.desired.is_partner(&it.key.namespace),
+            Presence::Unknown => is_unused && self.desired.is_partner(&node.key.namespace),
             Presence::Has(_) => false,
         };
         let is_new = found.is_none() && (is_founding || all().all(is_empty));
@@ -129,26 +130,36 @@ impl<'a> Planner<'a> {
             .as_ref()
             .filter(|_| is_new && desired.others.is_empty());
         let comparison = match found {
-            Some(found) => (found.comparison.iter().flatten().next()).map(|it| &it.comparison),
+            Some(found) => {
+                (found.comparison.iter().flatten().next()).map(|compared| &compared.comparison)
+            }
             // With consenters elsewhere, the channel may have run for years.
-            None => genesis.and_then(|it| it.comparison.as_ref()).filter(|it| {
-                let is_own = |key| orderers.iter().any(|it| it.tls_key.as_ref() == Some(key));
-                it.membership.consenters.iter().all(is_own)
-            }),
+            None => genesis
+                .and_then(|genesis| genesis.comparison.as_ref())
+                .filter(|comparison| {
+                    let is_own = |key| {
+                        orderers
+                            .iter()
+                            .any(|orderer| orderer.tls_key.as_ref() == Some(key))
+                    };
+                    comparison.membership.consenters.iter().all(is_own)
+                }),
         };
         let membership = comparison.map(|comparison| &comparison.membership);
         // Followers do not deliver blocks.
-        let height_of = |it: &Node| {
-            let ledger = self.observed.ledger(it, name);
-            ledger.filter(|it| !it.is_passive).map(|it| it.height)
+        let height_of = |node: &Node| {
+            let ledger = self.observed.ledger(node, name);
+            ledger
+                .filter(|ledger| !ledger.is_passive)
+                .map(|ledger| ledger.height)
         };
         View {
             desired,
             found,
-            height: found.map_or(0, |it| it.height),
+            height: found.map_or(0, |found| found.height),
             source: all()
-                .filter(|it| height_of(it).is_some())
-                .max_by_key(|it| height_of(it)),
+                .filter(|node| height_of(node).is_some())
+                .max_by_key(|node| height_of(node)),
             is_new,
             comparison,
             recorded,
@@ -170,15 +181,15 @@ impl<'a> Planner<'a> {
     /// An orderer's ledger, if it orders the channel, has all blocks, and others can reach it.
     pub(super) fn ordering(&self, node: &Node, view: &View<'_>) -> Option<&'a Ledger> {
         self.synced(node, view)
-            .filter(|it| !it.is_passive && self.is_ready(node))
+            .filter(|ledger| !ledger.is_passive && self.is_ready(node))
     }
 
     /// The MSP IDs of the channel's organizations that this run does not act for.
     pub(super) fn others(&self, view: &View<'a>) -> BTreeSet<String> {
         let members = view.orderers.iter().chain(&view.peers);
         let own = members
-            .filter(|it| !self.desired.manages(&it.org))
-            .map(|it| &it.msp_id);
+            .filter(|node| !self.desired.manages(&node.org))
+            .map(|node| &node.msp_id);
         own.chain(&view.desired.others).cloned().collect()
     }
 }

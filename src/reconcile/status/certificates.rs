@@ -26,7 +26,7 @@ impl Diagnosis<'_> {
             .local
             .certificates
             .iter()
-            .filter(|it| it.expires < limit)
+            .filter(|certificate| certificate.expires < limit)
         {
             let (what, help) = match certificate.role {
                 EntryRole::Ca => (

@@ -27,7 +27,7 @@ impl Diagnosis<'_> {
         chaincode: &Chaincode,
     ) -> ChaincodeStatus {
         let of_channel = self.observed.channels.get(&channel.name);
-        let found = match of_channel.and_then(|it| it.chaincodes.get(&chaincode.name)) {
+        let found = match of_channel.and_then(|found| found.chaincodes.get(&chaincode.name)) {
             Some(Ok(found)) => {
                 self.definition(channel, chaincode, found);
                 found.clone()
@@ -64,7 +64,10 @@ impl Diagnosis<'_> {
         chaincode: &Chaincode,
         found: &observed::Chaincode,
     ) {
-        let committed = found.committed.as_ref().filter(|it| it.is(chaincode));
+        let committed = found
+            .committed
+            .as_ref()
+            .filter(|definition| definition.is(chaincode));
         if let (None, Some(other)) = (committed, &found.committed) {
             self.packages_of_other(channel, chaincode, other);
         }
@@ -73,10 +76,10 @@ impl Diagnosis<'_> {
         let approvals = committed
             .or(found.pending.as_ref())
             .into_iter()
-            .flat_map(|it| &it.approvals);
+            .flat_map(|definition| &definition.approvals);
         let missing: Vec<_> = approvals
-            .filter(|it| !it.1)
-            .map(|it| it.0)
+            .filter(|(_, has_approved)| !**has_approved)
+            .map(|(org, _)| org)
             .filter(matters)
             .collect();
         let what = format!(
@@ -102,7 +105,7 @@ impl Diagnosis<'_> {
         } else if !chaincode
             .servers
             .iter()
-            .any(|it| self.findings.has_error(&it.name))
+            .any(|server| self.findings.has_error(&server.name))
         {
             let mut finding =
                 Cause::NotCommitted.finding(format!("{what} is not committed"), self.run_apply());
@@ -151,7 +154,7 @@ impl Diagnosis<'_> {
         let mut isolated = Vec::new();
         for node in self.desired.members(channel) {
             let ledger = self.observed.ledger(node, &channel.name);
-            match ledger.and_then(|it| it.chaincodes.get(&chaincode.name)) {
+            match ledger.and_then(|ledger| ledger.chaincodes.get(&chaincode.name)) {
                 _ if self.findings.has_error(&node.key.name) => {}
                 None | Some(Ok(Runnable::Yes)) => {}
                 Some(Ok(Runnable::NoEndorsers)) => isolated.push(node),

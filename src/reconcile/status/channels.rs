@@ -47,18 +47,18 @@ impl Diagnosis<'_> {
     pub(super) fn channel(&mut self, channel: &Channel) -> ChannelStatus {
         let (desired, observed) = (self.desired, self.observed);
         let found = observed.channels.get(&channel.name);
-        let config = match found.and_then(|it| it.config.as_ref()) {
+        let config = match found.and_then(|found| found.config.as_ref()) {
             Some(Err(error)) => {
                 self.unreadable(&channel.name, "the channel's configuration", error);
                 None
             }
-            config => config.and_then(|it| it.as_ref().ok()),
+            config => config.and_then(|answer| answer.as_ref().ok()),
         };
 
         let leads = |node: &&Node| {
             observed
                 .ledger(node, &channel.name)
-                .and_then(|it| it.is_leader)
+                .and_then(|ledger| ledger.is_leader)
                 == Some(true)
         };
         let leader = desired.members(channel).find(leads);
@@ -69,10 +69,10 @@ impl Diagnosis<'_> {
 
         ChannelStatus {
             name: channel.name.clone(),
-            consensus: config.map(|it| it.consensus.clone()),
+            consensus: config.map(|config| config.consensus.clone()),
             leader: leader.map(|node| node.key.name.clone()),
             quorum,
-            height: found.map(|it| it.height),
+            height: found.map(|found| found.height),
             nodes: desired
                 .members(channel)
                 .map(|node| self.ledger(node, &channel.name))
@@ -96,10 +96,10 @@ impl Diagnosis<'_> {
         let lag = both.map(|(ledger, channel)| channel.height.saturating_sub(ledger.height));
 
         // Orderers that are not consenters fetch blocks only now and then.
-        let config = both.and_then(|it| it.1.config.as_ref()?.as_ref().ok());
-        let tolerated = config.map_or(0, |it| it.tolerated_lag(node.role));
+        let config = both.and_then(|(_, found)| found.config.as_ref()?.as_ref().ok());
+        let tolerated = config.map_or(0, |config| config.tolerated_lag(node.role));
         if let Some(lag) =
-            lag.filter(|lag| *lag > tolerated && ledger.is_some_and(|it| !it.is_passive))
+            lag.filter(|lag| *lag > tolerated && ledger.is_some_and(|ledger| !ledger.is_passive))
         {
             let logs = self
                 .commands
@@ -113,7 +113,7 @@ impl Diagnosis<'_> {
         }
         LedgerStatus {
             name: node.key.name.clone(),
-            height: ledger.map(|it| it.height),
+            height: ledger.map(|ledger| ledger.height),
             lag,
         }
     }
@@ -168,10 +168,10 @@ impl Diagnosis<'_> {
         .collect();
         let unknown = consenters.saturating_sub(up.len() + down.len());
 
-        let knows_no_leader = |it: &&Ledger| match it.is_leader {
+        let knows_no_leader = |ledger: &&Ledger| match ledger.is_leader {
             Some(true) => false,
             Some(false) if unknown == 0 => true,
-            _ => it.has_leader == Some(false),
+            _ => ledger.has_leader == Some(false),
         };
         if quorum.is_lost() {
             let message = format!(
@@ -202,7 +202,11 @@ impl Diagnosis<'_> {
     /// One anchor peer is enough for all orgs to find each other.
     fn anchor_peers(&mut self, channel: &Channel, config: &Membership) {
         let orgs = &config.anchor_peers;
-        let without: Vec<_> = orgs.iter().filter(|it| *it.1 == 0).map(|it| it.0).collect();
+        let without: Vec<_> = orgs
+            .iter()
+            .filter(|(_, anchors)| **anchors == 0)
+            .map(|(org, _)| org)
+            .collect();
         if orgs.len() < 2 || without.is_empty() {
             return;
         }

@@ -105,8 +105,9 @@ impl Findings {
     /// Findings with the same message become one.
     pub fn add(&mut self, subject: &impl ToString, finding: Finding) {
         let subject = subject.to_string();
-        let is_same =
-            |it: &&mut Finding| it.message == finding.message && it.severity == finding.severity;
+        let is_same = |other: &&mut Finding| {
+            other.message == finding.message && other.severity == finding.severity
+        };
         match self.0.iter_mut().find(is_same) {
             Some(known) if known.subjects.contains(&subject) => {}
             Some(known) => known.subjects.push(subject),
@@ -119,12 +120,16 @@ impl Findings {
 
     /// Whether an error is about this subject.
     pub fn has_error(&self, subject: &String) -> bool {
-        let mut errors = self.0.iter().filter(|it| it.severity == Severity::Error);
-        errors.any(|it| it.subjects.contains(subject))
+        let mut errors = self
+            .0
+            .iter()
+            .filter(|finding| finding.severity == Severity::Error);
+        errors.any(|finding| finding.subjects.contains(subject))
     }
 
     pub fn into_sorted(mut self) -> Vec<Finding> {
-        self.0.sort_by_key(|it| (it.severity, it.cause));
+        self.0
+            .sort_by_key(|finding| (finding.severity, finding.cause));
         self.0
     }
 }

@@ -84,7 +84,11 @@ impl Status {
         if diagnosis.is_deployed() {
             diagnosis.activity();
             diagnosis.workloads();
-            status.nodes = desired.nodes.iter().map(|it| diagnosis.node(it)).collect();
+            status.nodes = desired
+                .nodes
+                .iter()
+                .map(|node| diagnosis.node(node))
+                .collect();
             for channel in &desired.channels {
                 status.channels.push(diagnosis.channel(channel));
                 for chaincode in &channel.chaincodes {
@@ -97,7 +101,7 @@ impl Status {
         }
 
         status.problems = diagnosis.findings.into_sorted();
-        status.health = match status.problems.first().map(|it| it.severity) {
+        status.health = match status.problems.first().map(|problem| problem.severity) {
             Some(Severity::Error) => Health::Unhealthy,
             Some(Severity::Unknown) => Health::Unknown,
             Some(Severity::Warning) | None => Health::Healthy,

@@ -30,7 +30,7 @@ impl Diagnosis<'_> {
         self.answers(node);
 
         let workload = self.observed.workloads.get(&node.key);
-        let pod = workload.and_then(|it| it.pods.first());
+        let pod = workload.and_then(|workload| workload.pods.first());
         let is_visible = !self.observed.hidden.contains_key(&node.key.namespace);
         NodeStatus {
             name: node.key.name.clone(),
@@ -42,7 +42,7 @@ impl Diagnosis<'_> {
                 .observed
                 .nodes
                 .get(&node.key)
-                .and_then(|it| it.version.clone()),
+                .and_then(|found| found.version.clone()),
             restarts: pod.map_or(0, |pod| pod.restarts),
             outdated: pod.is_some_and(|pod| pod.is_outdated),
         }
@@ -76,7 +76,7 @@ impl Diagnosis<'_> {
             self.findings.add(&node.key, finding);
         }
 
-        for channel in ledgers.keys().filter(|it| !node.channels.contains(it)) {
+        for channel in ledgers.keys().filter(|name| !node.channels.contains(name)) {
             let message = format!("in the channel `{channel}`, unlike in your files");
             let help = format!(
                 "add the channel to network.yaml, or leave it with {}",
@@ -88,13 +88,17 @@ impl Diagnosis<'_> {
     }
 
     fn not_joined(&self, channels: &[&String]) -> Finding {
-        let names = first(3, channels.iter().map(|it| format!("`{it}`")));
+        let names = first(3, channels.iter().map(|channel| format!("`{channel}`")));
         Cause::NotJoined.finding(format!("not joined to {names}"), self.run_apply())
     }
 
     /// The remedy for steps that the Jobs of `render --populate` also take.
     pub(super) fn run_apply(&self) -> String {
-        let namespace = self.desired.nodes.last().map_or("", |it| &it.key.namespace);
+        let namespace = self
+            .desired
+            .nodes
+            .last()
+            .map_or("", |node| &node.key.namespace);
         let operated = self.desired.operated_namespaces();
         let mut entries = operated
             .iter()
@@ -131,7 +135,7 @@ impl Diagnosis<'_> {
                     "put the keys and valid certificates of the administrators into `crypto-config`",
                 )
                 .with_details(std::slice::from_ref(reason)),
-            _ if [&node.key.name, &node.common_name].into_iter().any(|it| self.findings.has_error(it)) => return,
+            _ if [&node.key.name, &node.common_name].into_iter().any(|name| self.findings.has_error(name)) => return,
             Error::CertificateExpired => Cause::CertificateExpired.finding(
                 "the pod still uses an expired TLS certificate",
                 format!("run {}", self.commands.deploy()),

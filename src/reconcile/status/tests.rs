@@ -204,7 +204,7 @@ impl Case {
         let problems = status
             .problems
             .iter()
-            .map(|it| format!("; {:?} {}", it.cause, it.subjects.join(" ")));
+            .map(|problem| format!("; {:?} {}", problem.cause, problem.subjects.join(" ")));
         assert_eq!(
             format!("{:?}{}", status.health, problems.collect::<String>()),
             summary

@@ -26,16 +26,16 @@ impl Diagnosis<'_> {
             );
         }
 
-        let orgs = desired.orgs.iter().filter(|it| observed.is_foreign(it));
+        let orgs = desired.orgs.iter().filter(|org| observed.is_foreign(org));
         let nodes = observed
             .nodes
             .iter()
-            .filter(|(_, it)| matches!(it.ledgers, Err(Error::UnknownAuthority)));
+            .filter(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)));
         // The Secrets are better evidence: a single pod may only have missed a change of CAs.
         let nodes = nodes.filter(|_| observed.authorities.is_empty());
         let foreign: Vec<_> = orgs
-            .map(|it| &it.secret)
-            .chain(nodes.map(|it| it.0))
+            .map(|org| &org.secret)
+            .chain(nodes.map(|(key, _)| key))
             .collect();
         for key in &foreign {
             let finding = Cause::OtherNetwork.finding(
@@ -50,14 +50,14 @@ impl Diagnosis<'_> {
         if desired
             .workloads
             .iter()
-            .any(|it| observed.workloads.contains_key(&it.key))
+            .any(|workload| observed.workloads.contains_key(&workload.key))
         {
             return true;
         }
 
         for namespace in desired.namespaces() {
             let mut all = observed.workloads.iter();
-            let finding = match all.find(|(key, it)| key.namespace == namespace && it.is_node) {
+            let finding = match all.find(|(key, workload)| key.namespace == namespace && workload.is_node) {
                 Some((key, other)) => Cause::OtherNetwork.finding(
                     format!("this namespace has none of your nodes, but another project's network `{}`, with nodes such as `{key}`", other.network),
                     "select the right project with `-C`, namespace with `-n`, or cluster with `--context`",
@@ -80,7 +80,7 @@ impl Diagnosis<'_> {
             }
         }
 
-        let known: BTreeSet<_> = self.desired.nodes.iter().map(|it| &it.key).collect();
+        let known: BTreeSet<_> = self.desired.nodes.iter().map(|node| &node.key).collect();
         for (key, found) in &self.observed.workloads {
             if found.is_node && found.network == self.desired.name && !known.contains(key) {
                 let help = format!(
@@ -199,7 +199,7 @@ impl Diagnosis<'_> {
                 .workloads
                 .get(key)
                 .into_iter()
-                .flat_map(|it| &it.pods);
+                .flat_map(|workload| &workload.pods);
             if let Some(pod) = pods.find(|pod| pod.state == PodState::NotReady)
                 && !self.findings.has_error(&key.name)
             {
@@ -207,7 +207,9 @@ impl Diagnosis<'_> {
                     .commands
                     .kubectl(&key.namespace, &format!("logs {}", pod.name));
                 let checks = self.observed.nodes.get(key).map(|node| &node.details);
-                let details = checks.filter(|it| !it.is_empty()).unwrap_or(&pod.details);
+                let details = checks
+                    .filter(|checks| !checks.is_empty())
+                    .unwrap_or(&pod.details);
                 let finding = Cause::NotReady.finding(
                     "the pod runs, but is not ready",
                     format!("wait, or see {logs}"),

@@ -25,16 +25,20 @@ fn with_partners(change: impl FnOnce(&mut World)) -> Case {
     let mut case = operated(change);
     case.desired.scope.orgs = Some(["a".into()].into());
     case.desired.scope.signers = ["a".into()].into();
-    case.desired.orgs.extend(["b", "o"].map(|it| Org {
-        msp_id: it.into(),
-        secret: Key::new(it, "msp"),
+    case.desired.orgs.extend(["b", "o"].map(|name| Org {
+        msp_id: name.into(),
+        secret: Key::new(name, "msp"),
         ..Org::default()
     }));
     case
 }
 
 fn obstacles(case: &mut Case) -> Vec<Code> {
-    case.plan().obstacles.iter().map(|it| it.code).collect()
+    case.plan()
+        .obstacles
+        .iter()
+        .map(|obstacle| obstacle.code)
+        .collect()
 }
 
 /// Version 2 is committed, and the files have version 1 again.
@@ -115,8 +119,8 @@ fn an_operator_only_repairs_until_all_manifests_are_applied() {
 #[test]
 fn an_operator_ignores_the_channels_of_its_partners() {
     let mut case = with_partners(|world| world.files.channels = ["one", "two"].into());
-    let own = case.desired.nodes.iter_mut().filter(|it| it.org == "a");
-    own.for_each(|it| it.channels.truncate(1));
+    let own = case.desired.nodes.iter_mut().filter(|node| node.org == "a");
+    own.for_each(|node| node.channels.truncate(1));
     assert!(case.plan().is_empty());
 }
 
@@ -158,7 +162,7 @@ fn delivery(published: impl Fn(Signature) -> Vec<Signature>) -> Option<Delivery>
         header: String::new(),
         signature: String::new(),
     });
-    case.plan().ready().find_map(|it| match it.action {
+    case.plan().ready().find_map(|step| match step.action {
         Action::Update { delivery, .. } => Some(delivery),
         _ => None,
     })
@@ -168,26 +172,32 @@ fn delivery(published: impl Fn(Signature) -> Vec<Signature>) -> Option<Delivery>
 fn the_operator_that_completes_the_signatures_submits() {
     assert_eq!(delivery(|_| vec![]), Some(Delivery::Publish));
     assert_eq!(
-        delivery(|it| vec![Signature {
+        delivery(|signature| vec![Signature {
             msp_id: "a".into(),
-            ..it
+            ..signature
         }]),
         None
     );
-    assert_eq!(delivery(|it| vec![it]), Some(Delivery::Submit));
+    assert_eq!(
+        delivery(|signature| vec![signature]),
+        Some(Delivery::Submit)
+    );
 }
 
 #[test]
 fn signatures_for_other_files_or_configurations_do_not_count() {
-    let other_files = |it| {
+    let other_files = |signature| {
         vec![Signature {
             checksum: "old".into(),
-            ..it
+            ..signature
         }]
     };
     assert_eq!(delivery(other_files), Some(Delivery::Publish));
     assert_eq!(
-        delivery(|it| vec![Signature { sequence: 7, ..it }]),
+        delivery(|signature| vec![Signature {
+            sequence: 7,
+            ..signature
+        }]),
         Some(Delivery::Publish)
     );
 }

@@ -87,7 +87,7 @@ fn consenters_keep_their_secrets_while_the_channel_is_unknown() {
     case.observed
         .nodes
         .values_mut()
-        .for_each(|it| it.ledgers = Err(Error::NoRoute(String::new())));
+        .for_each(|node| node.ledgers = Err(Error::NoRoute(String::new())));
     assert_eq!(case.ready(), [""; 0]);
 }
 
@@ -99,7 +99,7 @@ fn a_revocation_waits_only_for_nodes_with_revoked_keys() {
     case.desired
         .nodes
         .iter_mut()
-        .find(|it| it.key.name == "a1")
+        .find(|node| node.key.name == "a1")
         .unwrap()
         .tls_key = Some("new".into());
     assert_eq!(case.ready(), ["restart: o1"]);
@@ -110,7 +110,10 @@ fn a_revocation_waits_for_a_node_with_only_a_new_signing_key() {
     let mut case = Case::new(outdate);
     case.revoke("a");
     let mut nodes = case.desired.nodes.iter_mut();
-    nodes.find(|it| it.key.name == "a1").unwrap().signing_key = "new".into();
+    nodes
+        .find(|node| node.key.name == "a1")
+        .unwrap()
+        .signing_key = "new".into();
     assert_eq!(case.ready(), ["restart: o1"]);
 }
 
@@ -119,11 +122,11 @@ fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
     let mut case = Case::new(outdate);
     case.revoke("a");
     let records = case.observed.inventory.records.values_mut();
-    records.for_each(|it| it.keys.clear());
+    records.for_each(|record| record.keys.clear());
     assert_eq!(case.ready(), ["update channel: one"]);
     let mut nodes = case.desired.nodes.iter_mut();
     nodes
-        .find(|it| it.key.name == "a1")
+        .find(|node| node.key.name == "a1")
         .unwrap()
         .has_revoked_key = true;
     assert_eq!(case.ready(), ["restart: o1"]);
@@ -136,7 +139,9 @@ fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     case.revoke("a");
     let plan = case.plan();
     assert_eq!(
-        plan.ready().flat_map(|it| &it.details).collect::<Vec<_>>(),
+        plan.ready()
+            .flat_map(|step| &step.details)
+            .collect::<Vec<_>>(),
         ["+ /Channel/Application/a MSP revoked 1"]
     );
 }

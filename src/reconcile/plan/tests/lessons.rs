@@ -28,11 +28,11 @@ impl Case {
 /// Deploys the servers of version 2, and installs their packages.
 pub fn upgrade(world: &mut World) {
     world.files.version = 2;
-    let prepares = |it: &&Step| matches!(it.action, Action::Apply(_) | Action::Install { .. });
+    let prepares = |step: &&Step| matches!(step.action, Action::Apply(_) | Action::Install { .. });
     for _ in 0..3 {
         let plan = world.plan();
         let steps = plan.ready().filter(prepares);
-        steps.for_each(|it| _ = world.execute(&it.action, Consent::Withheld));
+        steps.for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
         world.tick(|| true);
     }
 }
@@ -105,7 +105,7 @@ fn update_is_not_resent_after_a_lost_response() {
         for _ in 0..2 {
             let plan = world.plan();
             plan.ready()
-                .for_each(|it| _ = world.execute(&it.action, Consent::Withheld));
+                .for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
             world.tick(|| true);
         }
     });
@@ -169,7 +169,7 @@ fn a_member_without_the_package_approves_too() {
     assert!(
         case.ready()
             .iter()
-            .any(|it| it.starts_with("approve") && it.ends_with(": b"))
+            .any(|label| label.starts_with("approve") && label.ends_with(": b"))
     );
 }
 
@@ -196,7 +196,7 @@ fn fabric_1_4_instantiates_first_and_upgrades_later() {
             other => panic!("{other:?}"),
         }
     };
-    assert_eq!(call(|it| it.committed = None), Call::Instantiate);
+    assert_eq!(call(|found| found.committed = None), Call::Instantiate);
     assert_eq!(call(|_| {}), Call::Upgrade);
 }
 
@@ -292,24 +292,24 @@ fn a_follower_joins_a_new_channel_after_a_consenter() {
         let plan = world.plan();
         let steps = plan
             .ready()
-            .filter(|it| matches!(it.action, Action::Apply(_)));
-        steps.for_each(|it| _ = world.execute(&it.action, Consent::Withheld));
+            .filter(|step| matches!(step.action, Action::Apply(_)));
+        steps.for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
         world.tick(|| true);
     }
     let mut desired = world.desired();
     let channel = &mut desired.channels[0];
-    channel.consenters.retain(|it| it.name != "o2");
+    channel.consenters.retain(|key| key.name != "o2");
     let genesis = channel.genesis.as_mut().unwrap();
     let membership = &mut genesis.comparison.as_mut().unwrap().membership;
-    membership.consenters.retain(|it| it != "o2");
+    membership.consenters.retain(|key| key != "o2");
     let observed = world.observe(&desired);
 
     let plan = Case { desired, observed }.plan();
     let joins = plan
         .ready()
-        .filter(|it| matches!(it.action, Action::Join { .. }));
+        .filter(|step| matches!(step.action, Action::Join { .. }));
     assert_eq!(
-        joins.map(|it| &*it.subject).collect::<Vec<_>>(),
+        joins.map(|step| &*step.subject).collect::<Vec<_>>(),
         ["o0", "o1"]
     );
 }

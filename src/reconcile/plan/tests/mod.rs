@@ -73,7 +73,11 @@ impl Case {
     }
 
     fn refusals(&mut self) -> Vec<Code> {
-        self.plan().refusals.iter().map(|it| it.code).collect()
+        self.plan()
+            .refusals
+            .iter()
+            .map(|refusal| refusal.code)
+            .collect()
     }
 
     fn comparison(&mut self) -> &mut Comparison {
@@ -105,7 +109,10 @@ impl Case {
 /// Applies a new setting, but restarts nothing.
 fn outdate(world: &mut World) {
     world.files.setting = 1;
-    world.workloads.values_mut().for_each(|it| it.template = 1);
+    world
+        .workloads
+        .values_mut()
+        .for_each(|workload| workload.template = 1);
 }
 
 #[test]
@@ -113,10 +120,10 @@ fn the_first_plan_lists_all_steps() {
     let titles: Vec<_> = World::default()
         .plan()
         .changes()
-        .map(|it| it.title.clone())
+        .map(|step| step.title.clone())
         .collect();
     for verb in ["create", "join", "install", "approve", "commit"] {
-        assert!(titles.iter().any(|it| it.starts_with(verb)), "{verb}");
+        assert!(titles.iter().any(|title| title.starts_with(verb)), "{verb}");
     }
 }
 
@@ -287,7 +294,7 @@ fn a_new_peer_can_start_from_a_snapshot() {
     case.desired
         .nodes
         .iter_mut()
-        .for_each(|it| it.join_by = JoinBy::Snapshot);
+        .for_each(|node| node.join_by = JoinBy::Snapshot);
     let from = Source::Snapshot(key("a0"));
     assert_eq!(
         case.plan().steps[0].action,
@@ -341,7 +348,7 @@ fn peers_restart_before_an_orderer_is_removed() {
                 step.title
                     .split(' ')
                     .next()
-                    .filter(|it| *it != "record")
+                    .filter(|verb| *verb != "record")
                     .map(str::to_owned),
             );
         }
