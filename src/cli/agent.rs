@@ -58,7 +58,9 @@ impl Args {
         ClusterArgs::default().run(project, async |cluster| {
             let loaded = self.load(&cluster).await?;
             match &self.task {
-                Task::Operator => operate(Agent::operator(loaded)).await,
+                Task::Operator => {
+                    operate(Agent::operator(loaded.for_agent(&self.bundle, None))).await
+                }
                 Task::Flow {
                     timeout,
                     chaincode,
@@ -66,7 +68,7 @@ impl Args {
                 } => {
                     let is_limited = *no_chaincodes || !chaincode.is_empty();
                     let chosen = is_limited.then(|| chaincode.iter().cloned().collect());
-                    match Agent::flow(loaded, chosen)
+                    match Agent::flow(loaded.for_agent(&self.bundle, chosen))
                         .run_once(*timeout, interrupted())
                         .await
                     {

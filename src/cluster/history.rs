@@ -6,7 +6,7 @@ use super::manifests::collection;
 use super::{Cluster, Error, objects, unexpected};
 use crate::network::names;
 use crate::reconcile::desired::Key;
-use crate::reconcile::history::Entry;
+use crate::reconcile::history::{Entry, Outcome};
 use kube::api::{GetParams, Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
@@ -46,8 +46,16 @@ impl Cluster {
         let file = format!("{PREFIX}{:020}", entry.time.unix_timestamp_nanos());
         let known = known.get_or_insert_default();
         known.remove(&file);
-        let oldest = known.keys().rev().skip(MOST_ENTRIES - 1);
-        let mut data: Map<_, _> = oldest.map(|file| (file.clone(), Value::Null)).collect();
+        // The operator has such an entry after each start and each wait. They must not displace others.
+        let is_empty = |text: &String| {
+            serde_json::from_str(text)
+                .is_ok_and(|old: Entry| old.outcome == Outcome::Done && old.changes.is_empty())
+        };
+        let (empty, others): (Vec<_>, Vec<_>) = known.iter().partition(|(_, text)| is_empty(text));
+        let dropped = others.into_iter().rev().skip(MOST_ENTRIES - 1).chain(empty);
+        let mut data: Map<_, _> = dropped
+            .map(|(file, _)| (file.clone(), Value::Null))
+            .collect();
         data.insert(
             file,
             serde_json::to_string(entry).map_err(unexpected)?.into(),

@@ -33,6 +33,8 @@ pub struct Restore {
 /// What fabkube has noted in one namespace, each with the name of its network.
 #[derive(Default)]
 pub struct Notes {
+    /// The networks that have any note here.
+    pub networks: BTreeSet<String>,
     pub records: Vec<(String, Record)>,
     pub signatures: Vec<(String, Vec<Signature>)>,
     /// See [`crate::reconcile::observed::Inventory::stopped`].
@@ -65,6 +67,7 @@ impl Cluster {
                 .get(NETWORK)
                 .cloned()
                 .unwrap_or_default();
+            notes.networks.insert(network.clone());
             if found.data.contains_key(SIGNATURES) {
                 // Its agent signs again.
                 let signatures = parse(&found, SIGNATURES).unwrap_or_default();
@@ -139,9 +142,10 @@ impl Cluster {
         channel: &str,
     ) -> Result<(), Error> {
         let maps = collection("v1", "ConfigMap", namespace);
+        // Only the record tells the next run that there is such a channel.
         for name in [
-            names::record(network, channel),
             names::signatures(network, channel),
+            names::record(network, channel),
         ] {
             self.remove(&maps, &name, DeleteParams::default()).await?;
         }
@@ -156,7 +160,14 @@ impl Cluster {
         sets: &BTreeMap<&str, Revision>,
     ) -> Result<(), Error> {
         let key = Key::new(namespace, &names::stop_marker(network));
-        self.write_note(network, &key, STOPPED, sets).await
+        // Those of a dead backup of other nodes stay.
+        let known = self.notes(namespace).await?.stopped;
+        let mut all: BTreeMap<_, _> = known
+            .iter()
+            .map(|(set, revision)| (&*set.name, revision))
+            .collect();
+        all.extend(sets.iter().map(|(name, revision)| (*name, revision)));
+        self.write_note(network, &key, STOPPED, &all).await
     }
 
     /// Deletes what a namespace has besides records: the history, and the markers.

@@ -73,6 +73,27 @@ pub struct Loaded {
     pub deployment: Deployment,
 }
 
+impl Loaded {
+    /// Limits it to the orgs in the namespace of its bundle, and to these `chaincodes` if there is
+    /// a selection. Without this, it covers the whole network, as backups do.
+    pub fn for_agent(mut self, bundle: &Key, chaincodes: Option<BTreeSet<String>>) -> Self {
+        let desired = &mut self.live.desired;
+        let own = desired
+            .orgs
+            .iter()
+            .filter(|org| org.secret.namespace == bundle.namespace);
+        desired.scope = Scope {
+            mode: Mode::Agent {
+                bundle: bundle.clone(),
+            },
+            orgs: Some(own.map(|org| org.name.clone()).collect()),
+            chaincodes,
+            ..desired.scope.clone()
+        };
+        self
+    }
+}
+
 /// Reads a bundle, and the administrators' keys that the pod mounts. Fails with the reason why it has
 /// to try again.
 pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loaded, String> {
@@ -116,21 +137,13 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
         wallets.push(wallet);
     }
 
-    let own = desired
-        .orgs
-        .iter()
-        .filter(|org| org.secret.namespace == bundle.namespace);
     let scope = Scope {
-        mode: Mode::Agent {
-            bundle: bundle.clone(),
-        },
-        orgs: Some(own.map(|org| org.name.clone()).collect()),
-        chaincodes: None,
         signers: administrators
             .iter()
             .map(|admin| admin.msp_id().to_owned())
             .collect(),
         checksum: checksum.to_owned(),
+        ..Scope::default()
     };
     Ok(Loaded {
         live: Live {
@@ -146,7 +159,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
     })
 }
 
-/// The operator or a flow. It changes only the orgs in the namespace of its bundle.
+/// The operator or a flow. See [`Loaded::for_agent`].
 pub struct Agent {
     live: Rc<Live>,
     deployment: Deployment,
@@ -170,9 +183,7 @@ impl Agent {
         Self::new(loaded, Command::Operator)
     }
 
-    /// It changes only these `chaincodes`, or all if there is no selection.
-    pub fn flow(mut loaded: Loaded, chaincodes: Option<BTreeSet<String>>) -> Self {
-        loaded.live.desired.scope.chaincodes = chaincodes;
+    pub fn flow(loaded: Loaded) -> Self {
         Self::new(loaded, Command::Flow)
     }
 
@@ -228,6 +239,11 @@ impl Agent {
             _ = runs => {}
         }
         self.live.cluster.release(&self.live.leases()).await;
+        if self.journal.is_unfinished() {
+            self.journal
+                .end(&self.live, Outcome::Interrupted, None)
+                .await;
+        }
     }
 
     /// Runs until the network equals the files, or cannot, or `limit` has passed. Returns `None`
@@ -316,7 +332,11 @@ impl Agent {
                 }
             }
             Event::Failed(step, reason) => {
-                self.say(Reason::Retrying, format!("{}: {reason}", step.label()))
+                let message = format!("{}: {reason}", step.label());
+                if self.is_lasting() {
+                    self.set_state(Outcome::Failed, Some(message.clone()));
+                }
+                self.say(Reason::Retrying, message);
             }
             Event::Fault(finding) => {
                 let subjects = first(3, finding.subjects.iter());

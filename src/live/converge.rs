@@ -21,6 +21,9 @@ use tracing::debug;
 /// How long an agent waits for the Lease before it observes again.
 const TIME_FOR_A_TURN: Duration = Duration::from_secs(30);
 
+/// How long an agent leaves the Lease to others, who ask for it at shorter intervals.
+const TIME_FOR_OTHERS: Duration = Duration::from_secs(2);
+
 /// What happens in a run.
 pub enum Event<'a> {
     /// The run with this name holds the Lease.
@@ -54,32 +57,44 @@ enum Lease {
     NotHeld,
 }
 
+/// Why [`Run::rounds`] has returned.
+enum Next {
+    End(Ending),
+    TakeLease,
+    ReleaseLease,
+}
+
 impl<O: Outside> Run<'_, O> {
     /// Makes the network equal to the files. `progress` begins with the plan that the user has seen.
     ///
     /// The Lease is taken when the first step is ready. A person's run then keeps it to the end. An
-    /// agent releases it whenever it waits, because it may wait for the agents of other namespaces.
+    /// agent releases it when it cannot continue, because it may wait for other agents.
     pub async fn converge(&self, progress: &mut Progress) -> Result<Ending, cluster::Error> {
         if let Some(ending) = self.create_namespaces(&progress.plan).await {
             return Ok(ending);
         }
-        let mut has_work = !self.is_agent() && progress.plan.ready().next().is_some();
+        let mut next = match !self.is_agent() && progress.plan.ready().next().is_some() {
+            true => Next::TakeLease,
+            false => self.rounds_in_time(progress, Lease::NotHeld).await?,
+        };
         loop {
-            let ending = if has_work {
-                let limit = match self.is_agent() {
-                    true => TIME_FOR_A_TURN,
-                    false => self.time_left(),
-                };
-                let on_wait = |holder: &str| (self.report)(Event::Locked(holder));
-                let work = Box::pin(self.rounds_in_time(progress, Lease::Held));
-                self.outside.exclusively(limit, on_wait, work).await?
-            } else {
-                self.rounds_in_time(progress, Lease::NotHeld).await?
+            next = match next {
+                Next::End(ending) => return Ok(ending),
+                Next::TakeLease => {
+                    let limit = if self.is_agent() {
+                        TIME_FOR_A_TURN
+                    } else {
+                        self.time_left()
+                    };
+                    let on_wait = |holder: &str| (self.report)(Event::Locked(holder));
+                    let work = Box::pin(self.rounds_in_time(progress, Lease::Held));
+                    self.outside.exclusively(limit, on_wait, work).await?
+                }
+                Next::ReleaseLease => {
+                    sleep(TIME_FOR_OTHERS).await;
+                    self.rounds_in_time(progress, Lease::NotHeld).await?
+                }
             };
-            match ending {
-                Some(ending) => return Ok(ending),
-                None => has_work = !has_work,
-            }
         }
     }
 
@@ -101,23 +116,17 @@ impl<O: Outside> Run<'_, O> {
         &self,
         progress: &mut Progress,
         lease: Lease,
-    ) -> Result<Option<Ending>, cluster::Error> {
-        match timeout(self.time_left(), self.rounds(progress, lease)).await {
-            Ok(ended) => ended,
-            Err(_) => Ok(Some(progress.timed_out())),
-        }
+    ) -> Result<Next, cluster::Error> {
+        let next = timeout(self.time_left(), self.rounds(progress, lease)).await;
+        next.unwrap_or_else(|_| Ok(Next::End(progress.timed_out())))
     }
 
-    /// Returns `None` when the Lease has to be taken or released.
-    async fn rounds(
-        &self,
-        progress: &mut Progress,
-        lease: Lease,
-    ) -> Result<Option<Ending>, cluster::Error> {
+    /// Steps that still run when it returns are dropped, as if the process had been killed. The
+    /// next observation shows how far they have come.
+    async fn rounds(&self, progress: &mut Progress, lease: Lease) -> Result<Next, cluster::Error> {
         let (desired, mut running) = (self.outside.desired(), Running::new(self.outside));
         let mut objects = None;
         loop {
-            // Only such an observation can show that nothing is left.
             let is_fresh = objects.is_none() && running.is_empty();
             let observed = running
                 .meanwhile(self.outside.observe(objects.take()))
@@ -125,12 +134,16 @@ impl<O: Outside> Run<'_, O> {
             let plan = plan(desired, &observed);
             log(&plan);
             (self.report)(Event::Planned(&observed, &plan));
-            let is_done = plan.is_empty() && is_fresh;
-            if let Some(ending) = progress
-                .note_plan(plan, self.consent)
-                .or(is_done.then_some(Ending::Done))
-            {
-                return Ok(Some(ending));
+            if let Some(ending) = progress.note_plan(plan, self.consent) {
+                return Ok(Next::End(ending));
+            }
+            if progress.plan.is_empty() {
+                if is_fresh {
+                    return Ok(Next::End(Ending::Done));
+                }
+                // Only a complete observation, after all steps, can show that nothing is left.
+                self.note_attempts(running.settle().await, progress);
+                continue;
             }
 
             let status = Status::new(desired, &observed, self.commands, OffsetDateTime::now_utc());
@@ -138,26 +151,29 @@ impl<O: Outside> Run<'_, O> {
                 (self.report)(Event::Fault(&fault));
             }
             if lease == Lease::NotHeld && progress.plan.ready().next().is_some() {
-                return Ok(None);
+                return Ok(Next::TakeLease);
             }
 
             objects = reusable_objects(&observed, &progress.plan);
             running.start(progress.plan.ready(), Rc::new(observed));
             let has_succeeded = self.note_attempts(running.settle().await, progress);
-            if has_succeeded || !running.is_empty() || progress.plan.is_empty() {
+            if has_succeeded || !running.is_empty() {
                 continue;
             }
 
-            if let Some(ending) = progress.gives_up(self.now()) {
-                return Ok(Some(ending));
+            // An agent keeps other agents from restarting their nodes until its own is back.
+            let has_turn = lease == Lease::Held && self.is_agent();
+            if !has_turn || !progress.awaits_restart(self.now()) {
+                if let Some(ending) = progress.gives_up(self.now()) {
+                    return Ok(Next::End(ending));
+                }
+                if has_turn {
+                    return Ok(Next::ReleaseLease);
+                }
             }
-            (self.report)(Event::Waiting(
-                progress.plan.waits().map(|(_, reason)| reason).collect(),
-            ));
+            let reasons = progress.plan.waits().map(|(_, reason)| reason);
+            (self.report)(Event::Waiting(reasons.collect()));
             sleep(retry::pause(progress.idle(self.now()))).await;
-            if lease == Lease::Held && self.is_agent() && !progress.awaits_restart(self.now()) {
-                return Ok(None);
-            }
         }
     }
 
@@ -196,8 +212,7 @@ impl<O: Outside> Run<'_, O> {
 /// Objects take longest to compare, and seldom change without a step.
 fn reusable_objects(observed: &Observed, plan: &Plan) -> Option<Objects> {
     let objects = &observed.inventory.objects;
-    let may_change = plan.is_empty()
-        || plan.ready().any(|step| step.action.kind().changes_object())
+    let may_change = plan.ready().any(|step| step.action.kind().changes_object())
         || objects.values().any(|object| *object == Object::Deleting);
     (!may_change).then(|| objects.clone())
 }

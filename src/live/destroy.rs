@@ -30,6 +30,16 @@ pub struct Teardown {
     records: Vec<String>,
 }
 
+impl Teardown {
+    /// Whether [`Live::destroy`] would find nothing to delete.
+    pub fn is_empty(&self, volumes: Volumes) -> bool {
+        match volumes {
+            Volumes::Keep => self.objects.is_empty(),
+            Volumes::Delete => self.objects.is_empty() && self.namespaces.is_empty(),
+        }
+    }
+}
+
 impl Live {
     /// Finds the objects of a network, or why the cluster has another one.
     pub async fn teardown(&self) -> Result<Result<Teardown, Problem>, Error> {
@@ -73,10 +83,20 @@ impl Live {
             }
         }
         let former = observed.inventory.former_namespaces(desired);
+        // Another project with the same name may have left only its volumes and its records.
+        let own: BTreeSet<_> = desired
+            .orgs
+            .iter()
+            .flat_map(|org| &org.authorities)
+            .collect();
+        let mut records = observed.inventory.records.values();
+        let are_own = records.all(|record| record.authorities.iter().any(|key| own.contains(key)));
+        let noted = observed.inventory.noted.iter().filter(|_| are_own);
         let used = objects
             .iter()
             .chain(&claims)
             .map(|object| object.key.namespace.clone())
+            .chain(noted.cloned())
             .filter(|namespace| all.contains(&**namespace));
         Ok(Ok(Teardown {
             namespaces: used.collect(),
@@ -131,14 +151,14 @@ impl Live {
                     .await?;
             }
             if volumes == Volumes::Delete {
+                // The notes protect the volumes, so they go last.
+                delete(&teardown.claims).await?;
                 for namespace in &namespaces {
                     cluster.delete_notes(network, namespace).await?;
                     for channel in &teardown.records {
                         cluster.delete_record(network, namespace, channel).await?;
                     }
                 }
-                // They go last, because they show the next run that something is left.
-                delete(&teardown.claims).await?;
             }
             Ok(())
         };

@@ -54,6 +54,14 @@ impl Journal {
             .sum()
     }
 
+    /// Whether the entry has been written, and has no other outcome yet.
+    pub(super) fn is_unfinished(&self) -> bool {
+        self.written
+            .borrow()
+            .as_ref()
+            .is_some_and(|entry| entry.outcome == Outcome::Unfinished)
+    }
+
     /// Writes the entry before the first change, so that even a killed run has one.
     pub(super) async fn begin(&self, live: &Live) {
         let has_begun = self

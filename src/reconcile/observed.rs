@@ -56,6 +56,8 @@ pub struct Inventory {
     pub records: BTreeMap<String, Record>,
     /// Those of networks with other names in the same namespaces.
     pub other_records: Vec<Record>,
+    /// The namespaces in which the network has records or other notes.
+    pub noted: BTreeSet<String>,
     /// What agents have signed. See [`Signature::is_genuine`].
     pub signatures: Vec<Signature>,
     /// If others apply the manifests: the checksums of the operators' bundles, and of this run's.

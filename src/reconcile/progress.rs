@@ -157,7 +157,8 @@ impl Progress {
         // A new pod may run.
         for step in &self.plan.steps {
             let kind = step.action.kind();
-            if kind.changes_object() || kind == Kind::Restart {
+            // A deletion waits until the pods work.
+            if kind.changes_object() && kind != Kind::Deletion || kind == Kind::Restart {
                 subjects.remove(&step.subject);
             }
         }

@@ -129,9 +129,10 @@ impl<'a> Quorum<'a> {
 
 /// `least` is the height of a ledger that does not lag.
 fn vote(desired: &Desired, observed: &Observed, node: &Node, channel: &str, least: u64) -> Vote {
-    let ledger = observed.ledger(node, channel);
     if desired.is_partner(&node.key.namespace) {
-        return ledger.map_or(Vote::Unseen, |_| Vote::Elsewhere);
+        return observed
+            .ledger(node, channel)
+            .map_or(Vote::Unseen, |_| Vote::Elsewhere);
     }
     if observed.hidden.contains_key(&node.key.namespace) {
         return Vote::Elsewhere;
@@ -143,13 +144,17 @@ fn vote(desired: &Desired, observed: &Observed, node: &Node, channel: &str, leas
     let is_ready = observed
         .pod(node)
         .is_some_and(|pod| pod.state == PodState::Ready);
-    match (ledger, &found.ledgers) {
-        (Some(ledger), _) if ledger.is_passive => Vote::Missing,
-        (Some(ledger), _) if ledger.height >= least && is_ready && found.anonymous.is_none() => {
+    let answer = found
+        .ledgers
+        .as_ref()
+        .and_then(|ledgers| ledgers.get(channel).map(Result::as_ref).transpose());
+    match answer {
+        Ok(Some(ledger)) if ledger.is_passive => Vote::Missing,
+        Ok(Some(ledger)) if ledger.height >= least && is_ready && found.anonymous.is_none() => {
             Vote::Reliable
         }
-        (Some(_), _) => Vote::Doubtful,
-        (None, Err(Error::NoRoute(_) | Error::Credentials(_) | Error::Denied(_))) => Vote::Unseen,
-        (None, _) => Vote::Missing,
+        Ok(Some(_)) => Vote::Doubtful,
+        Err(Error::NoRoute(_) | Error::Credentials(_) | Error::Denied(_)) => Vote::Unseen,
+        Ok(None) | Err(_) => Vote::Missing,
     }
 }

@@ -264,6 +264,7 @@ fn destroy_survives_each_fault() {
         let (live, _) = fake.process(Some(Mode::WithoutManifests));
         let destroy = async {
             let teardown = live.teardown().await?.unwrap();
+            assert!(!teardown.is_empty(Volumes::Delete));
             live.destroy(&teardown, Volumes::Delete, TIMEOUT, |_| {})
                 .await
         };

@@ -52,7 +52,7 @@ impl Args {
         } else {
             Volumes::Keep
         };
-        if teardown.objects.is_empty() && (teardown.claims.is_empty() || volumes == Volumes::Keep) {
+        if teardown.is_empty(volumes) {
             report::line("nothing to delete");
             return Ok(());
         }

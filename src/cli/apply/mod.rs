@@ -198,20 +198,22 @@ impl Args {
     ) -> anyhow::Result<()> {
         let project = &args.project(None);
         let given = proposals::read(&self.scope.proposal, args)?;
-        let mut waiting = self.sign(target, given, args).await?;
+        let mut waiting = self.sign(target, given, &state.journal, args).await?;
         let (mut plan, unbuilt) = target.plan().await?;
         let mut consent = self.confirm(target, &plan, args).await?;
         if !plan.is_empty() {
             self.generate(target, templates, args)?;
             // While the user edits, only errors are of interest.
-            target.build(
-                &unbuilt,
-                if self.watch {
-                    Output::OnFailure
-                } else {
-                    Output::Always
-                },
-            )?;
+            target
+                .build(
+                    &unbuilt,
+                    if self.watch {
+                        Output::OnFailure
+                    } else {
+                        Output::Always
+                    },
+                )
+                .await?;
             plan.steps.retain(|step| step.action != Action::Prepare);
         }
 
@@ -224,7 +226,7 @@ impl Args {
                 Ending::Done => break,
                 Ending::Unconfirmed(plan) => plan,
                 Ending::Others(plan) => {
-                    proposals::write(target, &plan, &mut waiting, args).await?;
+                    proposals::write(target, &plan, &mut waiting, &state.journal, args).await?;
                     return Err(wait_for_others(&plan, &waiting));
                 }
                 ending => return Err(explain(ending, args, commands, self.timeout)),
@@ -238,8 +240,13 @@ impl Args {
             }
         }
         if !waiting.is_empty() {
+            state.summary = (
+                Outcome::Waiting,
+                Some("a proposal needs more signatures".to_owned()),
+            );
             return Err(wait_for_others(&Plan::default(), &waiting));
         }
+        state.summary = (Outcome::Done, None);
         let part = self
             .scope
             .org
@@ -289,6 +296,7 @@ impl Args {
         &self,
         target: &Target,
         given: Vec<Signable>,
+        journal: &Journal,
         args: &ProjectArgs,
     ) -> anyhow::Result<Vec<Waiting>> {
         let mut waiting = Vec::new();
@@ -299,7 +307,7 @@ impl Args {
                 let _ = print(proposals::text(&proposal, &review));
                 self.ask(Question::Proposal, review.hazards.len(), args)
                     .await?;
-                waiting.extend(proposals::sign(&proposals, proposal, args).await?);
+                waiting.extend(proposals::sign(&proposals, proposal, journal, args).await?);
             }
         }
         Ok(waiting)

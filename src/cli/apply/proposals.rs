@@ -8,7 +8,7 @@ use crate::cli::report;
 use crate::cli::terminal::one_line;
 use crate::diag::{Code, Problem, first};
 use crate::fs::{self, Mode};
-use crate::live::Proposals;
+use crate::live::{Journal, Proposals};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
 use std::collections::BTreeSet;
@@ -123,6 +123,7 @@ pub(super) fn text(proposal: &Signable, review: &Review) -> String {
 pub(super) async fn sign(
     proposals: &Proposals<'_>,
     mut proposal: Signable,
+    journal: &Journal,
     args: &ProjectArgs,
 ) -> anyhow::Result<Option<Waiting>> {
     let file = args.project(None).proposals().join(proposal.file_name());
@@ -135,7 +136,7 @@ pub(super) async fn sign(
     };
     let Some(missing) = review.missing() else {
         let on_wait = |holder: &str| report::line(locked(holder));
-        proposals.submit(&proposal, on_wait).await?;
+        proposals.submit(&proposal, journal, on_wait).await?;
         report::line(format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,
@@ -156,6 +157,7 @@ pub(super) async fn write(
     target: &Target,
     plan: &Plan,
     waiting: &mut Vec<Waiting>,
+    journal: &Journal,
     args: &ProjectArgs,
 ) -> anyhow::Result<()> {
     let observed = target.live.survey(&target.deployment).await?;
@@ -173,7 +175,7 @@ pub(super) async fn write(
             && let Some(review) = review(&proposals, &proposal, args).await?
             && waiting.iter().all(|other| other.changes != review.changes)
         {
-            waiting.extend(sign(&proposals, proposal, args).await?);
+            waiting.extend(sign(&proposals, proposal, journal, args).await?);
         }
     }
     Ok(())

@@ -92,12 +92,16 @@ impl Target {
         })
     }
 
-    /// Builds the images of these servers.
-    pub fn build(&self, servers: &BTreeSet<Key>, output: Output) -> anyhow::Result<()> {
+    /// Builds the images of these servers. That happens on another thread, so that Ctrl-C is noticed.
+    pub async fn build(&self, servers: &BTreeSet<Key>, output: Output) -> anyhow::Result<()> {
         let all = build::built_servers(&self.network);
-        let wanted = all.filter(|server| servers.contains(&Key::from(&server.workload)));
-        build::images(wanted, &self.live.cluster.context, output)?;
-        Ok(())
+        let wanted: Vec<_> = all
+            .filter(|server| servers.contains(&Key::from(&server.workload)))
+            .cloned()
+            .collect();
+        let context = self.live.cluster.context.clone();
+        let build = move || build::images(wanted.iter(), &context, output).map(drop);
+        Ok(tokio::task::spawn_blocking(build).await??)
     }
 
     pub fn heading(&self) -> String {

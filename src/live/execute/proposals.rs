@@ -3,7 +3,7 @@
 use super::{Error, Executor};
 use crate::channel::{Current, Signable, Standing};
 use crate::diag::{Place, Problems};
-use crate::live::{Deployment, Live};
+use crate::live::{Deployment, Journal, Live};
 use crate::network::Role;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
@@ -81,7 +81,12 @@ impl<'a> Proposals<'a> {
     }
 
     /// Waits until the channel has it. `on_wait` gets the name of another run that holds a Lease.
-    pub async fn submit(&self, proposal: &Signable, on_wait: impl Fn(&str)) -> Result<(), Error> {
+    pub async fn submit(
+        &self,
+        proposal: &Signable,
+        journal: &Journal,
+        on_wait: impl Fn(&str),
+    ) -> Result<(), Error> {
         let Executor { live, observed, .. } = self.0;
         // A Lease needs its namespace, and new ones are not created yet.
         let mut namespaces = live.desired.managed_namespaces();
@@ -93,9 +98,12 @@ impl<'a> Proposals<'a> {
         });
         let work = async {
             live.check_no_restore().await?;
+            journal.begin(live).await;
             self.0
                 .send(&proposal.channel, proposal.content(), &[])
-                .await
+                .await?;
+            journal.add("submit a proposal", &proposal.channel);
+            Ok(())
         };
         live.cluster
             .exclusively(&namespaces, TIME_TO_GET_LEASE, on_wait, work)

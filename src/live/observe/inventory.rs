@@ -135,6 +135,9 @@ impl Live {
         for answer in concurrently(answers).await {
             let (namespace, (claims, notes)) = answer?;
             inventory.claims.extend(claims);
+            if notes.networks.contains(&desired.name) {
+                inventory.noted.insert(namespace.to_owned());
+            }
             inventory.stopped.extend(notes.stopped);
             for (network, record) in notes.records {
                 match network == desired.name {

@@ -7,6 +7,7 @@ use crate::network::names;
 use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
 use crate::reconcile::desired::{Key, Workload};
 use crate::reconcile::{Desired, Observed};
+use std::collections::BTreeSet;
 
 /// Two writers with different files would undo each other's work. A run that applies the manifests
 /// itself gives the operators its files first.
@@ -40,7 +41,21 @@ impl Planner<'_> {
         plan.obstacles.extend(self.removed_nodes());
         let mut plan = self.until_manifests_are_applied(plan);
 
-        let objections: Vec<_> = plan.steps.iter().map(|step| self.objection(step)).collect();
+        // The setting in the help replaces the present one, so it has to permit the whole plan.
+        let permissible = plan
+            .steps
+            .iter()
+            .filter(|step| step.effect != Effect::Remove);
+        let ids: BTreeSet<_> = permissible
+            .flat_map(|step| &step.hazards)
+            .map(|hazard| hazard.id.as_str())
+            .collect();
+        let ids = ids.into_iter().collect::<Vec<_>>().join(", ");
+        let objections: Vec<_> = plan
+            .steps
+            .iter()
+            .map(|step| self.objection(step, &ids))
+            .collect();
         let is_blocked = (plan.steps.iter().zip(&objections))
             .any(|(step, objection)| objection.is_some() && !step.hazards.is_empty());
         for (step, objection) in plan.steps.iter_mut().zip(objections) {
@@ -84,8 +99,8 @@ impl Planner<'_> {
         plan
     }
 
-    /// Why an agent may not take a step.
-    fn objection(&self, step: &Step) -> Option<Problem> {
+    /// Why an agent may not take a step. `ids` is the list for `operator.allow`.
+    fn objection(&self, step: &Step, ids: &str) -> Option<Problem> {
         let label = step.label();
         if step.action.kind() == Kind::Snapshot {
             let problem = Problem::new(Code::FK0928, format!("{label}: this copies a snapshot"));
@@ -93,16 +108,13 @@ impl Planner<'_> {
         }
 
         let can_be_allowed = step.effect != Effect::Remove;
-        let (harms, ids): (Vec<_>, Vec<_>) = (step.hazards.iter())
+        let harms: Vec<_> = (step.hazards.iter())
             .filter(|hazard| !can_be_allowed || !self.desired.allowed.contains(hazard.id.as_str()))
-            .map(|hazard| (hazard.harm.to_string(), hazard.id.as_str()))
-            .unzip();
+            .map(|hazard| hazard.harm.to_string())
+            .collect();
         let mut help = "if you want this, run `fabkube apply`".to_owned();
         if can_be_allowed {
-            help += &format!(
-                ", or write in values.yaml: operator: {{allow: [{}]}}",
-                ids.join(", ")
-            );
+            help += &format!(", or write in values.yaml: operator: {{allow: [{ids}]}}");
         }
         let message = format!("{label}: needs consent: {}", harms.join("; "));
         (!harms.is_empty()).then(|| Problem::new(Code::FK0928, message).help(help))

@@ -4,6 +4,10 @@
 //! the configuration. A Raft consenter that has lost its ledger has also forgotten its votes, and
 //! would crash at the leader's first message. So it is first removed from the configuration, and
 //! then goes the way of a new one.
+//!
+//! For each channel, `lost_orderers` runs first, then `wait_to_rejoin` as a part of the joins,
+//! `set_goals`, and `consenter_updates`. The later ones read what the earlier ones have put into
+//! the record.
 
 use super::difference::Difference;
 use super::draft::Draft;
@@ -18,9 +22,10 @@ use crate::reconcile::quorum::Vote;
 /// When the update of a consenter runs, compared with the others of its channel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Turn {
-    /// Those that do not work come first: changing them costs no vote.
+    /// Those that do not work come first: changing them costs no vote. One that fabkube cannot ask
+    /// counts as working, which is the cautious assumption.
     is_working: bool,
-    /// Additions come before removals, so that the channel has as many votes as possible.
+    /// [`Effect`] sorts additions first and removals last, which keeps as many votes as possible.
     effect: Effect,
     /// The leader comes last, so that there is only one election.
     leads: bool,
@@ -136,7 +141,8 @@ impl<'a> Planner<'a> {
                 away.key
             )));
         }
-        // It has never voted; or the others keep the channel going, and `lost_orderers` holds it back.
+        // It has never voted, or the others keep the channel going. In the second case, it is among
+        // the `lost_orderers`, whose join waits for their removal anyway.
         if !out.record.orderers.contains(&node.key.name) || has_quorum {
             return None;
         }
@@ -167,6 +173,7 @@ impl<'a> Planner<'a> {
         );
         let problem = Problem::new(Code::FK0927, message)
             .help("restore their volumes from a backup (`fabkube explain backup`)");
+        // If it may be unused, a peer is away. `readiness` waits for that, and then the case is clear.
         if !may_be_unused && !out.plan.obstacles.contains(&problem) {
             out.plan.obstacles.push(problem);
         }
@@ -219,7 +226,8 @@ impl<'a> Planner<'a> {
                     step.hazards.clear();
                     step = step.because("it has lost its ledger, and is added again");
                 }
-                // One that works stays until its successors vote, and no gateway sends to it.
+                // One that works stays until its successors vote, and until no peer sends the
+                // transactions of its clients there (see `gateways`).
                 let is_needed = is_working && (first_added.is_some() || out.has_stale_gateways);
                 step = step
                     .later_if(is_needed)
@@ -296,6 +304,7 @@ impl<'a> Planner<'a> {
             .filter(|other| !is_leaving(other))
             .count();
         let is_working = node.is_none_or(|node| self.ordering(node, view).is_some());
+        // `up` includes the consenters of others, but the leader's count can be some seconds old.
         let left = own.max(quorum.up.saturating_sub(usize::from(is_working)));
         (left < view.membership()?.quorum_of(quorum.size - 1)?).then(|| view.too_few())
     }

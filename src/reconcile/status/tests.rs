@@ -275,6 +275,18 @@ fn the_leader_can_belong_to_another_company() {
 }
 
 #[test]
+fn a_broken_tunnel_in_the_middle_of_the_questions_is_no_lost_quorum() {
+    let mut case = healthy();
+    for orderer in ORDERERS {
+        let lost = Err(Error::NoRoute(String::new()));
+        case.observed.nodes.get_mut(&key(orderer)).unwrap().ledgers =
+            Ok([("trade".into(), lost)].into());
+    }
+    let status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
+    assert_eq!(status.health, Health::Unknown);
+}
+
+#[test]
 fn unqueryable_orderers_are_not_reported_as_down() {
     let mut case = healthy();
     for name in ORDERERS {

@@ -121,7 +121,7 @@ spec:
           command:
             - sh
             - -c
-            - for file in /var/hyperledger/production/unjoin/*; do [ ! -e "$file" ] || { peer node unjoin -c "${file##*/}"; rm "$file"; }; done; exec peer node start
+            - find /var/hyperledger/production/unjoin -type f -mmin +3 -delete 2>/dev/null; for file in /var/hyperledger/production/unjoin/*; do [ ! -e "$file" ] || { peer node unjoin -c "${file##*/}"; rm "$file"; }; done; exec peer node start
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
