@@ -1,6 +1,7 @@
-//! How long a first block takes: `cargo bench --bench channels` makes one for a hundred orgs and prints figures. Where
-//! `CONFIGTXGEN` names Fabric's configtxgen, it makes the same from the same files in turn. `FABKUBE_BENCH_RUNS` says how often (5).
-//! Judge by the ratio: machines differ, and so do minutes.
+//! How long a first block takes: `cargo bench --bench channels` makes one for a hundred orgs and
+//! prints figures. Where `CONFIGTXGEN` names Fabric's configtxgen, it makes the same from the same
+//! files in turn. `FABKUBE_BENCH_RUNS` says how often (5). Judge by the ratio: machines differ, and
+//! so do minutes.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 
@@ -58,7 +59,8 @@ fn main() {
         }
     }
     println!(
-        "the first block of {ORGS} peer orgs, 5 Raft orderers; seconds by the clock: median (least, most) of {runs}"
+        "the first block of {ORGS} peer orgs, 5 Raft orderers; seconds by the clock: median \
+         (least, most) of {runs}"
     );
     println!(
         "fabkube {}{}",
@@ -80,15 +82,18 @@ fn configtx() -> String {
         ];
         all.map(|(name, role)| policy(name, role)).join(", ")
     };
-    let group = "Readers: {Type: ImplicitMeta, Rule: ANY Readers}, Writers: {Type: ImplicitMeta, Rule: ANY Writers}, \
-                 Admins: {Type: ImplicitMeta, Rule: MAJORITY Admins}";
+    let group = "Readers: {Type: ImplicitMeta, Rule: ANY Readers}, Writers: {Type: ImplicitMeta, \
+                 Rule: ANY Writers}, Admins: {Type: ImplicitMeta, Rule: MAJORITY Admins}";
     let orderers = || (0..5).map(|i| format!("orderer{i}.example.com"));
     let endpoints: Vec<String> = orderers().map(|host| format!("{host}:7050")).collect();
     let mut text = format!(
-        "Profiles:\n  hundred:\n    Policies: {{{group}}}\n    Capabilities: {{V2_0: true}}\n    Orderer:\n      OrdererType: etcdraft\n      \
-         Policies: {{{group}, BlockValidation: {{Type: ImplicitMeta, Rule: ANY Writers}}}}\n      Capabilities: {{V2_0: true}}\n      \
-         Organizations:\n      - {{Name: Orderer, ID: OrdererMSP, MSPDir: crypto-config/ordererOrganizations/example.com/msp, \
-         Policies: {{{}}}, OrdererEndpoints: [{}]}}\n      EtcdRaft:\n        Consenters:\n",
+        "Profiles:\n  hundred:\n    Policies: {{{group}}}\n    Capabilities: {{V2_0: true}}\n    \
+         Orderer:\n      OrdererType: etcdraft\n      \
+         Policies: {{{group}, BlockValidation: {{Type: ImplicitMeta, Rule: ANY \
+         Writers}}}}\n      Capabilities: {{V2_0: true}}\n      Organizations:\n      \
+         - {{Name: Orderer, ID: OrdererMSP, MSPDir: \
+         crypto-config/ordererOrganizations/example.com/msp, Policies: {{{}}}, OrdererEndpoints: \
+         [{}]}}\n      EtcdRaft:\n        Consenters:\n",
         policies("OrdererMSP"),
         endpoints.join(", ")
     );
@@ -98,13 +103,16 @@ fn configtx() -> String {
         );
         let _ = writeln!(
             text,
-            "        - {{Host: {host}, Port: 7050, ClientTLSCert: {certificate}, ServerTLSCert: {certificate}}}"
+            "        - {{Host: {host}, Port: 7050, ClientTLSCert: {certificate}, ServerTLSCert: \
+             {certificate}}}"
         );
     }
     let endorsement = "Endorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}";
     let _ = writeln!(
         text,
-        "    Application:\n      Policies: {{{group}, {endorsement}, Lifecycle{endorsement}}}\n      Capabilities: {{V2_5: true}}\n      Organizations:"
+        "    Application:\n      \
+         Policies: {{{group}, {endorsement}, Lifecycle{endorsement}}}\n      \
+         Capabilities: {{V2_5: true}}\n      Organizations:"
     );
     for i in 1..=ORGS {
         let dir = format!("crypto-config/peerOrganizations/org{i}.example.com/msp");
@@ -112,7 +120,8 @@ fn configtx() -> String {
         let policies = policies(&format!("Org{i}MSP"));
         let _ = writeln!(
             text,
-            "      - {{Name: Org{i}MSP, ID: Org{i}MSP, MSPDir: {dir}, Policies: {{{policies}}}, AnchorPeers: [{anchor}]}}"
+            "      - {{Name: Org{i}MSP, ID: Org{i}MSP, MSPDir: {dir}, Policies: {{{policies}}}, \
+             AnchorPeers: [{anchor}]}}"
         );
     }
     text

@@ -1,6 +1,7 @@
-//! How long keys take: `cargo bench --bench keys` makes the material of networks of several sizes and prints figures.
-//! Where `CRYPTOGEN` names Fabric's cryptogen, it makes the same in turn, on the same disk. `FABKUBE_BENCH_RUNS` says how often (5).
-//! Judge by the ratio: machines differ, and so do minutes. Nothing is deleted while runs are counted, since file systems remember.
+//! How long keys take: `cargo bench --bench keys` makes the material of networks of several sizes
+//! and prints figures. Where `CRYPTOGEN` names Fabric's cryptogen, it makes the same in turn, on
+//! the same disk. `FABKUBE_BENCH_RUNS` says how often (5). Judge by the ratio: machines differ, and
+//! so do minutes. Nothing is deleted while runs are counted, since file systems remember.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 
@@ -13,7 +14,8 @@ fn main() {
     let runs = shared::runs();
     let cryptogen = std::env::var_os("CRYPTOGEN");
     println!(
-        "peer orgs × peers, 5 orderers, one user an org; seconds by the clock: median (least, most) of {runs}"
+        "peer orgs × peers, 5 orderers, one user an org; seconds by the clock: median (least, \
+         most) of {runs}"
     );
     for (orgs, peers) in [(1, 1), (1, 10), (10, 10), (100, 10), (1, 1000)] {
         let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
@@ -31,7 +33,8 @@ fn main() {
                 project.join("crypto-config.yaml"),
             )
             .unwrap();
-            // fabkube flushes the whole disk, so it would also wait for the files that cryptogen has left unflushed.
+            // fabkube flushes the whole disk, so it would also wait for the files that cryptogen
+            // has left unflushed.
             seconds(&mut Command::new("sync"));
             ours.push(seconds(
                 Command::new(env!("CARGO_BIN_EXE_fabkube"))
@@ -57,7 +60,8 @@ fn main() {
         let each = median(&ours) * 1e6 / identities as f64;
         let (ours, theirs) = (figures(&ours), beside(&ours, "cryptogen", &theirs));
         println!(
-            "{orgs:>4} × {peers:<5} {identities:>5} identities   fabkube {ours}   {each:>5.0} µs each{theirs}"
+            "{orgs:>4} × {peers:<5} {identities:>5} identities   fabkube {ours}   {each:>5.0} µs \
+             each{theirs}"
         );
     }
 }

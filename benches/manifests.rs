@@ -1,6 +1,7 @@
-//! `cargo bench --bench manifests` measures `render` and `check` for the sample and for 100 and 1,000 peers, with existing keys and
-//! blocks. If `HELM` names Helm, and `PIVT` the chart `hlf-kube` of <https://github.com/hyfen-nl/PIVT> without its dependency on Kafka,
-//! Helm renders the large networks in turn. `FABKUBE_BENCH_RUNS` sets the number of runs (5). Compare ratios, because times vary.
+//! `cargo bench --bench manifests` measures `render` and `check` for the sample and for 100 and
+//! 1,000 peers, with existing keys and blocks. If `HELM` names Helm, and `PIVT` the chart `hlf-kube` of <https://github.com/hyfen-nl/PIVT> without its dependency on Kafka,
+//! Helm renders the large networks in turn. `FABKUBE_BENCH_RUNS` sets the number of runs (5).
+//! Compare ratios, because times vary.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 
@@ -63,7 +64,8 @@ fn measure(title: &str, project: &Path, mut helm: Option<Command>) -> f64 {
     median(&render)
 }
 
-/// The peak memory of `render`, on Linux. When it starts to print, it has rendered everything, and waits for the full pipe.
+/// The peak memory of `render`, on Linux. When it starts to print, it has rendered everything, and
+/// waits for the full pipe.
 fn peak_megabytes(project: &Path) -> Option<u64> {
     let mut render = fabkube(project, "render")
         .stdout(Stdio::piped())
@@ -83,7 +85,8 @@ fn peak_megabytes(project: &Path) -> Option<u64> {
     Some(kibibytes.parse::<u64>().ok()? * 1024 / 1_000_000)
 }
 
-/// `helm template` for a copy of the chart with the keys and blocks of the project, as PIVT's `init.sh` creates it.
+/// `helm template` for a copy of the chart with the keys and blocks of the project, as PIVT's
+/// `init.sh` creates it.
 fn helm(project: &Path) -> Option<Command> {
     let mut helm = Command::new(std::env::var_os("HELM")?);
     let chart = project.join("hlf-kube");

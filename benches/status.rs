@@ -1,6 +1,6 @@
-//! `cargo bench --bench status` measures `status` for the running, healthy network of the project in
-//! `FABKUBE_BENCH_PROJECT`. In turn, `kubectl exec … peer` asks each peer for its version, channels
-//! and heights, which is only a part of what `status` asks.
+//! `cargo bench --bench status` measures `status` for the running, healthy network of the project
+//! in `FABKUBE_BENCH_PROJECT`. In turn, `kubectl exec … peer` asks each peer for its version,
+//! channels and heights, which is only a part of what `status` asks.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 

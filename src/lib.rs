@@ -1,6 +1,7 @@
-//! fabkube turns Hyperledger Fabric's own `crypto-config.yaml` and `configtx.yaml` into a running network on Kubernetes:
-//! a function from a project folder to Kubernetes objects, in six steps. The modules are listed in the order of these steps,
-//! and each uses only those above it. This library exists only for the program and has no stable API.
+//! fabkube turns Hyperledger Fabric's own `crypto-config.yaml` and `configtx.yaml` into a running
+//! network on Kubernetes: a function from a project folder to Kubernetes objects, in six steps. The
+//! modules are listed in the order of these steps, and each uses only those above it. This library
+//! exists only for the program and has no stable API.
 
 pub mod memo;
 pub mod guard;

@@ -1,5 +1,5 @@
-//! `fabkube.lock`: public data about generated keys and blocks, which users commit to git. It contains fingerprints and no secrets.
-//! `crypto` and `channel` compare it with the stores.
+//! `fabkube.lock`: public data about generated keys and blocks, which users commit to git. It
+//! contains fingerprints and no secrets. `crypto` and `channel` compare it with the stores.
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, Mode};
@@ -40,7 +40,8 @@ pub struct Lock {
     /// Only lets older lock files load. It is neither used nor written.
     #[serde(skip_serializing)]
     pub revisions: BTreeMap<String, String>,
-    /// `domain` if nodes are dialled by the host names in the user's files; empty if by their Services.
+    /// `domain` if nodes are dialled by the host names in the user's files; empty if by their
+    /// Services.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub addressing: String,
     /// The name of the current or former system channel, which no file contains.
@@ -48,7 +49,8 @@ pub struct Lock {
     pub system_channel: String,
     #[serde(rename = "nodePorts", skip_serializing_if = "BTreeMap::is_empty")]
     pub node_ports: NodePorts,
-    /// Nodes of other companies (`fabkube import`), by the org's folder in `crypto-config`, then by common name.
+    /// Nodes of other companies (`fabkube import`), by the org's folder in `crypto-config`, then
+    /// by common name.
     #[serde(rename = "externalNodes", skip_serializing_if = "BTreeMap::is_empty")]
     pub external_nodes: BTreeMap<String, BTreeMap<String, ToldNode>>,
 }
@@ -83,8 +85,9 @@ pub struct ToldNode {
     pub at: Option<String>,
 }
 
-/// Allocated node ports, by the folder in `crypto-config` of the node (or of the org, for a gateway), then by listener. Ports of
-/// removed nodes stay reserved, so that old clients do not reach another node.
+/// Allocated node ports, by the folder in `crypto-config` of the node (or of the org, for a
+/// gateway), then by listener. Ports of removed nodes stay reserved, so that old clients do not
+/// reach another node.
 pub type NodePorts = BTreeMap<String, BTreeMap<String, u16>>;
 
 /// Deployed orgs, by namespace and short name.
@@ -102,18 +105,20 @@ pub struct DeployedOrg {
     /// The common name of its CA, if it is not `ca.<domain>`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub ca: String,
-    /// The common name of the peer that starts gossip. It is in the settings of all peers, so a change restarts them.
+    /// The common name of the peer that starts gossip. It is in the settings of all peers, so a
+    /// change restarts them.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub bootstrap: String,
     /// The hostnames of its nodes, by common name.
     pub nodes: BTreeMap<String, String>,
-    /// The volumes of their StatefulSets, by the name of the StatefulSet: `data 10Gi, couchdb 10Gi`.
+    /// The volumes of their StatefulSets, by the name of the StatefulSet: `data 10Gi, couchdb
+    /// 10Gi`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub volumes: BTreeMap<String, String>,
 }
 
-/// Fingerprints of an org's public keys: `sha256:` and the hex SHA-256 of the DER SubjectPublicKeyInfo. They do not change when a
-/// certificate is renewed with the same key.
+/// Fingerprints of an org's public keys: `sha256:` and the hex SHA-256 of the DER
+/// SubjectPublicKeyInfo. They do not change when a certificate is renewed with the same key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OrgLock {
@@ -158,13 +163,15 @@ pub fn place() -> Place {
 }
 
 /// The comment at the top of the file.
-const HEADER: &str = "# Written by fabkube: public data about the keys and blocks of this network. Commit this file to git. It keeps fabkube\n\
+const HEADER: &str = "# Written by fabkube: public data about the keys and blocks of this \
+                      network. Commit this file to git. It keeps fabkube\n\
                       # from generating a second network in a copy of the project without keys.\n";
 
 /// The last line of the header. Older lock files have neither this line nor [`END`].
 const PROMISE: &str = "# The last line says that the file is whole.";
 
-/// The last line. It reveals a truncated file, which can still be valid YAML: lost node ports would change.
+/// The last line. It reveals a truncated file, which can still be valid YAML: lost node ports would
+/// change.
 const END: &str = "# The end.";
 
 impl Lock {
@@ -199,7 +206,8 @@ impl Lock {
         let lock = Self::read(file, &mut found);
         let lock = found.absorb(lock);
         if lock_policy == LockPolicy::Replace {
-            // External nodes stay, because they belong to other companies. An unreadable lock file is ignored.
+            // External nodes stay, because they belong to other companies. An unreadable lock file
+            // is ignored.
             let before = lock.unwrap_or_default().unwrap_or_default();
             return Ok(Self {
                 external_nodes: before.external_nodes,

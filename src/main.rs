@@ -2,12 +2,14 @@
 
 use std::process::ExitCode;
 
-/// Runs take a tenth less time than with the allocator of glibc, which grows its memory by a page at a time.
+/// Runs take a tenth less time than with the allocator of glibc, which grows its memory by a page
+/// at a time.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    // Exit after a panic. Release builds would abort, which could write private keys to a core dump.
+    // Exit after a panic. Release builds would abort, which could write private keys to a core
+    // dump.
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         report(panic);

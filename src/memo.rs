@@ -4,8 +4,8 @@ use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-/// The results of a pure function, by its input. Threads can share it. Values should be cheap to clone.
-/// It never evicts, so it belongs to one run and not in a `static`.
+/// The results of a pure function, by its input. Threads can share it. Values should be cheap to
+/// clone. It never evicts, so it belongs to one run and not in a `static`.
 #[derive(Debug)]
 pub struct Memo<K, V>(Mutex<BTreeMap<K, V>>);
 
@@ -15,7 +15,8 @@ impl<K: Ord, V: Clone> Memo<K, V> {
         Self(Mutex::new(BTreeMap::new()))
     }
 
-    /// The known result for `key`, or that of `compute`. Other threads do not wait meanwhile, so they may compute it too.
+    /// The known result for `key`, or that of `compute`. Other threads do not wait meanwhile, so
+    /// they may compute it too.
     pub fn get<Q>(&self, key: &Q, compute: impl FnOnce() -> V) -> V
     where
         K: Borrow<Q>,

@@ -1,8 +1,10 @@
-//! Connection profiles for the applications of one org, as Fabric's older SDKs read them (fabric-network, fabric-gateway-java,
-//! fabric-sdk-go). They contain no private keys. Newer applications need only the gateway's address and root certificates.
+//! Connection profiles for the applications of one org, as Fabric's older SDKs read them
+//! (fabric-network, fabric-gateway-java, fabric-sdk-go). They contain no private keys. Newer
+//! applications need only the gateway's address and root certificates.
 //!
-//! The format is that of fabric-samples (`test-network/organizations/ccp-template.yaml`) as the SDKs parse it: fabric-network needs
-//! `peers` in every organization, fabric-sdk-java a map of peers and a list of orderers in every channel.
+//! The format is that of fabric-samples (`test-network/organizations/ccp-template.yaml`) as the
+//! SDKs parse it: fabric-network needs `peers` in every organization, fabric-sdk-java a map of
+//! peers and a list of orderers in every channel.
 
 use crate::crypto::PublicMaterial;
 use crate::diag::{Code, Problem, Problems, Stop, first};
@@ -21,7 +23,8 @@ pub struct Profile {
 }
 
 impl Profile {
-    /// The profile for applications in the cluster, with the org's own peers and the orderers of its channels.
+    /// The profile for applications in the cluster, with the org's own peers and the orderers of
+    /// its channels.
     pub fn new(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
         Self::of(&View {
             network,
@@ -139,7 +142,8 @@ pub fn gateway_address(network: &Network, org: &Org, public: &PublicMaterial) ->
     gateway.or_else(|| view.address(org.nodes.first()?))
 }
 
-/// Whether a node is an orderer of a channel. A channel created by a transaction has the orderers of the system channel.
+/// Whether a node is an orderer of a channel. A channel created by a transaction has the orderers
+/// of the system channel.
 fn orders(channel: &Channel, node: &Node) -> bool {
     let config = &channel.config;
     node.role == Role::Orderer
@@ -163,7 +167,8 @@ fn report(nodes: &[&Node], why: &str, problems: &mut Problems) {
             .clone()
     });
     problems.push(Problem::new(Code::FK0731, message).at_all(places).help(
-        "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a `host` or `domain` (`fabkube explain exposure`)",
+        "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a `host` or \
+         `domain` (`fabkube explain exposure`)",
     ));
 }
 
@@ -223,8 +228,8 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The gateway: the Service over all peers, for Fabric 2.4 and later. Certificates from other tools may not contain its name,
-    /// and then nobody can connect to it.
+    /// The gateway: the Service over all peers, for Fabric 2.4 and later. Certificates from other
+    /// tools may not contain its name, and then nobody can connect to it.
     fn gateway_address(&self) -> Option<HostPort> {
         let service = self
             .org
@@ -287,7 +292,8 @@ impl<'a> View<'a> {
         Some((node.common_name.clone(), entry))
     }
 
-    /// The org's Fabric CA, which cannot be exposed. Of its two CAs, this is the one that issues identities.
+    /// The org's Fabric CA, which cannot be exposed. Of its two CAs, this is the one that issues
+    /// identities.
     fn authority(&self) -> Option<(String, Value)> {
         let ca = self.org.fabric_ca.as_ref()?;
         let address = match self.reached {

@@ -1,4 +1,5 @@
-//! The paths of a project, and the command-line options that replace or extend its files. It reads nothing.
+//! The paths of a project, and the command-line options that replace or extend its files. It reads
+//! nothing.
 
 use crate::yaml::SetKind;
 use std::path::{Path, PathBuf};
@@ -14,7 +15,8 @@ pub struct Project {
     pub configtx: Option<PathBuf>,
     /// `--network`.
     pub network: Option<PathBuf>,
-    /// `-f`, `--values`, repeatable. They override the project's values.yaml, and later ones override earlier ones.
+    /// `-f`, `--values`, repeatable. They override the project's values.yaml, and later ones
+    /// override earlier ones.
     pub values: Vec<PathBuf>,
     /// `--set`, `--set-string` and `--set-file`; those of one kind in the order typed.
     pub assignments: Vec<Assignment>,
@@ -62,7 +64,8 @@ impl Project {
         }
     }
 
-    /// The candidates for configtx.yaml; the first that exists is used (fabric `internal/configtxgen/genesisconfig`).
+    /// The candidates for configtx.yaml; the first that exists is used (fabric
+    /// `internal/configtxgen/genesisconfig`).
     pub fn configtx_files(&self) -> Vec<PathBuf> {
         match &self.configtx {
             Some(file) => vec![file.clone()],
@@ -77,7 +80,8 @@ impl Project {
             .unwrap_or_else(|| self.at("network.yaml"))
     }
 
-    /// The project's own values.yaml, which may not exist. Values files that the user names override it, as in Helm.
+    /// The project's own values.yaml, which may not exist. Values files that the user names
+    /// override it, as in Helm.
     pub fn values_file(&self) -> PathBuf {
         self.at("values.yaml")
     }

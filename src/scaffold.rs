@@ -160,7 +160,8 @@ fn check(choices: &Choices, problems: &mut Problems) {
         {
             refuse(
                 format!("`{text}` is neither a folder nor an image with a tag"),
-                "name the folder with the chaincode's sources, or an image: `basic=registry.example.com/basic:1.0`",
+                "name the folder with the chaincode's sources, or an image: \
+                 `basic=registry.example.com/basic:1.0`",
             );
         }
     }
@@ -272,7 +273,8 @@ Organizations:
         "
 Application: &ApplicationDefaults
   Policies:
-{POLICIES}    # Most organizations must approve a chaincode before it can be used, and endorse its transactions.
+{POLICIES}    # Most organizations must approve a chaincode before it can be used, and endorse its \
+         transactions.
     LifecycleEndorsement: {{Type: ImplicitMeta, Rule: \"MAJORITY Endorsement\"}}
     Endorsement: {{Type: ImplicitMeta, Rule: \"MAJORITY Endorsement\"}}
   Capabilities: {{V2_5: true}}

@@ -1,4 +1,5 @@
-//! What the benches have in common: how often something runs, how long it takes, and how figures are told.
+//! What the benches have in common: how often something runs, how long it takes, and how figures
+//! are told.
 
 // Not every bench uses everything.
 #![allow(dead_code)]
@@ -15,10 +16,13 @@ pub fn runs() -> usize {
         .unwrap_or(5)
 }
 
-/// The ordering org of both networks, with five orderers, and peer orgs of as many peers and users each.
+/// The ordering org of both networks, with five orderers, and peer orgs of as many peers and users
+/// each.
 pub fn crypto_config(orgs: usize, peers: usize, users: usize) -> String {
     let mut text = String::from(
-        "OrdererOrgs:\n- {Name: Orderer, Domain: example.com, EnableNodeOUs: true, Template: {Count: 5}}\nPeerOrgs:\n",
+        "OrdererOrgs:\n\
+         - {Name: Orderer, Domain: example.com, EnableNodeOUs: true, Template: {Count: 5}}\n\
+         PeerOrgs:\n",
     );
     for i in 1..=orgs {
         let members = format!("Template: {{Count: {peers}}}, Users: {{Count: {users}}}");
@@ -62,7 +66,8 @@ pub fn figures(values: &[f64]) -> String {
     )
 }
 
-/// The same beside those of another program, and of the ratios run by run; nothing where that did not run.
+/// The same beside those of another program, and of the ratios run by run; nothing where that did
+/// not run.
 pub fn beside(ours: &[f64], program: &str, theirs: &[f64]) -> String {
     if theirs.is_empty() {
         return String::new();

@@ -1,20 +1,21 @@
 //! Reproducible `.tar.gz` files: the same content always gives the same bytes.
 //!
-//! A package's ID is the hash of these bytes, and channels store IDs. So the gzip is written here, without compression: the output of a
-//! compression library can change with its releases.
+//! A package's ID is the hash of these bytes, and channels store IDs. So the gzip is written here,
+//! without compression: the output of a compression library can change with its releases.
 
 use crate::diag::Stop;
 use std::path::Path;
 
-/// The mode of every file, as Fabric's own packager writes it; its platforms for Java and Node reject any other
-/// (fabric `core/chaincode/platforms`, ValidateCodePackage).
+/// The mode of every file, as Fabric's own packager writes it; its platforms for Java and Node
+/// reject any other (fabric `core/chaincode/platforms`, ValidateCodePackage).
 const MODE: u32 = 0o100_644;
 
 /// The longest block that deflate can store (RFC 1951, section 3.2.4).
 const LONGEST_BLOCK: usize = 65_535;
 
-/// Files to pack, in the order in which they are added. Folders have no entries: unpacking creates them, and Docker makes them readable
-/// for everybody (moby `go-archive`, ImpliedDirectoryMode), which the builder of Go chaincodes needs because it does not run as root.
+/// Files to pack, in the order in which they are added. Folders have no entries: unpacking creates
+/// them, and Docker makes them readable for everybody (moby `go-archive`, ImpliedDirectoryMode),
+/// which the builder of Go chaincodes needs because it does not run as root.
 pub struct Archive {
     tar: tar::Builder<Vec<u8>>,
 }

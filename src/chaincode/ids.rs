@@ -136,7 +136,8 @@ pub fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop>
                     "`{}` has no `META-INF` folder with the chaincode's indexes",
                     dir.shown().display()
                 );
-                let help = "set `path` to the folder that contains `META-INF`, relative to network.yaml; if the chaincode has no CouchDB indexes, remove `path`";
+                let help = "set `path` to the folder that contains `META-INF`, relative to \
+                            network.yaml; if the chaincode has no CouchDB indexes, remove `path`";
                 problems.push(Problem::new(Code::FK0806, message).at(place).help(help));
             }
             source::indexes(dir, problems)?;

@@ -42,9 +42,9 @@ impl Error {
         const REGISTRY: &str =
             "write `chaincode: {registry: registry.example.com/team}` in values.yaml";
         match self {
-            Self::NoBuilder => {
-                "install one of them, or start Docker; `docker info` and `docker buildx version` must work".into()
-            }
+            Self::NoBuilder => "install one of them, or start Docker; `docker info` and `docker \
+                                buildx version` must work"
+                .into(),
             Self::NoRegistry(_) => {
                 format!("{REGISTRY}, with a registry that the cluster can pull from")
             }

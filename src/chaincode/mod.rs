@@ -1,4 +1,5 @@
-//! Builds the chaincode packages that peers install, and computes their IDs. The same input always gives the same bytes.
+//! Builds the chaincode packages that peers install, and computes their IDs. The same input always
+//! gives the same bytes.
 
 mod archive;
 mod ids;

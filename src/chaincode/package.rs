@@ -21,7 +21,8 @@ pub struct Package {
 }
 
 impl Package {
-    /// The ID consists of the label and a hash of the bytes (fabric `core/chaincode/persistence/persistence.go`, packageID).
+    /// The ID consists of the label and a hash of the bytes (fabric
+    /// `core/chaincode/persistence/persistence.go`, packageID).
     fn new(label: &str, bytes: Vec<u8>) -> Self {
         let id = format!("{label}:{}", hex::encode(Sha256::digest(&bytes)));
         Self {
@@ -38,7 +39,8 @@ impl Package {
     }
 }
 
-/// The package of one org; `None` if it cannot be built, which is reported. `public` is only needed for chaincode servers with TLS.
+/// The package of one org; `None` if it cannot be built, which is reported. `public` is only needed
+/// for chaincode servers with TLS.
 pub fn pack(
     chaincode: &Chaincode,
     install: &Install,
@@ -105,8 +107,8 @@ pub fn pack(
     Ok(Some(Package::new(&install.label, package.build()?)))
 }
 
-/// How peers dial the server (fabric `core/container/externalbuilder/instance.go`, ChaincodeServerUserData; each text is a Go template
-/// to `ccaas_builder`).
+/// How peers dial the server (fabric `core/container/externalbuilder/instance.go`,
+/// ChaincodeServerUserData; each text is a Go template to `ccaas_builder`).
 fn connection(address: &str, roots: Option<String>) -> String {
     let mut connection =
         json!({ "address": address, "dial_timeout": "10s", "tls_required": roots.is_some() });

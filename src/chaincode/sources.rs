@@ -4,7 +4,8 @@ use super::source;
 use crate::diag::{Problems, Severity, Stop};
 use crate::network::{Content, Network};
 
-/// Warns of sources that cannot be packed. Manifests do not need them, but installing the chaincodes does.
+/// Warns of sources that cannot be packed. Manifests do not need them, but installing the
+/// chaincodes does.
 pub fn check_sources(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
     let mut found = Problems::new();
     for chaincode in &network.chaincodes {

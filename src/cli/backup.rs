@@ -31,7 +31,8 @@ const POD_DEADLINE: Duration = Duration::from_secs(600);
 pub enum Command {
     /// Save the volumes of all peers, Fabric CAs and one orderer
     ///
-    /// One node stops at a time. Backups go to the store in `backup` in values.yaml; by default, to the folder `backups`. They do not include `crypto-config`.
+    /// One node stops at a time. Backups go to the store in `backup` in values.yaml; by default, to
+    /// the folder `backups`. They do not include `crypto-config`.
     #[command(after_help = "Examples:\n  fabkube backup create friday")]
     Create {
         /// A new name for the backup (default: the current time)
@@ -54,7 +55,8 @@ pub enum Command {
     },
     /// Replace the data of the nodes with a backup
     ///
-    /// Verifies the backup, stops the nodes, and replaces their data. Everything since the backup is lost. If it is interrupted, run it again.
+    /// Verifies the backup, stops the nodes, and replaces their data. Everything since the backup
+    /// is lost. If it is interrupted, run it again.
     #[command(after_help = "Examples:\n  fabkube backup restore friday")]
     Restore(Restore),
 }
@@ -316,7 +318,9 @@ fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {
         Error::Cluster(error) => error.into(),
         Error::Refused(problem) => refuse(args, &[*problem]),
         Error::Store(_) => anyhow!(
-            "{text}\n  help: check `backup` in values.yaml, its credentials and its free space (`fabkube explain backup`)"
+            "{text}\n  \
+             help: check `backup` in values.yaml, its credentials and its free space (`fabkube \
+             explain backup`)"
         ),
         Error::Interrupted => live_args::interruption("interrupted"),
         Error::Failed(_) => anyhow!("{text}\n  help: run the command again"),

@@ -46,7 +46,8 @@ impl Args {
     }
 }
 
-/// Which nodes are new beside others, and the commands for them. `again` has the options that select the project.
+/// Which nodes are new beside others, and the commands for them. `again` has the options that
+/// select the project.
 fn of_nodes(checked: &Checked, again: &str) -> String {
     let node_changes = &checked.node_changes;
     if node_changes.kept == 0 || node_changes.new.is_empty() {

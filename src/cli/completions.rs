@@ -5,9 +5,9 @@ use clap::CommandFactory;
 use clap_complete::Shell;
 
 #[derive(Debug, clap::Args)]
-#[command(
-    after_help = "Examples:\n  fabkube completions bash > ~/.local/share/bash-completion/completions/fabkube"
-)]
+#[command(after_help = "Examples:\n  \
+                        fabkube completions bash > \
+                        ~/.local/share/bash-completion/completions/fabkube")]
 pub struct Args {
     shell: Shell,
 }

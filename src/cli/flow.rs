@@ -18,7 +18,9 @@ pub enum Command {
     Channels(Options),
     /// Do the same, and deploy the chaincodes of network.yaml
     #[command(
-        after_help = "Examples:\n  fabkube flow chaincodes | kubectl apply -f -\n  fabkube flow chaincodes --chaincode basic --engine argo | kubectl apply -f -"
+        after_help = "Examples:\n  fabkube flow chaincodes | kubectl apply -f -\n  \
+                      fabkube flow chaincodes --chaincode basic --engine argo | kubectl apply -f \
+                      -"
     )]
     Chaincodes {
         /// Only this chaincode; repeatable

@@ -47,7 +47,8 @@ fn whole(problem: &Problem) -> String {
     }
 }
 
-/// `::error file=configtx.yaml,line=3,title=FK0103::message`, as GitHub's "Workflow commands" page describes it.
+/// `::error file=configtx.yaml,line=3,title=FK0103::message`, as GitHub's "Workflow commands" page
+/// describes it.
 fn annotation(problem: &Problem) -> String {
     let escaped = |text: &str| text.replace('%', "%25").replace('\n', "%0A");
     let mut properties = format!("title={}", problem.code);

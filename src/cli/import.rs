@@ -13,7 +13,8 @@ pub struct Args {
     /// Files from `fabkube export` (`-`: stdin)
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Accept new CAs, administrators or addresses of a known organization, or a genesis block that differs from your files; repeatable
+    /// Accept new CAs, administrators or addresses of a known organization, or a genesis block
+    /// that differs from your files; repeatable
     #[arg(long, value_name = "FINGERPRINT")]
     trust: Vec<String>,
 }
@@ -34,7 +35,8 @@ impl Args {
         report::made(Path::new(""), &generated);
         print(import.for_configtx())?;
         let mut next = vec![
-            "add the printed entries to configtx.yaml, unless it has them already (`fabkube explain parties`)"
+            "add the printed entries to configtx.yaml, unless it has them already (`fabkube \
+             explain parties`)"
                 .to_owned(),
         ];
         if import.has_redirections() {

@@ -30,7 +30,8 @@ pub struct Args {
     /// The consensus protocol; BFT needs Fabric 3
     #[arg(long, value_enum, default_value_t = ConsensusArg::Raft)]
     consensus: ConsensusArg,
-    /// A channel with all organizations, or only with those after `=`; repeatable (default: mychannel)
+    /// A channel with all organizations, or only with those after `=`; repeatable (default:
+    /// mychannel)
     #[arg(long = "channel", value_name = "NAME[=ORG,ORG]", value_parser = channel)]
     channels: Vec<Channel>,
     /// A chaincode for all channels, with the folder of its sources or with its image
@@ -216,7 +217,8 @@ fn answer(question: &str, default: &str) -> io::Result<Option<String>> {
     Ok(Some(answer).filter(|answer| !answer.is_empty()))
 }
 
-/// Writes all files, or none if one of them exists. Keeps private keys out of git, unless the folder has its own `.gitignore`.
+/// Writes all files, or none if one of them exists. Keeps private keys out of git, unless the
+/// folder has its own `.gitignore`.
 fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<PathBuf>, Stop> {
     let files = scaffold::files(choices, problems)?;
     let path = |file: &NewFile| match dir {

@@ -199,7 +199,8 @@ fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
             format!("error: {text}\n  help: {status} lists the chaincodes, channels and heights")
         }
         Error::Denied(_) => format!(
-            "error: {text}\n  help: select another user with `--user` or `--org`; {} checks their certificates",
+            "error: {text}\n  \
+             help: select another user with `--user` or `--org`; {} checks their certificates",
             commands.fabkube("crypto verify")
         ),
         _ => return anyhow!("{text}\n  help: run {status} to find the cause"),

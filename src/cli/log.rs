@@ -17,7 +17,8 @@ pub fn start(level: LevelFilter) {
         match text.parse() {
             Ok(targets) => wanted = targets,
             Err(_) => report::error(
-                "warning: invalid `FABKUBE_LOG`\n  help: set it to `debug`, or for example to `fabkube::live=debug`",
+                "warning: invalid `FABKUBE_LOG`\n  \
+                 help: set it to `debug`, or for example to `fabkube::live=debug`",
             ),
         }
     }

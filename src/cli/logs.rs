@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode, an organization, or `operator`
+    /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode, an organization, or
+    /// `operator`
     name: String,
     /// Keep printing new lines, also after pods restart
     #[arg(long)]

@@ -59,7 +59,10 @@ use tracing_subscriber::filter::LevelFilter;
     name = "fabkube",
     version,
     propagate_version = true,
-    after_help = "Examples:\n  fabkube init --chaincode assets=./chaincode\n  fabkube apply\n  fabkube chaincode query assets Read car1"
+    after_help = "Examples:\n  \
+                  fabkube init --chaincode assets=./chaincode\n  \
+                  fabkube apply\n  \
+                  fabkube chaincode query assets Read car1"
 )]
 struct Cli {
     #[command(flatten)]
@@ -72,18 +75,21 @@ struct Cli {
 enum Command {
     /// Write the files of a new network
     ///
-    /// In a terminal, it asks for the most important settings if you give no options. Existing files are never overwritten.
-    #[command(
-        after_help = "Examples:\n  fabkube init my-network\n  fabkube init --org Acme --org Bolt --channel trade"
-    )]
+    /// In a terminal, it asks for the most important settings if you give no options. Existing
+    /// files are never overwritten.
+    #[command(after_help = "Examples:\n  \
+                            fabkube init my-network\n  \
+                            fabkube init --org Acme --org Bolt --channel trade")]
     Init(init::Args),
     /// Make the running network equal to your files
     ///
-    /// Shows the plan, asks, and carries it out. Generates missing keys and genesis blocks, and builds chaincodes. If it is interrupted, run it again. Exits with
-    /// 0 only if the network equals the files, and with 3 if it waits for other companies.
-    #[command(
-        after_help = "Examples:\n  fabkube apply\n  fabkube apply --watch\n  fabkube apply --yes --timeout 20m"
-    )]
+    /// Shows the plan, asks, and carries it out. Generates missing keys and genesis blocks, and
+    /// builds chaincodes. If it is interrupted, run it again. Exits with 0 only if the network
+    /// equals the files, and with 3 if it waits for other companies.
+    #[command(after_help = "Examples:\n  \
+                            fabkube apply\n  \
+                            fabkube apply --watch\n  \
+                            fabkube apply --yes --timeout 20m")]
     Apply(apply::Args),
     /// Show what `apply` would change and why, without writing anything
     #[command(after_help = "Examples:\n  fabkube plan\n  fabkube plan -o markdown")]
@@ -93,17 +99,19 @@ enum Command {
     Destroy(apply::destroy::Args),
     /// Print the network's manifests, offline
     ///
-    /// Generates missing keys and genesis blocks, and never changes existing ones. Run it again after each change to your files.
-    #[command(
-        after_help = "Examples:\n  fabkube render --populate | kubectl apply -f -\n  fabkube render --output-dir manifests --secrets redact"
-    )]
+    /// Generates missing keys and genesis blocks, and never changes existing ones. Run it again
+    /// after each change to your files.
+    #[command(after_help = "Examples:\n  \
+                      fabkube render --populate | kubectl apply -f -\n  \
+                      fabkube render --output-dir manifests --secrets redact")]
     Render(render::Args),
     /// Check the project for problems without writing anything
     #[command(after_help = "Examples:\n  fabkube check\n  fabkube check --deny-warnings")]
     Check(check::Args),
     /// Show whether the running network works, and the cause of each problem
     ///
-    /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything could be checked.
+    /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything
+    /// could be checked.
     #[command(after_help = "Examples:\n  fabkube status\n  fabkube status --wait --timeout 5m")]
     Status(status::Args),
     /// List the last runs of `apply`, the operator and restores, with their changes
@@ -114,11 +122,13 @@ enum Command {
     Logs(logs::Args),
     /// Reach the network from your machine, or debug a chaincode there
     ///
-    /// Forwards the gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054, …) to localhost, also after pods
-    /// restart. Prints the variables for Fabric's `peer` and for gateway applications.
-    #[command(
-        after_help = "Examples:\n  fabkube connect\n  fabkube connect --org Org2 -- npm start\n  fabkube connect --debug assets -- dlv debug"
-    )]
+    /// Forwards the gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054,
+    /// …) to localhost, also after pods restart. Prints the variables for Fabric's `peer` and
+    /// for gateway applications.
+    #[command(after_help = "Examples:\n  \
+                      fabkube connect\n  \
+                      fabkube connect --org Org2 -- npm start\n  \
+                      fabkube connect --debug assets -- dlv debug")]
     Connect(connect::Args),
     /// Explain a problem code, such as FK0101, or print a guide
     Explain(explain::Args),
@@ -139,7 +149,9 @@ enum Command {
     /// Read running channels; create, inspect and update their configurations
     #[command(
         subcommand,
-        after_help = "Examples:\n  fabkube channel blocks\n  fabkube channel fetch config -o config.block"
+        after_help = "Examples:\n  \
+                      fabkube channel blocks\n  \
+                      fabkube channel fetch config -o config.block"
     )]
     Channel(channel::Command),
     /// Call, build and package chaincodes, and follow their events
@@ -150,25 +162,28 @@ enum Command {
     Chaincode(chaincode::Command),
     /// Print what other companies need to share a channel with you
     ///
-    /// Contains certificates, node addresses and genesis blocks, but no private keys. The other companies read the file with `fabkube import`.
+    /// Contains certificates, node addresses and genesis blocks, but no private keys. The other
+    /// companies read the file with `fabkube import`.
     #[command(after_help = "Examples:\n  fabkube export --same-cluster > acme.yaml")]
     Export(export::Args),
     /// Import a file that another company created with `fabkube export`
     ///
-    /// Saves the file's certificates and genesis blocks in your project, and prints the entries to add to configtx.yaml. Existing files
-    /// are never overwritten.
+    /// Saves the file's certificates and genesis blocks in your project, and prints the entries to
+    /// add to configtx.yaml. Existing files are never overwritten.
     #[command(after_help = "Examples:\n  fabkube import acme.yaml")]
     Import(import::Args),
     /// Print an organization's connection profile, for older Fabric SDKs
     ///
-    /// Lists the organization's peers, the orderers of its channels and their TLS root certificates, but no private keys. To deploy it as a
-    /// ConfigMap, set `connectionProfile.enabled` in values.yaml.
+    /// Lists the organization's peers, the orderers of its channels and their TLS root
+    /// certificates, but no private keys. To deploy it as a ConfigMap, set
+    /// `connectionProfile.enabled` in values.yaml.
     #[command(after_help = "Examples:\n  fabkube profile --org Org1 -o yaml")]
     Profile(profile::Args),
     /// Generate cluster configuration (kind, CoreDNS)
     #[command(
         subcommand,
-        after_help = "Examples:\n  fabkube cluster kind > kind.yaml && kind create cluster --config kind.yaml"
+        after_help = "Examples:\n  \
+                      fabkube cluster kind > kind.yaml && kind create cluster --config kind.yaml"
     )]
     Cluster(cluster::Command),
     /// Save and restore the ledgers of the running network
@@ -179,10 +194,13 @@ enum Command {
     Backup(backup::Command),
     /// Print Jobs or Argo Workflows that apply your files from within the cluster
     ///
-    /// They run `fabkube apply --skip-manifests`, and need an image of fabkube. Their logs show the result.
+    /// They run `fabkube apply --skip-manifests`, and need an image of fabkube. Their logs show the
+    /// result.
     #[command(
         subcommand,
-        after_help = "Examples:\n  fabkube flow channels | kubectl apply -f -\n  fabkube flow chaincodes | kubectl apply -f -"
+        after_help = "Examples:\n  \
+                      fabkube flow channels | kubectl apply -f -\n  \
+                      fabkube flow chaincodes | kubectl apply -f -"
     )]
     Flow(flow::Command),
     /// The command of the operator, of flows and of scheduled backups
@@ -214,8 +232,8 @@ enum Command {
 #[error("exit code {0}")]
 struct Exit(u8);
 
-/// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other companies, 130 Ctrl-C, 2 anything else. A closed
-/// pipe is 0.
+/// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other
+/// companies, 130 Ctrl-C, 2 anything else. A closed pipe is 0.
 pub fn main() -> ExitCode {
     let matches = help::grouped(Cli::command()).get_matches();
     let Cli { project, command } =
@@ -301,14 +319,18 @@ fn print(text: impl Into<terminal::Text>) -> anyhow::Result<()> {
 /// `docs/values.md`: all settings with their defaults.
 pub fn values_reference() -> String {
     format!(
-        "# Settings\n\nGenerated from `fabkube values`; `just bless` updates it. Your own values.yaml needs only the settings that you change.\n\n```yaml\n{DEFAULTS}```\n"
+        "# Settings\n\n\
+         Generated from `fabkube values`; `just bless` updates it. Your own values.yaml needs \
+         only the settings that you change.\n\n```yaml\n{DEFAULTS}```\n"
     )
 }
 
 /// `docs/cli.md`: the help of every command. A test keeps the file true.
 pub fn reference() -> String {
     let mut text = String::from(
-        "# Commands\n\nGenerated from the program's own help; `just bless` renews it. The options of `fabkube` work with every command.\n",
+        "# Commands\n\n\
+         Generated from the program's own help; `just bless` renews it. The options of `fabkube` \
+         work with every command.\n",
     );
     let mut pending = vec![(
         String::from("fabkube"),

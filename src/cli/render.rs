@@ -24,10 +24,12 @@ pub struct Args {
     /// Write one file per object to this folder, instead of all objects to stdout
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
-    /// Write nothing, but print how the files in `--output-dir` differ from the manifests; exit 1 if they do
+    /// Write nothing, but print how the files in `--output-dir` differ from the manifests; exit 1
+    /// if they do
     #[arg(long, requires = "output_dir")]
     check: bool,
-    /// Print only the objects of this template (`peer/*`) or with this name (`StatefulSet/org1-*`); repeatable
+    /// Print only the objects of this template (`peer/*`) or with this name
+    /// (`StatefulSet/org1-*`); repeatable
     #[arg(short = 's', long = "show-only", value_name = "GLOB")]
     show_only: Vec<Pattern>,
     /// How to output Secrets
@@ -58,7 +60,8 @@ enum SecretsArg {
     Redact,
     /// All objects, with ExternalSecrets instead of Secrets; works without private keys
     External,
-    /// Only the entries for your secret store, such as Vault: on each line, a key and its value as JSON
+    /// Only the entries for your secret store, such as Vault: on each line, a key and its value as
+    /// JSON
     Store,
 }
 
@@ -107,7 +110,8 @@ impl Args {
             report::line(format!("{files} in `{}`", dir.display()));
             report::next(&[match differences.stale {
                 0 => "run it again without `--check` to update the folder".to_owned(),
-                _ => "run it again without `--check` to update the folder, and delete the manifests that are no longer rendered"
+                _ => "run it again without `--check` to update the folder, and delete the \
+                      manifests that are no longer rendered"
                     .to_owned(),
             }]);
             return Err(Stop::Reported.into());
@@ -129,10 +133,9 @@ impl Args {
             next.push("delete these files, and their objects in the cluster".to_owned());
         }
         next.push(match self.secrets {
-            SecretsArg::Redact => {
-                "review them; to deploy, render with `--secrets include` or `--secrets omit`"
-                    .to_owned()
-            }
+            SecretsArg::Redact => "review them; to deploy, render with `--secrets include` or \
+                                   `--secrets omit`"
+                .to_owned(),
             _ => format!("`kubectl apply -R -f {}`", dir.display()),
         });
         report::next(&next);
@@ -156,7 +159,8 @@ impl Args {
                 format!("no object matches `{}`", patterns.join("`, `")),
             );
             problems.push(problem.help(
-                "write the name of a template, such as `peer/service.yaml.j2`, or of an object, such as `StatefulSet/org1-peer0`",
+                "write the name of a template, such as `peer/service.yaml.j2`, or of an object, \
+                 such as `StatefulSet/org1-peer0`",
             ));
             return Err(Stop::Reported);
         }
@@ -194,8 +198,8 @@ impl Args {
             || !self.show_only.is_empty()
             || secrets == Secrets::External
         {
-            // The user's templates can fail, a pattern can match nothing, and ExternalSecrets need a store. Try everything in memory
-            // before keys are generated.
+            // The user's templates can fail, a pattern can match nothing, and ExternalSecrets need
+            // a store. Try everything in memory before keys are generated.
             let mut objects =
                 pipeline::rehearse(project, lock_policy, secrets, &templates, problems)?;
             self.choose(&mut objects, problems)?;
@@ -220,7 +224,11 @@ impl Args {
             if matches!(secrets, Secrets::Omit | Secrets::External)
                 && orgs.any(|org| org.admin_secrets != AdminSecrets::All)
             {
-                next.push("the Jobs need the administrators' keys, so also use `--populate` when you render the Secrets".to_owned());
+                next.push(
+                    "the Jobs need the administrators' keys, so also use `--populate` when you \
+                     render the Secrets"
+                        .to_owned(),
+                );
             }
             generated.network.render_admin_secrets();
         }
@@ -228,7 +236,8 @@ impl Args {
         if populates && secrets != Secrets::Only {
             let mut jobs = pipeline::populate(&generated, &templates, problems)?;
             if self.output_dir.is_some() {
-                // Argo CD and Flux create deleted objects again, and delete those that are no longer in the folder.
+                // Argo CD and Flux create deleted objects again, and delete those that are no
+                // longer in the folder.
                 jobs.iter_mut().for_each(Object::keep);
             }
             objects.extend(jobs);
@@ -254,7 +263,8 @@ impl Args {
                 "build the chaincodes' images: `fabkube chaincode build{again}`"
             ));
         }
-        // fabkube cannot see whether nodes have joined a channel, but nobody has joined one whose block is new.
+        // fabkube cannot see whether nodes have joined a channel, but nobody has joined one whose
+        // block is new.
         let is_created = generated
             .network
             .channels
@@ -269,18 +279,20 @@ impl Args {
                 ", also in the other namespaces"
             };
             next.push(format!(
-                "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout status deployment/{name}`{others}"
+                "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout \
+                 status deployment/{name}`{others}"
             ));
         } else if !self.populate && (is_created || grows || !generated.artifacts.made().is_empty())
         {
             next.push(format!(
-                "join the channels: `fabkube render --populate{again} | kubectl apply -f -` (`fabkube explain populate`)"
+                "join the channels: `fabkube render --populate{again} | kubectl apply -f -` \
+                 (`fabkube explain populate`)"
             ));
         }
         if secrets != Secrets::Only && was_rendered_before(&generated) {
             next.push(format!(
-                "if the network is running, use {}: kubectl cannot restart nodes in order, \
-                 update channels or chaincodes, or remove anything",
+                "if the network is running, use {}: kubectl cannot restart nodes in order, update \
+                 channels or chaincodes, or remove anything",
                 deploy::command(again)
             ));
         }
@@ -289,7 +301,8 @@ impl Args {
             SecretsArg::Store => objects.iter().map(of_store).collect(),
             _ => String::new(),
         };
-        // The program ends soon, and freeing a large network takes time. The keys are still dropped, and so wiped.
+        // The program ends soon, and freeing a large network takes time. The keys are still
+        // dropped, and so wiped.
         std::mem::forget(generated.network);
         Ok(Rendered {
             objects,
@@ -317,7 +330,8 @@ fn warn_of_git(objects: &[Object], dir: &Dir, problems: &mut Problems) -> Result
             dir.path(Path::new("")).display()
         );
         problems.push(Problem::new(Code::FK0604, message).help(
-            "add `*.secret.yaml` to .gitignore, or render without private keys: `--secrets redact` or `--secrets omit`",
+            "add `*.secret.yaml` to .gitignore, or render without private keys: `--secrets \
+             redact` or `--secrets omit`",
         ));
     }
     problems.stop_on_errors()

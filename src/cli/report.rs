@@ -70,7 +70,8 @@ pub fn in_color(problem: &Problem) -> Text {
     text
 }
 
-/// All problems, the worst first, after ignored parts of files; and their number. Empty if there are none.
+/// All problems, the worst first, after ignored parts of files; and their number. Empty if there
+/// are none.
 pub fn text(problems: &Problems) -> Text {
     let mut text = Text::default();
     let shown: &[Severity] = match is_quiet() {

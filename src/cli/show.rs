@@ -213,7 +213,8 @@ fn kafka_line(kafka: &Kafka) -> String {
     };
     let (brokers, servers) = (pods.replicas, zookeeper.pods.replicas);
     format!(
-        "kafka {} in {}: {brokers} brokers at {dialled}, {replication_factor} replicas, {servers} ZooKeeper servers",
+        "kafka {} in {}: {brokers} brokers at {dialled}, {replication_factor} replicas, {servers} \
+         ZooKeeper servers",
         pods.name, pods.namespace
     )
 }
@@ -226,7 +227,8 @@ fn org_line(org: &Org) -> String {
     format!("{kind} {} ({}, {})", org.name, org.msp_id, org.domain)
 }
 
-/// Lists all ports of the Service, because one can differ from the default to make room for a port that the user set.
+/// Lists all ports of the Service, because one can differ from the default to make room for a port
+/// that the user set.
 fn node_line(node: &Node, network: &Network) -> String {
     let exposed = || {
         node.exposure
@@ -254,7 +256,8 @@ fn node_line(node: &Node, network: &Network) -> String {
 
 const TO_BE_ALLOTTED: &str = "node port allocated by `render`";
 
-/// How the node is exposed. A node port that `render` has not allocated yet is not shown, because another node may get it.
+/// How the node is exposed. A node port that `render` has not allocated yet is not shown, because
+/// another node may get it.
 fn outside(exposure: Option<&Exposure>, network: &Network) -> String {
     let Some(exposure) = exposure else {
         return String::new();

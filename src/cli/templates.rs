@@ -16,10 +16,11 @@ pub enum Command {
     List(TemplateArgs),
     /// Copy built-in templates to a folder, where you can change them
     ///
-    /// Use them with `fabkube render --templates DIR`. Delete copies that you do not change, or they miss later improvements.
-    #[command(
-        after_help = "Examples:\n  fabkube templates eject 'peer/*'\n  fabkube templates eject 'peer/statefulset.yaml.j2' --output-dir my-templates"
-    )]
+    /// Use them with `fabkube render --templates DIR`. Delete copies that you do not change, or
+    /// they miss later improvements.
+    #[command(after_help = "Examples:\n  fabkube templates eject 'peer/*'\n  \
+                      fabkube templates eject 'peer/statefulset.yaml.j2' --output-dir \
+                      my-templates")]
     Eject(Eject),
 }
 
@@ -84,7 +85,8 @@ impl Eject {
                 let problem =
                     Problem::new(Code::FK0602, format!("`{}` already exists", path.display()));
                 problems.push(problem.help(
-                    "it may contain your changes: move it away, or use another folder with `--output-dir`",
+                    "it may contain your changes: move it away, or use another folder with \
+                     `--output-dir`",
                 ));
             }
         }

@@ -164,7 +164,8 @@ impl Cluster {
         timeout(REQUEST_DEADLINE * 3, run).await.map_err(late)?
     }
 
-    /// Passes the output of one script to another. It has no deadline, because its data has no limit.
+    /// Passes the output of one script to another. It has no deadline, because its data has no
+    /// limit.
     pub async fn pipe(&self, from: Script<'_>, to: Script<'_>) -> Result<(), Error> {
         let (mut sender, mut receiver) = (self.output_of(from).await?, self.input_of(to).await?);
         loop {

@@ -46,7 +46,8 @@ impl Cluster {
         let file = format!("{PREFIX}{:020}", entry.time.unix_timestamp_nanos());
         let known = known.get_or_insert_default();
         known.remove(&file);
-        // The operator has such an entry after each start and each wait. They must not displace others.
+        // The operator has such an entry after each start and each wait. They must not displace
+        // others.
         let is_empty = |text: &String| {
             serde_json::from_str(text)
                 .is_ok_and(|old: Entry| old.outcome == Outcome::Done && old.changes.is_empty())

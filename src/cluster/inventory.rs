@@ -277,7 +277,8 @@ impl Cluster {
 
         let (claims, trial) = without_new_templates(&live, manifest);
         let result = match self.patch(manifests, object, &trial, Mode::DryRun).await {
-            // Until the object is adopted, the fields that kubectl has set stay beside the new ones.
+            // Until the object is adopted, the fields that kubectl has set stay beside the new
+            // ones.
             Err(Error::Rejected(_)) if has_kubectl => {
                 let options = PostParams {
                     dry_run: true,

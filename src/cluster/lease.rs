@@ -47,7 +47,8 @@ impl Lease {
 
 impl Cluster {
     /// Runs `work` while this process holds the Leases of these namespaces, which must exist. Stops
-    /// it if one is lost. `limit` is for the wait, in which `on_wait` gets the name of another holder.
+    /// it if one is lost. `limit` is for the wait, in which `on_wait` gets the name of another
+    /// holder.
     pub async fn exclusively<T>(
         &self,
         namespaces: &BTreeSet<&str>,
@@ -75,7 +76,8 @@ impl Cluster {
         result
     }
 
-    /// Gives up those Leases of these namespaces that this process holds. After a failure, they expire.
+    /// Gives up those Leases of these namespaces that this process holds. After a failure, they
+    /// expire.
     pub async fn release(&self, namespaces: &BTreeSet<&str>) {
         let release = async |namespace: &str| {
             // A renewal that was under way can change it once more.

@@ -111,11 +111,13 @@ impl Error {
     pub fn help(&self) -> &'static str {
         match self {
             Self::NoConfig(_) => {
-                "set `KUBECONFIG` to the file that kubectl uses, and `--context` to a name in `kubectl config get-contexts`"
+                "set `KUBECONFIG` to the file that kubectl uses, and `--context` to a name in \
+                 `kubectl config get-contexts`"
             }
             Self::Login(_) => "log in again, until `kubectl get pods` works",
             Self::Certificate(_) => {
-                "unlike kubectl, fabkube needs a client certificate of X.509 version 3: issue it again with an extension, such as `extendedKeyUsage=clientAuth`"
+                "unlike kubectl, fabkube needs a client certificate of X.509 version 3: issue it \
+                 again with an extension, such as `extendedKeyUsage=clientAuth`"
             }
             Self::Forbidden(_) => {
                 "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
@@ -124,10 +126,12 @@ impl Error {
                 "run the command again; it continues where it stopped"
             }
             Self::Restoring(_) => {
-                "finish it with `fabkube backup restore NAME`, or restore another backup of the same nodes"
+                "finish it with `fabkube backup restore NAME`, or restore another backup of the \
+                 same nodes"
             }
             Self::Record(_) => {
-                "use the fabkube that has last changed this network; if the record is damaged, make sure that your files are the newest, and delete the ConfigMap"
+                "use the fabkube that has last changed this network; if the record is damaged, \
+                 make sure that your files are the newest, and delete the ConfigMap"
             }
             Self::Unreachable { .. }
             | Self::Unavailable(_)
@@ -262,7 +266,8 @@ impl Cluster {
         }
     }
 
-    /// Waits for one answer, and logs it as `what`. The log has no bodies, because they can contain keys.
+    /// Waits for one answer, and logs it as `what`. The log has no bodies, because they can contain
+    /// keys.
     async fn in_time<T>(
         &self,
         what: &str,

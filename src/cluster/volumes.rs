@@ -1,5 +1,5 @@
-//! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user and
-//! the placement of the container that owns the volume, so it needs no other image.
+//! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user
+//! and the placement of the container that owns the volume, so it needs no other image.
 
 use super::labels::{NETWORK, selector};
 use super::manifests::collection;
@@ -167,8 +167,8 @@ impl Cluster {
         }
     }
 
-    /// Starts a helper that mounts a claim like the container with this `volume`, and returns its pod.
-    /// It may take `limit` to start, and ends when nothing has run in it for `idle`.
+    /// Starts a helper that mounts a claim like the container with this `volume`, and returns its
+    /// pod. It may take `limit` to start, and ends when nothing has run in it for `idle`.
     pub async fn mount(
         &self,
         set: &StatefulSet,

@@ -3,8 +3,9 @@
 use super::hosts::Hosts;
 use crate::network::Network;
 
-/// The lines for a Corefile, between two comments with the network's name; none if no host needs a rule. `rewrite name exact` restores
-/// the requested name in the answer (CoreDNS, `plugin/rewrite/README.md`), so names in certificates still match.
+/// The lines for a Corefile, between two comments with the network's name; none if no host needs a
+/// rule. `rewrite name exact` restores the requested name in the answer (CoreDNS,
+/// `plugin/rewrite/README.md`), so names in certificates still match.
 pub fn rewrites(network: &Network, Hosts { rules, .. }: &Hosts) -> Vec<String> {
     if rules.is_empty() {
         return Vec::new();

@@ -1,4 +1,5 @@
-//! Finds the hosts of a network that the cluster's DNS must resolve to Services, and those that it leaves to external DNS.
+//! Finds the hosts of a network that the cluster's DNS must resolve to Services, and those that it
+//! leaves to external DNS.
 
 use crate::network::{Consensus, Exposure, HostPort, Network, addresses};
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,7 +54,8 @@ impl Hosts {
     }
 }
 
-/// The Services behind every host in `expose`, except IP addresses: each with its names in the cluster's DNS, the longest one last.
+/// The Services behind every host in `expose`, except IP addresses: each with its names in the
+/// cluster's DNS, the longest one last.
 fn declared(network: &Network) -> BTreeMap<String, Vec<[String; 4]>> {
     let nodes = network
         .nodes()
@@ -79,7 +81,8 @@ fn declared(network: &Network) -> BTreeMap<String, Vec<[String; 4]>> {
     hosts
 }
 
-/// The hosts in channels that do not belong to a node of the network, except those in `hostAliases` of pods.
+/// The hosts in channels that do not belong to a node of the network, except those in `hostAliases`
+/// of pods.
 fn elsewhere(network: &Network) -> BTreeSet<String> {
     let configs = || network.channels.iter().map(|channel| &channel.config);
     let nodes = configs()

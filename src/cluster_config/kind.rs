@@ -13,10 +13,12 @@ const USUAL_DOMAIN: &str = "cluster.local";
 pub struct Kind<'a> {
     /// `None` for kind's default.
     pub name: Option<&'a str>,
-    /// The number of machines besides the control plane, which runs pods only if there are no workers.
+    /// The number of machines besides the control plane, which runs pods only if there are no
+    /// workers.
     pub workers: usize,
     pub proxy: Proxy<'a>,
-    /// The image of its machines, which determines the Kubernetes version; `None` for kind's default.
+    /// The image of its machines, which determines the Kubernetes version; `None` for kind's
+    /// default.
     pub image: Option<&'a str>,
     /// The cluster's DNS domain.
     pub domain: &'a str,
@@ -134,7 +136,8 @@ mod tests {
         let text = PLAIN.text(&mut Problems::new()).unwrap();
         assert_eq!(
             text,
-            "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\nnetworking:\n  kubeProxyMode: nftables\nnodes:\n  - role: control-plane\n"
+            "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\nnetworking:\n  \
+             kubeProxyMode: nftables\nnodes:\n  - role: control-plane\n"
         );
     }
 

@@ -1,4 +1,5 @@
-//! Generates cluster configuration: for a kind cluster to try a network in, and for the cluster's DNS.
+//! Generates cluster configuration: for a kind cluster to try a network in, and for the cluster's
+//! DNS.
 
 mod coredns;
 mod hosts;

@@ -7,7 +7,8 @@ use zeroize::Zeroizing;
 /// Bytes of DER in a line of 64 columns.
 const LINE: usize = 48;
 
-/// A PEM block as Go writes it: 64 columns, with a newline at the end. The buffer is never reallocated, which would leave a copy.
+/// A PEM block as Go writes it: 64 columns, with a newline at the end. The buffer is never
+/// reallocated, which would leave a copy.
 pub(super) fn write(label: &str, der: &[u8]) -> String {
     let (begin, end) = (
         format!("-----BEGIN {label}-----\n"),
@@ -43,8 +44,8 @@ pub(super) fn first_certificate(bytes: &[u8]) -> Result<Vec<u8>, String> {
         .into_contents())
 }
 
-/// The DER of a file that has one certificate as [`write`] writes it, and nothing else. Almost all files are like this, and the `pem`
-/// crate needs longer for them than parsing X.509 does.
+/// The DER of a file that has one certificate as [`write`] writes it, and nothing else. Almost all
+/// files are like this, and the `pem` crate needs longer for them than parsing X.509 does.
 fn read_single_certificate(bytes: &[u8]) -> Option<Vec<u8>> {
     let rest = str::from_utf8(bytes)
         .ok()?
@@ -60,7 +61,8 @@ pub(super) struct Block<'t> {
     pub der: Zeroizing<Vec<u8>>,
 }
 
-/// The first block of a text with a wanted label, with lines of any length. `None` if there is none or it is damaged.
+/// The first block of a text with a wanted label, with lines of any length. `None` if there is none
+/// or it is damaged.
 pub(super) fn find<'t>(text: &'t str, is_wanted: impl Fn(&str) -> bool) -> Option<Block<'t>> {
     let mut rest = text;
     loop {
@@ -116,8 +118,9 @@ mod tests {
 
     #[test]
     fn pem_block_is_found_after_others_and_in_any_format() {
-        let text = "a note\n-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n\
-                    -----BEGIN EC PRIVATE KEY-----\r\nAQ\r\n ID\r\n-----END EC PRIVATE KEY-----\r\n";
+        let text = "a note\n-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n\
+                    -----END EC PARAMETERS-----\n-----BEGIN EC PRIVATE KEY-----\r\nAQ\r\n ID\r\n\
+                    -----END EC PRIVATE KEY-----\r\n";
         let block = find(text, |label| label.ends_with("PRIVATE KEY")).unwrap();
         assert_eq!(
             (block.label, block.is_encrypted, block.der.as_slice()),

@@ -49,7 +49,8 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
             keys.identity = None;
         }
     }
-    // Nodes check their own administrators, such as who installs chaincode, only against their own MSP.
+    // Nodes check their own administrators, such as who installs chaincode, only against their own
+    // MSP.
     for node in &mut nodes {
         node.msp
             .crls

@@ -10,7 +10,8 @@ pub(super) fn holds(file: &[u8], is_meant: impl Fn(&Certificate) -> bool) -> boo
     Certificate::parse_all(file).iter().any(is_meant)
 }
 
-/// The file with these certificates replaced by a new one. Everything else stays, including text between blocks.
+/// The file with these certificates replaced by a new one. Everything else stays, including text
+/// between blocks.
 pub(super) fn with_replaced(
     file: &[u8],
     is_meant: impl Fn(&Certificate) -> bool,

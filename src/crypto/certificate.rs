@@ -69,7 +69,8 @@ pub struct Fields {
     pub(super) signature: Signature,
 }
 
-/// The JSON of the extension in which a Fabric CA keeps attributes (fabric-ca `lib/attrmgr/attrmgr.go`).
+/// The JSON of the extension in which a Fabric CA keeps attributes (fabric-ca
+/// `lib/attrmgr/attrmgr.go`).
 #[derive(Serialize, Deserialize)]
 pub(super) struct Attributes {
     pub attrs: BTreeMap<String, String>,
@@ -147,7 +148,8 @@ pub(super) fn holds_pem(bytes: &[u8]) -> bool {
     pem::parse_many(bytes).is_ok_and(|blocks| !blocks.is_empty())
 }
 
-/// Whether a file is meant to be a certificate, even if it is damaged. Other files in a CA's folder may be its key.
+/// Whether a file is meant to be a certificate, even if it is damaged. Other files in a CA's folder
+/// may be its key.
 pub(super) fn is_meant_as_certificate(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).contains("BEGIN CERT")
 }
@@ -273,7 +275,8 @@ impl Certificate {
             .collect()
     }
 
-    /// Whether a TLS client that dials this host accepts the certificate, by Go's rules (`crypto/x509.VerifyHostname`).
+    /// Whether a TLS client that dials this host accepts the certificate, by Go's rules
+    /// (`crypto/x509.VerifyHostname`).
     pub fn names(&self, host: &str) -> bool {
         let literal = host
             .strip_prefix('[')
@@ -297,7 +300,8 @@ impl Certificate {
             .any(|authority| self.is_issued_by(authority))
     }
 
-    /// Whether it has the name and the key identifier of this CA as its issuer. The signature is not verified.
+    /// Whether it has the name and the key identifier of this CA as its issuer. The signature is
+    /// not verified.
     fn names_issuer(&self, authority: &Certificate) -> bool {
         let same_id = match (&self.authority_key_id, &authority.subject_key_id) {
             (Some(wanted), Some(id)) => wanted == id,
@@ -307,7 +311,8 @@ impl Certificate {
     }
 
     pub(super) fn is_issued_by(&self, authority: &Certificate) -> bool {
-        // `check` reports a CA without `CA:TRUE`. Go verifies the signature whatever the key identifiers say.
+        // `check` reports a CA without `CA:TRUE`. Go verifies the signature whatever the key
+        // identifiers say.
         authority.subject == self.issuer
             && match self.signed_by(authority) {
                 Signed::Yes => true,
@@ -316,7 +321,8 @@ impl Certificate {
             }
     }
 
-    /// Whether both are the same certificate. Signatures do not count, because Fabric rewrites high-S signatures before it compares.
+    /// Whether both are the same certificate. Signatures do not count, because Fabric rewrites
+    /// high-S signatures before it compares.
     pub fn is_same_as(&self, other: &Certificate) -> bool {
         (&self.serial, &self.key_fingerprint, &self.issuer)
             == (&other.serial, &other.key_fingerprint, &other.issuer)
@@ -324,7 +330,8 @@ impl Certificate {
                 == (other.not_before, other.not_after, &other.subject)
     }
 
-    /// Whether its key has signed one of Fabric's messages, which are hashed with SHA-256 for every curve.
+    /// Whether its key has signed one of Fabric's messages, which are hashed with SHA-256 for every
+    /// curve.
     pub fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
         Signature::of_message(message, &self.key_kind, signature).made_by(self) == Signed::Yes
     }

@@ -1,4 +1,5 @@
-//! Finds the chain from a certificate to a root, as Go does for Fabric's MSP (`fabric/msp/mspimpl.go`, `getUniqueValidationChain`).
+//! Finds the chain from a certificate to a root, as Go does for Fabric's MSP
+//! (`fabric/msp/mspimpl.go`, `getUniqueValidationChain`).
 
 use super::certificate::Certificate;
 use crate::diag::Code;
@@ -43,8 +44,8 @@ impl Authorities {
         self.roots.iter().chain(&self.intermediates)
     }
 
-    /// The only chain from a certificate to a root. Fabric verifies it as of the certificate's start date, not the current time
-    /// (`getValidityOptsForCert`).
+    /// The only chain from a certificate to a root. Fabric verifies it as of the certificate's
+    /// start date, not the current time (`getValidityOptsForCert`).
     pub fn chain<'c>(&'c self, certificate: &'c Certificate) -> Result<Chain<'c>, Fault> {
         if let Some(root) = self.roots.iter().find(|root| root.is_same_as(certificate)) {
             return Ok(vec![root]);
@@ -158,7 +159,8 @@ impl Fault {
             Fault::Stranger => format!("`{name}` was not issued by a CA of the MSP"),
             Fault::NotYet(ca) => {
                 format!(
-                    "`{name}` is valid from an earlier date than its CA `{ca}`, so Fabric rejects it"
+                    "`{name}` is valid from an earlier date than its CA `{ca}`, so Fabric rejects \
+                     it"
                 )
             }
             Fault::Ended(ca) => format!(
@@ -173,10 +175,12 @@ impl Fault {
     pub fn help(&self) -> &'static str {
         match self {
             Fault::Stranger => {
-                "put its root CA's certificate into `cacerts` (TLS: `tlscacerts`), or move this certificate out of the folder"
+                "put its root CA's certificate into `cacerts` (TLS: `tlscacerts`), or move this \
+                 certificate out of the folder"
             }
             Fault::NotYet(_) | Fault::Ended(_) => {
-                "have it reissued for the same key, with a start date on which all CAs above it are valid"
+                "have it reissued for the same key, with a start date on which all CAs above it \
+                 are valid"
             }
             Fault::Several(_) => {
                 "keep only one certificate of each CA in the CA folders of the MSP"

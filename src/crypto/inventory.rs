@@ -16,7 +16,8 @@ pub struct Entry {
     pub org: String,
     pub role: EntryRole,
     pub usage: Usage,
-    /// The holder's common name in the user's files. The certificate itself may contain another name.
+    /// The holder's common name in the user's files. The certificate itself may contain another
+    /// name.
     pub name: String,
     /// Its path, even if it does not exist.
     pub path: PathBuf,
@@ -55,8 +56,8 @@ impl EntryRole {
     }
 }
 
-/// Every certificate of the network, in the order of the user's files: for each org the CAs, the nodes, the users. Generates nothing, and
-/// needs no private keys.
+/// Every certificate of the network, in the order of the user's files: for each org the CAs, the
+/// nodes, the users. Generates nothing, and needs no private keys.
 pub fn list(network: &Network, store: &Store, problems: &mut Problems) -> Result<Vec<Entry>, Stop> {
     let found = found::read(network, store, problems)?;
     Ok(network

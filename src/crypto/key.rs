@@ -1,4 +1,5 @@
-//! Reads private keys: parses the types that Fabric and company CAs use, and passes others through unchanged.
+//! Reads private keys: parses the types that Fabric and company CAs use, and passes others through
+//! unchanged.
 
 use super::armor::{self, Block};
 use super::certificate::{self, Certificate, KeyKind};
@@ -10,8 +11,8 @@ use sha2::Sha256;
 use std::fmt;
 use zeroize::Zeroizing;
 
-/// A private key. It cannot be printed, compared or copied, and its memory is wiped. Only copies inside ring (see `signer`), and HMAC's
-/// state while a password is derived, cannot be wiped.
+/// A private key. It cannot be printed, compared or copied, and its memory is wiped. Only copies
+/// inside ring (see `signer`), and HMAC's state while a password is derived, cannot be wiped.
 pub(super) struct PrivateKey {
     text: Zeroizing<String>,
     der: Zeroizing<Vec<u8>>,
@@ -57,14 +58,16 @@ pub(super) enum Fit {
 }
 
 impl PrivateKey {
-    /// The first private key of a PEM file, in PKCS#8, SEC1 or PKCS#1; `None` if it has none, or only an encrypted one.
+    /// The first private key of a PEM file, in PKCS#8, SEC1 or PKCS#1; `None` if it has none, or
+    /// only an encrypted one.
     pub fn parse(bytes: &[u8]) -> Option<Self> {
         let mut key = Self::without_public(bytes)?;
         key.public = signer::public_key(&key.der, key.encoding);
         Some(key)
     }
 
-    /// Like [`PrivateKey::parse`], but skips computing the public key, which takes most of the time.
+    /// Like [`PrivateKey::parse`], but skips computing the public key, which takes most of the
+    /// time.
     fn without_public(bytes: &[u8]) -> Option<Self> {
         let text = str::from_utf8(bytes).ok()?;
         let is_key =
@@ -136,7 +139,8 @@ impl PrivateKey {
         }
     }
 
-    /// The secret to derive passwords from: the scalar of a P-256 key, whatever its file format, otherwise the DER.
+    /// The secret to derive passwords from: the scalar of a P-256 key, whatever its file format,
+    /// otherwise the DER.
     fn material(&self, kind: &KeyKind) -> Zeroizing<Vec<u8>> {
         let is_p256 = matches!(kind, KeyKind::Ecdsa(curve) if curve == "P-256");
         let scalar = || {
@@ -164,8 +168,8 @@ impl fmt::Debug for PrivateKey {
     }
 }
 
-/// Derives a password, so that it need not be stored: HKDF-SHA256 over the private scalar of an identity's key, with `purpose` as
-/// info; 32 hex digits. Its digest is known without the key.
+/// Derives a password, so that it need not be stored: HKDF-SHA256 over the private scalar of an
+/// identity's key, with `purpose` as info; 32 hex digits. Its digest is known without the key.
 pub fn password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
     let value = key
         .expose()

@@ -16,7 +16,8 @@ pub(super) const ORDERERS: &str = "orderers";
 /// The folder of its users.
 pub(super) const USERS: &str = "users";
 
-/// The folder for the TLS pair of an org's Fabric CA. cryptogen does not have it, and other tools ignore it.
+/// The folder for the TLS pair of an org's Fabric CA. cryptogen does not have it, and other tools
+/// ignore it.
 const FABRIC_CA: &str = "fabric-ca";
 /// The same for the TLS pairs of its chaincode servers.
 const CHAINCODES: &str = "chaincodes";
@@ -121,7 +122,8 @@ pub(super) fn tls_ca(org: &Org, member: Member<'_>) -> PathBuf {
     member_dir(org, member).join("tls").join("ca.crt")
 }
 
-/// The certificates of an orderer that may not be in the network: the TLS certificate, and the folder of the signing certificate.
+/// The certificates of an orderer that may not be in the network: the TLS certificate, and the
+/// folder of the signing certificate.
 pub(super) fn certificates_of_orderer(dir: &Path) -> [PathBuf; 2] {
     [dir.join("tls/server.crt"), dir.join("msp/signcerts")]
 }

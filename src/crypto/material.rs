@@ -1,4 +1,5 @@
-//! The keys and certificates of a network. Private keys are separate from the public material, which is all that blocks need.
+//! The keys and certificates of a network. Private keys are separate from the public material,
+//! which is all that blocks need.
 
 use super::certificate::Certificate;
 use super::chains::upwards;
@@ -101,7 +102,8 @@ impl PublicMaterial {
         &self.org(id.org()).nodes[id.index()]
     }
 
-    /// Identifies a set of orgs independently of their names: hex, from the keys of their CAs, which do not change on renewal.
+    /// Identifies a set of orgs independently of their names: hex, from the keys of their CAs,
+    /// which do not change on renewal.
     pub fn fingerprint(&self, orgs: &[OrgId]) -> String {
         let keys: Vec<&str> = orgs
             .iter()
@@ -120,7 +122,8 @@ pub struct HeldCertificate<'a> {
 }
 
 impl OrgPublic {
-    /// The certificates that the org cannot run without: those of its CAs, its nodes, its administrators and its Fabric CA.
+    /// The certificates that the org cannot run without: those of its CAs, its nodes, its
+    /// administrators and its Fabric CA.
     pub fn certificates(&self, org: &Org) -> Vec<HeldCertificate<'_>> {
         let held = |holder: &str, usage, certificate| HeldCertificate {
             holder: holder.to_owned(),
@@ -154,15 +157,17 @@ impl OrgPublic {
             .collect()
     }
 
-    /// What the admin port of its orderers trusts, as PEM: the TLS certificates of its administrators. TLS ignores revocations, so
-    /// with the org's TLS CA, any leaked key could remove channels.
+    /// What the admin port of its orderers trusts, as PEM: the TLS certificates of its
+    /// administrators. TLS ignores revocations, so with the org's TLS CA, any leaked key could
+    /// remove channels.
     pub fn administrators_for_tls(&self, org: &Org) -> Vec<u8> {
         let users = org.users.iter().zip(&self.users);
         let admins = users.filter(|(user, identity)| {
             user.admin || user.administers() && !self.revocations.has(&identity.certificate)
         });
         let blocks = admins.flat_map(|(_, identity)| {
-            // Servers announce the names of what they trust, and clients in Go present a certificate only if its issuer is among them.
+            // Servers announce the names of what they trust, and clients in Go present a
+            // certificate only if its issuer is among them.
             let hint = with_name_of_issuer(&identity.tls.certificate).map(|hint| hint.block());
             [identity.tls.certificate.block()].into_iter().chain(hint)
         });
@@ -199,8 +204,9 @@ impl OrgPublic {
         chain(&self.tlsca, &self.authorities[1])
     }
 
-    /// The CA key to record in the lock file: the recorded one as long as it belongs to one of the org's CAs, otherwise that of a CA that
-    /// issued to members, because an MSP may contain unused CAs.
+    /// The CA key to record in the lock file: the recorded one as long as it belongs to one of the
+    /// org's CAs, otherwise that of a CA that issued to members, because an MSP may contain
+    /// unused CAs.
     fn pin(&self, authority: Usage, pinned: &str) -> String {
         let (own, all) = match authority {
             Usage::Identity => (&self.ca, &self.authorities[0]),
@@ -251,13 +257,15 @@ impl Material {
         self.keys[org.index()].fabric_ca.as_ref()
     }
 
-    /// The folders in which this run generated something: `peerOrganizations/org1.example.com/peers/peer0.org1.example.com`.
+    /// The folders in which this run generated something:
+    /// `peerOrganizations/org1.example.com/peers/peer0.org1.example.com`.
     pub fn made(&self) -> &[String] {
         &self.made
     }
 
-    /// Records fingerprints of CAs, administrators and consenters in the lock file. An orderer that is no longer a consenter stays there as long as it is
-    /// a node of the network, because blocks may still name it.
+    /// Records fingerprints of CAs, administrators and consenters in the lock file. An orderer that
+    /// is no longer a consenter stays there as long as it is a node of the network, because
+    /// blocks may still name it.
     pub fn remember(&self, network: &Network, lock: &mut Lock) {
         for (org, public) in network.orgs.iter().zip(&self.public.orgs) {
             let known = lock.orgs.entry(lock::key(&org.dir())).or_default();

@@ -1,4 +1,5 @@
-//! Finds missing keys, certificates and MSP files, and checks whether they can be generated. `make` generates them.
+//! Finds missing keys, certificates and MSP files, and checks whether they can be generated. `make`
+//! generates them.
 
 use super::Request;
 use super::found::{self, FoundOrg, Pair};
@@ -89,9 +90,15 @@ impl Missing {
     pub fn report(&self, request: &Request<'_>, org: &Org, problems: &mut Problems) {
         let mut report = |path: &Path, what: &str| {
             problems.push(
-                Problem::new(Code::FK0301, format!("{what} is missing, and this command does not generate it"))
-                    .at(&Place::file(&request.store.path(path)))
-                    .help("on the machine with the network's keys, run `fabkube apply`, or `fabkube render` without `--frozen` or `--check`"),
+                Problem::new(
+                    Code::FK0301,
+                    format!("{what} is missing, and this command does not generate it"),
+                )
+                .at(&Place::file(&request.store.path(path)))
+                .help(
+                    "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
+                     render` without `--frozen` or `--check`",
+                ),
             );
         };
         let members: Vec<Member<'_>> = Member::all(org).collect();
@@ -139,7 +146,8 @@ impl Missing {
         }
     }
 
-    /// Checks that everything missing can be generated: names must be valid, and CAs must be able to issue.
+    /// Checks that everything missing can be generated: names must be valid, and CAs must be able
+    /// to issue.
     pub fn check(
         &self,
         request: &Request<'_>,
@@ -184,7 +192,8 @@ impl Missing {
             };
             let others = more(wanted.len(), 1);
             let message = format!(
-                "`{}`{others} needs a certificate, but the CA in the org's folder cannot issue it: {reason}",
+                "`{}`{others} needs a certificate, but the CA in the org's folder cannot issue \
+                 it: {reason}",
                 first.common_name()
             );
             let missing = wanted
@@ -279,7 +288,8 @@ fn obstacle(request: &Request<'_>, found: &FoundOrg, authority: Usage) -> Option
     match &pair.pair {
         Pair::Whole(..) if !found.msp_knows_issuer(authority) => Some(Obstacle::new(
             "the org's MSP does not contain this CA",
-            "restore the org's own CA; or, to issue certificates with this new CA, add its certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
+            "restore the org's own CA; or, to issue certificates with this new CA, add its \
+             certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
         )),
         Pair::Certificate(_) => Some(
             match pair.encrypted.as_ref().map(|path| request.store.path(path)) {
@@ -289,12 +299,16 @@ fn obstacle(request: &Request<'_>, found: &FoundOrg, authority: Usage) -> Option
                 ),
                 None => Obstacle::new(
                     "the CA's private key was not found",
-                    "put the CA's key next to the CA's certificate; or issue the missing certificate on the machine that has the CA's key (`fabkube crypto generate`), and copy the new certificate and its private key into the `crypto-config` folder here",
+                    "put the CA's key next to the CA's certificate; or issue the missing \
+                     certificate on the machine that has the CA's key (`fabkube crypto \
+                     generate`), and copy the new certificate and its private key into the \
+                     `crypto-config` folder here",
                 ),
             },
         ),
         Pair::Whole(certificate, key) => {
-            let help = "issue the certificate with the tool that created the CA, and copy it and its key into the `crypto-config` folder";
+            let help = "issue the certificate with the tool that created the CA, and copy it and \
+                        its key into the `crypto-config` folder";
             Issuer::open(certificate, key)
                 .err()
                 .map(|reason| Obstacle::new(reason, help))

@@ -1,5 +1,6 @@
-//! A network's certificates and private keys: reads and checks them in cryptogen's layout, generates missing ones, and renews and
-//! revokes existing ones. Never deletes any without keeping a copy.
+//! A network's certificates and private keys: reads and checks them in cryptogen's layout,
+//! generates missing ones, and renews and revokes existing ones. Never deletes any without keeping
+//! a copy.
 
 mod armor;
 mod assemble;
@@ -125,7 +126,8 @@ pub struct Pinned {
     pub place: Place,
 }
 
-/// The key by which a channel identifies a consenter: Raft uses its TLS key, BFT also its signing key.
+/// The key by which a channel identifies a consenter: Raft uses its TLS key, BFT also its signing
+/// key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PinnedKey {
     Tls,

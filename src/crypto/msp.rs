@@ -1,4 +1,5 @@
-//! Reads an MSP folder as Fabric does (`fabric/msp/configbuilder.go`): every file that contains a PEM block, sorted by name.
+//! Reads an MSP folder as Fabric does (`fabric/msp/configbuilder.go`): every file that contains a
+//! PEM block, sorted by name.
 
 use super::armor;
 use super::certificate::{self, Certificate};
@@ -69,7 +70,8 @@ pub struct MspFolder {
 }
 
 impl MspFolder {
-    /// Reads the folder `below` of a store, without its private keys. Missing folders count as empty.
+    /// Reads the folder `below` of a store, without its private keys. Missing folders count as
+    /// empty.
     pub fn read(store: &Store, below: &Path, problems: &mut Problems) -> Result<Self, Stop> {
         Reading::begin(store, below, Some(problems))?.folder(|_| true)
     }
@@ -148,8 +150,9 @@ impl MspFolder {
             .map(|(_, files)| files)
     }
 
-    /// Resolves a path in `config.yaml` to the files of its folder and the file name. `None` if it is not a folder of certificates.
-    /// Like Go, it treats absolute paths as relative to the MSP folder.
+    /// Resolves a path in `config.yaml` to the files of its folder and the file name. `None` if it
+    /// is not a folder of certificates. Like Go, it treats absolute paths as relative to the
+    /// MSP folder.
     pub fn at<'p>(&self, path: &'p str) -> Option<(&[PemFile], &'p OsStr)> {
         let mut parts: Vec<&OsStr> = Vec::new();
         for component in Path::new(path).components() {
@@ -308,7 +311,8 @@ pub fn only_certificates(bytes: Vec<u8>) -> Option<Vec<u8>> {
     }
 }
 
-/// Splits a file into one file per certificate, because Fabric reads only the first certificate of each file.
+/// Splits a file into one file per certificate, because Fabric reads only the first certificate of
+/// each file.
 pub(super) fn split(path: &Path, bytes: &[u8]) -> Vec<PemFile> {
     let blocks: Vec<_> = pem::parse_many(bytes)
         .unwrap_or_default()
@@ -339,8 +343,9 @@ pub(super) struct SecretFile {
     pub bytes: SecretBytes,
 }
 
-/// The files of a folder with private keys. Keys that we may not read are skipped: whatever needs them reports that, and existing
-/// files are never replaced. A certificate that we may not read is an error, because its CA would seem to be missing.
+/// The files of a folder with private keys. Keys that we may not read are skipped: whatever needs
+/// them reports that, and existing files are never replaced. A certificate that we may not read is
+/// an error, because its CA would seem to be missing.
 pub(super) fn files_with_keys(store: &Store, dir: &Path) -> Result<Vec<SecretFile>, Stop> {
     let is_certificate = |name: &str| {
         [".pem", ".crt", ".cer"]
@@ -383,10 +388,16 @@ fn files<B, F>(
 /// Reports a private key in a certificate file, because such files are copied as a whole.
 pub(super) fn check_public(store: &Store, path: &Path, bytes: &[u8], problems: &mut Problems) {
     if guard::holds_key(bytes) {
-        let message = "this certificate file also contains a private key, which would be published with the certificate";
-        problems.push(Problem::new(Code::FK0362, message).at(&Place::file(&store.path(path))).help(
-            "move the key into its own file; if others already have copies of this file, the key is compromised",
-        ));
+        let message = "this certificate file also contains a private key, which would be \
+                       published with the certificate";
+        problems.push(
+            Problem::new(Code::FK0362, message)
+                .at(&Place::file(&store.path(path)))
+                .help(
+                    "move the key into its own file; if others already have copies of this file, \
+                     the key is compromised",
+                ),
+        );
     }
 }
 

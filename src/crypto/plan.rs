@@ -44,7 +44,8 @@ pub(super) enum Member<'a> {
 }
 
 impl<'a> Member<'a> {
-    /// The members of an org: its nodes, then its users, then its Fabric CA, then the servers of its chaincodes.
+    /// The members of an org: its nodes, then its users, then its Fabric CA, then the servers of
+    /// its chaincodes.
     pub fn all(org: &'a Org) -> impl Iterator<Item = Member<'a>> {
         let users = org.users.iter().map(Member::User);
         let servers = org
@@ -99,7 +100,8 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Whether the network cannot do without it: it is a node, or the administrator as whom fabkube acts.
+    /// Whether the network cannot do without it: it is a node, or the administrator as whom fabkube
+    /// acts.
     pub fn is_essential(self) -> bool {
         matches!(
             self,
@@ -204,8 +206,8 @@ impl Profile {
             _ => (unit, String::new()),
         };
         let common_name = member.common_name().to_owned();
-        // cryptogen puts both OUs into one RDN, and Fabric reads all OUs. rcgen keeps only one value per type, so the second one uses a
-        // custom type with the same OID.
+        // cryptogen puts both OUs into one RDN, and Fabric reads all OUs. rcgen keeps only one
+        // value per type, so the second one uses a custom type with the same OID.
         let further_unit = DnType::CustomDnType(vec![2, 5, 4, 11]);
         let own = [
             (DnType::OrganizationalUnitName, first),

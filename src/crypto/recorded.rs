@@ -1,4 +1,5 @@
-//! Compares the `crypto-config` folder with the lock file, and with the keys that stored blocks name.
+//! Compares the `crypto-config` folder with the lock file, and with the keys that stored blocks
+//! name.
 
 use super::found::{FoundOrg, Pair};
 use super::layout;
@@ -11,7 +12,8 @@ use crate::store::Store;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Reports recorded keys that are missing. Returns the indexes of orgs without their CA, for which nothing else is worth reporting.
+/// Reports recorded keys that are missing. Returns the indexes of orgs without their CA, for which
+/// nothing else is worth reporting.
 pub(super) fn check(
     request: &Request<'_>,
     found: &[FoundOrg],
@@ -23,7 +25,8 @@ pub(super) fn check(
             without_ca.insert(index);
         }
     }
-    // Blocks name keys of ordering orgs. If such an org is missing as a whole, that has been reported.
+    // Blocks name keys of ordering orgs. If such an org is missing as a whole, that has been
+    // reported.
     let is_reported = without_ca
         .iter()
         .any(|index| request.network.orgs[*index].kind == OrgKind::Orderer);
@@ -58,10 +61,13 @@ fn check_rooted(
     problems.push(
         Problem::new(Code::FK0407, message)
             .at(&rooted.place)
-            .at(&Place::file(&request.store.path(&layout::authority_dir(org, authority))))
+            .at(&Place::file(
+                &request.store.path(&layout::authority_dir(org, authority)),
+            ))
             .help(
-                "restore the CA from a backup, because the channel accepts no other CA; if the keys are in another folder, add `--crypto-dir DIR`; \
-                to start a new network, move `channel-artifacts` away and run `fabkube render --new-network`",
+                "restore the CA from a backup, because the channel accepts no other CA; if the \
+                 keys are in another folder, add `--crypto-dir DIR`; to start a new network, move \
+                 `channel-artifacts` away and run `fabkube render --new-network`",
             ),
     );
     false
@@ -97,11 +103,13 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
         if here.is_none() {
             let dir = layout::authority_dir(org, authority);
             let message = format!(
-                "the keys of this network are missing: `fabkube.lock` lists `{}`, but its {what} was not found",
+                "the keys of this network are missing: `fabkube.lock` lists `{}`, but its {what} \
+                 was not found",
                 org.domain
             );
-            let help = "copy the `crypto-config` folder from the machine where the keys were generated, or select another folder with `--crypto-dir DIR`; to start a new network, \
-            use `--new-network`";
+            let help = "copy the `crypto-config` folder from the machine where the keys were \
+                        generated, or select another folder with `--crypto-dir DIR`; to start a \
+                        new network, use `--new-network`";
             problems.push(
                 Problem::new(Code::FK0302, message)
                     .at(&place(&dir))
@@ -113,10 +121,14 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
             "the key of the {what} of `{}` differs from the one in `fabkube.lock`",
             org.domain
         );
-        problems.push(Problem::new(Code::FK0303, message).at(&place(&pair.path)).help(
-            "restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a new, separate network \
-            with this CA instead, use `--new-network`",
-        ));
+        problems.push(
+            Problem::new(Code::FK0303, message)
+                .at(&place(&pair.path))
+                .help(
+                    "restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
+                     new, separate network with this CA instead, use `--new-network`",
+                ),
+        );
     }
     let of_consenters = [
         (PinnedKey::Tls, Usage::Tls, &known.consenters),
@@ -141,8 +153,11 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
                     format!("the {} of the consenter `{name}` {what}", key.as_str()),
                 )
                 .at(&place(&pair.path))
-                .help(format!("restore the certificate and its key from a backup, because the channel identifies the orderer by them; \
-                if they are lost or have leaked, run `fabkube crypto renew --new-key --node {name}`")),
+                .help(format!(
+                    "restore the certificate and its key from a backup, because the channel \
+                     identifies the orderer by them; if they are lost or have leaked, run \
+                     `fabkube crypto renew --new-key --node {name}`"
+                )),
             );
         }
     }
@@ -157,7 +172,8 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
             "the key of `{}` in `fabkube.lock` was not found, but can still be used",
             admin.common_name()
         );
-        let help = "if somebody else may have the old key, revoke its certificate: `fabkube crypto revoke FILE`";
+        let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
+                    crypto revoke FILE`";
         problems.push(
             Problem::new(Code::FK0372, message)
                 .at(&place(&found.identity.path))
@@ -209,11 +225,16 @@ fn check_pinned(
         problems.push(
             Problem::new(
                 Code::FK0305,
-                format!("the genesis block identifies the consenter `{}` by a {} that was not found", pinned.holder, pinned.key.as_str()),
+                format!(
+                    "the genesis block identifies the consenter `{}` by a {} that was not found",
+                    pinned.holder,
+                    pinned.key.as_str()
+                ),
             )
             .at(&pinned.place)
             .help(format!(
-                "restore the orderer's `{}` folder from a backup; if this block belongs to another network, move the block file to another folder",
+                "restore the orderer's `{}` folder from a backup; if this block belongs to \
+                 another network, move the block file to another folder",
                 pinned.key.folder()
             )),
         );

@@ -1,4 +1,5 @@
-//! Reads revocation lists (CRLs) as Fabric does (`fabric/msp/mspimplvalidate.go`, `validateCertAgainstChain`).
+//! Reads revocation lists (CRLs) as Fabric does (`fabric/msp/mspimplvalidate.go`,
+//! `validateCertAgainstChain`).
 
 use super::certificate::{Certificate, without_zeros};
 use super::msp::MspFolder;
@@ -59,7 +60,8 @@ impl List {
 pub struct Revocations {
     /// The CAs that have revoked each serial number.
     serials: BTreeMap<Vec<u8>, Vec<Certificate>>,
-    /// The content of the lists that do not count, because none of the MSP's CAs is known to have signed them.
+    /// The content of the lists that do not count, because none of the MSP's CAs is known to have
+    /// signed them.
     pub unverified: Vec<Vec<u8>>,
 }
 

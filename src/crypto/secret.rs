@@ -4,8 +4,9 @@ use sha2::{Digest, Sha256};
 use std::fmt;
 use zeroize::Zeroizing;
 
-/// A secret value. It cannot be printed, compared or copied, and its memory is wiped. Only [`Secret::expose`] returns it, and templates
-/// do not wipe their copies. The digest is computed from public data, so it does not need the value.
+/// A secret value. It cannot be printed, compared or copied, and its memory is wiped. Only
+/// [`Secret::expose`] returns it, and templates do not wipe their copies. The digest is computed
+/// from public data, so it does not need the value.
 pub struct Secret {
     digest: String,
     value: Option<Zeroizing<String>>,
@@ -29,12 +30,14 @@ impl Secret {
         }
     }
 
-    /// A value from the user's files. Its digest depends only on `purpose`, so nobody can guess the value from it.
+    /// A value from the user's files. Its digest depends only on `purpose`, so nobody can guess the
+    /// value from it.
     pub fn given(value: &str, purpose: &str) -> Self {
         Self::new("", purpose, Some(value.to_owned().into()))
     }
 
-    /// 64 hex digits that change when the key does. They do not depend on whether the value is known.
+    /// 64 hex digits that change when the key does. They do not depend on whether the value is
+    /// known.
     pub fn digest(&self) -> &str {
         &self.digest
     }

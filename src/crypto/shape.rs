@@ -1,4 +1,5 @@
-//! Defines the public files of MSP folders (the CAs and the administrators), and finds the missing ones.
+//! Defines the public files of MSP folders (the CAs and the administrators), and finds the missing
+//! ones.
 
 use super::certificate::Certificate;
 use super::chains::upwards;
@@ -137,7 +138,8 @@ impl Shape {
                     add(Path::new("admincerts").join(name), content);
                 }
             } else if self.config.is_none() || !self.admincerts.is_empty() {
-                // As in cryptogen: where administrators are listed, every user is the administrator of its own MSP folder.
+                // As in cryptogen: where administrators are listed, every user is the administrator
+                // of its own MSP folder.
                 add(Path::new("admincerts").join(&own), &Content::Member(index));
             }
         }
@@ -176,7 +178,8 @@ impl Line {
         }
     }
 
-    /// The path of the CA in an MSP folder, even if it does not exist; `None` if the folder contains only other CAs.
+    /// The path of the CA in an MSP folder, even if it does not exist; `None` if the folder
+    /// contains only other CAs.
     fn place(&self, msp: &MspFolder) -> Option<String> {
         let [(root_folder, roots), (other_folder, others)] = msp.authorities(self.authority);
         if roots.is_empty() && others.is_empty() {
@@ -253,8 +256,8 @@ pub(super) fn with_node_ous(org: &Org, found: &FoundOrg) -> String {
     others + &node_ous_config(org, found, &Line::of(org, found, Usage::Identity))
 }
 
-/// `config.yaml` as cryptogen 2.5 writes it, with the path of the CA that issues identities. If the MSP does not contain it, or other CAs
-/// issue identities too, any CA of the MSP may give roles.
+/// `config.yaml` as cryptogen 2.5 writes it, with the path of the CA that issues identities. If the
+/// MSP does not contain it, or other CAs issue identities too, any CA of the MSP may give roles.
 fn node_ous_config(org: &Org, found: &FoundOrg, issuer: &Line) -> String {
     let ca = issuer.place(&found.msp).filter(|_| {
         let line = &issuer.certificates;

@@ -25,7 +25,8 @@ pub(super) struct Signature {
     /// The algorithm's object identifier.
     algorithm: String,
     bytes: Vec<u8>,
-    /// The fingerprint of the key that is known to have signed. Several checks need it, and verifying is slow.
+    /// The fingerprint of the key that is known to have signed. Several checks need it, and
+    /// verifying is slow.
     signer: OnceLock<String>,
 }
 
@@ -89,7 +90,8 @@ impl Signature {
         }
     }
 
-    /// Records that the key of this certificate signed, so that [`Signature::made_by`] does not verify it. The caller must be sure.
+    /// Records that the key of this certificate signed, so that [`Signature::made_by`] does not
+    /// verify it. The caller must be sure.
     pub fn mark_valid(&self, signer: &Certificate) {
         self.signer.get_or_init(|| signer.key_fingerprint.clone());
     }

@@ -1,7 +1,8 @@
 //! Signs with private keys, and generates new ones, with ring.
 //!
-//! ring is many times as fast as RustCrypto, and networks have thousands of keys. But it does not wipe its key pairs, nor the PKCS#8 of
-//! new keys on the stack. So it gets a key only for one operation, or as long as a CA issues. p256 wipes its keys.
+//! ring is many times as fast as RustCrypto, and networks have thousands of keys. But it does not
+//! wipe its key pairs, nor the PKCS#8 of new keys on the stack. So it gets a key only for one
+//! operation, or as long as a CA issues. p256 wipes its keys.
 
 use super::der;
 use super::key::{Algorithm, Encoding, PrivateKey, PublicKey};
@@ -23,7 +24,8 @@ use ring::signature::{
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-/// PKCS#8 of an ed25519 key up to the key itself, as Go writes it: version 1, so without the public key.
+/// PKCS#8 of an ed25519 key up to the key itself, as Go writes it: version 1, so without the public
+/// key.
 const ED25519_PKCS8: [u8; 16] = [
     0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20,
 ];
@@ -137,7 +139,8 @@ impl Signer {
     }
 }
 
-/// A key that signs Fabric's messages. Fabric hashes them with SHA-256 for every curve, which ring supports only for P-256.
+/// A key that signs Fabric's messages. Fabric hashes them with SHA-256 for every curve, which ring
+/// supports only for P-256.
 pub(super) enum MessageSigner {
     Ring(Signer),
     P384(p384::ecdsa::SigningKey),
@@ -178,7 +181,8 @@ impl MessageSigner {
     }
 }
 
-/// The signature with the smaller of the two valid S; `None` if the message has to be signed again for that.
+/// The signature with the smaller of the two valid S; `None` if the message has to be signed again
+/// for that.
 fn low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
     if algorithm == Algorithm::EcdsaP256 {
         let signature = Signature::from_der(der).ok()?;

@@ -14,7 +14,8 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The identity of an MSP folder, as `peer` uses it with `CORE_PEER_MSPCONFIGPATH` and `CORE_PEER_LOCALMSPID`.
+/// The identity of an MSP folder, as `peer` uses it with `CORE_PEER_MSPCONFIGPATH` and
+/// `CORE_PEER_LOCALMSPID`.
 pub struct SigningIdentity {
     msp_id: String,
     certificate: Certificate,
@@ -32,8 +33,9 @@ impl fmt::Debug for SigningIdentity {
 }
 
 impl SigningIdentity {
-    /// Reads the first certificate in `signcerts/`, as Fabric does, and its key in `keystore/`, whatever the key's file name. Older
-    /// certificates for the same key come first: until a channel is updated, it knows an administrator by one of these.
+    /// Reads the first certificate in `signcerts/`, as Fabric does, and its key in `keystore/`,
+    /// whatever the key's file name. Older certificates for the same key come first: until a
+    /// channel is updated, it knows an administrator by one of these.
     pub fn read(dir: &Dir, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
         Self::read_below(dir, Path::new(""), msp_id, problems)
     }
@@ -51,9 +53,10 @@ impl SigningIdentity {
             let message = unsupported_key(&certificate);
             let problem = Problem::new(Code::FK0331, message)
                 .at(&Place::file(&store.path(&dir.join("signcerts"))));
-            problems.push(
-                problem.help("use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 an Ed25519 key"),
-            );
+            problems.push(problem.help(
+                "use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 an \
+                 Ed25519 key",
+            ));
             return Err(Stop::Reported);
         };
         let mut certificates = Vec::new();
@@ -103,7 +106,8 @@ impl SigningIdentity {
         self.certificate.block().into_bytes()
     }
 
-    /// A signature over a message: ECDSA over its SHA-256 on either curve, with a low S, or Ed25519 (fabric `msp/identities.go`).
+    /// A signature over a message: ECDSA over its SHA-256 on either curve, with a low S, or Ed25519
+    /// (fabric `msp/identities.go`).
     pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
         self.signer.sign(message)
     }
@@ -145,7 +149,8 @@ pub fn administrators(
     Ok(found)
 }
 
-/// The replaced keys of administrators whom channels know by their certificates. Only these can sign the update with the new ones.
+/// The replaced keys of administrators whom channels know by their certificates. Only these can
+/// sign the update with the new ones.
 pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<SigningIdentity>, Stop> {
     let mut found = Vec::new();
     for org in network
@@ -189,9 +194,14 @@ fn signcert(store: &Dir, dir: &Path, problems: &mut Problems) -> Result<Certific
         "`{}` has no certificate to sign with: {reason}",
         store.path(dir).display()
     );
-    problems.push(Problem::new(Code::FK0306, message).at(&Place::file(&store.path(&signcerts))).help(
-        "set `--msp-dir` to the MSP folder of an administrator: `crypto-config/peerOrganizations/<Domain>/users/Admin@<Domain>/msp`",
-    ));
+    problems.push(
+        Problem::new(Code::FK0306, message)
+            .at(&Place::file(&store.path(&signcerts)))
+            .help(
+                "set `--msp-dir` to the MSP folder of an administrator: \
+                 `crypto-config/peerOrganizations/<Domain>/users/Admin@<Domain>/msp`",
+            ),
+    );
     Err(Stop::Reported)
 }
 
@@ -222,9 +232,14 @@ fn key_of(
         "the private key of `{}` was not found",
         certificate.common_name
     );
-    problems.push(Problem::new(Code::FK0307, message).at(&Place::file(&store.path(&keystore))).help(
-        "put the private key that belongs to the certificate into the `keystore` folder, with any file name; it must be unencrypted (PKCS#8 or SEC1)",
-    ));
+    problems.push(
+        Problem::new(Code::FK0307, message)
+            .at(&Place::file(&store.path(&keystore)))
+            .help(
+                "put the private key that belongs to the certificate into the `keystore` folder, \
+                 with any file name; it must be unencrypted (PKCS#8 or SEC1)",
+            ),
+    );
     Err(Stop::Reported)
 }
 

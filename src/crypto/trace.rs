@@ -11,8 +11,8 @@ use crate::store::Store;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
-/// A node's first TLS certificate, if fabkube issued it. It contains names that cryptogen does not add: the node's Service and
-/// 127.0.0.1.
+/// A node's first TLS certificate, if fabkube issued it. It contains names that cryptogen does not
+/// add: the node's Service and 127.0.0.1.
 pub fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>, Stop> {
     let machine = IpAddr::V4(Ipv4Addr::LOCALHOST);
     first_of(network, store, |node, certificate| {
@@ -21,7 +21,8 @@ pub fn issued(network: &Network, store: &Store) -> Result<Option<PathBuf>, Stop>
     })
 }
 
-/// Whether a node's first TLS certificate contains no Service names, so that the node must be dialled by the hosts in the user's files.
+/// Whether a node's first TLS certificate contains no Service names, so that the node must be
+/// dialled by the hosts in the user's files.
 pub fn names_hosts_alone(network: &Network, store: &Store) -> Result<bool, Stop> {
     let found = first_of(network, store, |_, certificate| {
         !certificate.dns_names.iter().any(|name| is_service(name))

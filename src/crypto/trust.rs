@@ -30,7 +30,8 @@ impl fmt::Display for Trusted {
 }
 
 impl Trusted {
-    /// All certificates in a file, because Go's TLS trusts all, even if an MSP reads only the first.
+    /// All certificates in a file, because Go's TLS trusts all, even if an MSP reads only the
+    /// first.
     pub fn all(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
         let trusted = |certificate: Certificate| Self {
             kind,
@@ -114,7 +115,8 @@ impl MspFolder {
     }
 }
 
-/// Whether a channel with this MSP accepts a certificate as an administrator (`fabric/msp/mspimpl.go`, `satisfiesPrincipalInternalV142`).
+/// Whether a channel with this MSP accepts a certificate as an administrator
+/// (`fabric/msp/mspimpl.go`, `satisfiesPrincipalInternalV142`).
 pub fn is_administrator(msp: &FabricMspConfig, certificate: &Certificate) -> bool {
     let folder = MspFolder::of_channel(msp);
     let mut listed = folder

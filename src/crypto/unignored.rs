@@ -26,7 +26,8 @@ pub fn warn_of_unignored(dir: &Dir, problems: &mut Problems) {
         count(keys.len(), "private key")
     );
     let help = format!(
-        "add their names, such as `{name}`, to `{}`; if git already tracks them, also run `git rm --cached FILE`, and read `fabkube explain leak`",
+        "add their names, such as `{name}`, to `{}`; if git already tracks them, also run `git rm \
+         --cached FILE`, and read `fabkube explain leak`",
         dir.path(".gitignore".as_ref()).display()
     );
     let places = keys.iter().map(|file| Place::file(&dir.path(file)));

@@ -1,4 +1,5 @@
-//! Reports folders of orgs, nodes and users that the user's files do not name, for example former ones. They are not used.
+//! Reports folders of orgs, nodes and users that the user's files do not name, for example former
+//! ones. They are not used.
 
 use super::layout;
 use super::plan::Member;
@@ -20,7 +21,11 @@ pub fn note_unnamed(network: &Network, store: &Store, problems: &mut Problems) -
     );
     let places = strays.iter().map(|dir| Place::file(&store.path(dir)));
     let problem = Problem::new(Code::FK0343, message).at_all(places);
-    problems.push(problem.help("fabkube ignores these folders, but their keys stay valid until you run `fabkube crypto revoke NAME`; then move them away, or add the org, node or user to crypto-config.yaml (chaincode servers: network.yaml)"));
+    problems.push(problem.help(
+        "fabkube ignores these folders, but their keys stay valid until you run `fabkube crypto \
+         revoke NAME`; then move them away, or add the org, node or user to crypto-config.yaml \
+         (chaincode servers: network.yaml)",
+    ));
     Ok(())
 }
 

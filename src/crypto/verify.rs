@@ -42,7 +42,8 @@ pub enum Subject {
     },
 }
 
-/// Checks everything that the network needs, and generates nothing. Problems are in `problems` and in the rows.
+/// Checks everything that the network needs, and generates nothing. Problems are in `problems` and
+/// in the rows.
 pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<Verified, Stop> {
     let Request { network, store, .. } = *request;
     let known = problems.iter().count();
@@ -76,9 +77,18 @@ pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<Verified
         // This is probably the wrong folder.
         let dir = store.path(Path::new(""));
         problems.push(
-            Problem::new(Code::FK0301, format!("`{}` contains no certificates of this network", dir.display()))
-                .at(&Place::file(&dir))
-                .help("select another folder with `--crypto-dir DIR`, or generate certificates with `fabkube crypto generate`"),
+            Problem::new(
+                Code::FK0301,
+                format!(
+                    "`{}` contains no certificates of this network",
+                    dir.display()
+                ),
+            )
+            .at(&Place::file(&dir))
+            .help(
+                "select another folder with `--crypto-dir DIR`, or generate certificates with \
+                 `fabkube crypto generate`",
+            ),
         );
     }
     if !absent.is_empty() {
@@ -148,7 +158,8 @@ fn note_missing_keys(
     problems.push(problem.help("this is fine if the keys are kept in another place"));
 }
 
-/// Assigns every problem to the rows of its places: the certificate itself, otherwise its folder. Notes belong to no row.
+/// Assigns every problem to the rows of its places: the certificate itself, otherwise its folder.
+/// Notes belong to no row.
 fn assign<'p>(subjects: Vec<Subject>, problems: impl Iterator<Item = &'p Problem>) -> Verified {
     let mut row_of = BTreeMap::new();
     for (index, subject) in subjects.iter().enumerate() {
@@ -198,7 +209,8 @@ impl Subject {
         }
     }
 
-    /// The folder whose problems belong to this row: `ca` or `tls`; for a member's identity, the member's whole folder.
+    /// The folder whose problems belong to this row: `ca` or `tls`; for a member's identity, the
+    /// member's whole folder.
     fn folder(&self) -> PathBuf {
         let (path, levels) = match self {
             Subject::Msp { path, .. } => (path, 0),

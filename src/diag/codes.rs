@@ -1,4 +1,5 @@
-//! The table of all problem codes, which `fabkube explain` prints. Codes are stable and never reused.
+//! The table of all problem codes, which `fabkube explain` prints. Codes are stable and never
+//! reused.
 
 use super::Severity;
 use std::fmt;
@@ -38,10 +39,11 @@ macro_rules! codes {
     };
 }
 
-// 01xx reading files, 02xx the network, 03xx crypto material, 04xx channels, 05xx rendering, 06xx output, 07xx exposure and other
-// workloads, 08xx chaincodes, 09xx several companies, and changes of a running network.
-// Retired, never use again: FK0116, FK0229, FK0246, FK0262, FK0267, FK0294, FK0299, FK0339, FK0340, FK0361, FK0712, FK0713,
-// FK0714, FK0715, FK0717, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0820, FK0821, FK0902.
+// 01xx reading files, 02xx the network, 03xx crypto material, 04xx channels, 05xx rendering, 06xx
+// output, 07xx exposure and other workloads, 08xx chaincodes, 09xx several companies, and changes
+// of a running network. Retired, never use again: FK0116, FK0229, FK0246, FK0262, FK0267, FK0294,
+// FK0299, FK0339, FK0340, FK0361, FK0712, FK0713, FK0714, FK0715, FK0717, FK0750, FK0751, FK0752,
+// FK0753, FK0780, FK0807, FK0820, FK0821, FK0902.
 codes! {
     FK0101 Error "invalid YAML"
         "Parsing stopped at the reported line. The cause is often one or two lines above: a tab, a missing\nspace after a colon, an unclosed quote or bracket. fabkube also refuses files with more than a\nmillion values or more than 100 levels."

@@ -1,5 +1,5 @@
-//! Problems in a user's files: what is wrong, where, and what to do. They are collected and reported together.
-//! `cli` prints them and chooses the exit code.
+//! Problems in a user's files: what is wrong, where, and what to do. They are collected and
+//! reported together. `cli` prints them and chooses the exit code.
 
 mod alike;
 mod codes;
@@ -40,12 +40,14 @@ impl fmt::Display for Severity {
 /// The most places in a problem; nobody reads more.
 const MOST_PLACES: usize = 20;
 
-/// One thing that is wrong in the user's input. The message is lower case without a full stop, literals in backticks.
+/// One thing that is wrong in the user's input. The message is lower case without a full stop,
+/// literals in backticks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     pub code: Code,
     pub severity: Severity,
-    /// The first place is where the problem is; the others are related, such as a conflicting line.
+    /// The first place is where the problem is; the others are related, such as a conflicting
+    /// line.
     pub places: Vec<Place>,
     pub message: String,
     /// What to do about it.
@@ -129,7 +131,8 @@ impl Problems {
         }
     }
 
-    /// Adds a problem, unless it is already there: the same one can be found twice, for example through an alias.
+    /// Adds a problem, unless it is already there: the same one can be found twice, for example
+    /// through an alias.
     pub fn push(&mut self, mut problem: Problem) {
         if problem.severity != Severity::Error && self.policy.allowed.contains(&problem.code) {
             return;

@@ -9,7 +9,8 @@ pub fn count(number: usize, what: &str) -> String {
     }
 }
 
-/// The end of a list that names only `named` of `all` things: ` and 2 more`, or nothing if it names all.
+/// The end of a list that names only `named` of `all` things: ` and 2 more`, or nothing if it names
+/// all.
 pub fn more(all: usize, named: usize) -> String {
     match all.saturating_sub(named) {
         0 => String::new(),

@@ -26,10 +26,13 @@ impl From<Refusal> for Problem {
                 return Problem::private_key(&format!("`{}`", refusal.path.display())).at(&place);
             }
             Reason::Leaves(_) | Reason::Hidden(_) | Reason::OtherType => {
-                "if you expect this, replace the link with a copy of its target, or remove it and name the target with an option such as `--crypto-dir`, `--configtx` or `-f`; otherwise, find out who added it"
+                "if you expect this, replace the link with a copy of its target, or remove it and \
+                 name the target with an option such as `--crypto-dir`, `--configtx` or `-f`; \
+                 otherwise, find out who added it"
             }
             Reason::Link => {
-                "remove the link; if you need its target, move that here, or name it with an option such as `--output-dir` or `--crypto-dir`"
+                "remove the link; if you need its target, move that here, or name it with an \
+                 option such as `--output-dir` or `--crypto-dir`"
             }
             Reason::Special => "remove it, or replace it with a regular file",
         };
@@ -43,7 +46,8 @@ impl Problem {
     /// The problem of something public, such as ``the export``, in which `guard` has found a key.
     pub fn private_key(what: &str) -> Self {
         Problem::new(Code::FK0606, format!("{what} would contain a private key")).help(
-            "remove the key from the certificate, setting or template that it comes from; if others may have seen it, read `fabkube explain leak`",
+            "remove the key from the certificate, setting or template that it comes from; if \
+             others may have seen it, read `fabkube explain leak`",
         )
     }
 }

@@ -13,7 +13,8 @@ pub struct Claim {
     dir: PathBuf,
     /// Created for the claim, and removed again if it stays empty.
     is_new: bool,
-    /// `None` if the system or the disk does not support such locks (folders on Windows, some network disks).
+    /// `None` if the system or the disk does not support such locks (folders on Windows, some
+    /// network disks).
     _lock: Option<fs::File>,
 }
 

@@ -76,7 +76,8 @@ fn move_new_dir(new: &Path, dir: &Path) -> Result<bool> {
         #[cfg(target_os = "linux")]
         let renamed = rustix::fs::renameat_with(CWD, new, CWD, dir, RenameFlags::NOREPLACE)
             .map_err(io::Error::from);
-        // The fallback for file systems without NOREPLACE, and other systems: `rename` never replaces a folder that is not empty.
+        // The fallback for file systems without NOREPLACE, and other systems: `rename` never
+        // replaces a folder that is not empty.
         #[cfg(target_os = "linux")]
         let renamed = match renamed {
             Err(e)

@@ -3,12 +3,13 @@
 use std::fmt;
 use zeroize::Zeroizing;
 
-/// Secret bytes: they cannot be printed or compared, are copied only explicitly, and are wiped from memory when they are dropped.
-/// Copies in the system's file cache or in swap are not covered.
+/// Secret bytes: they cannot be printed or compared, are copied only explicitly, and are wiped from
+/// memory when they are dropped. Copies in the system's file cache or in swap are not covered.
 pub struct SecretBytes(Zeroizing<Vec<u8>>);
 
 impl SecretBytes {
-    /// Takes over bytes. They must not have been moved to a larger buffer before, because the old buffer is not wiped.
+    /// Takes over bytes. They must not have been moved to a larger buffer before, because the old
+    /// buffer is not wiped.
     pub fn new(bytes: Vec<u8>) -> Self {
         Self(Zeroizing::new(bytes))
     }

@@ -1,4 +1,5 @@
-//! The network as a picture: a column for each organization, a line for each channel that connects them.
+//! The network as a picture: a column for each organization, a line for each channel that connects
+//! them.
 
 mod mermaid;
 mod svg;

@@ -1,4 +1,5 @@
-//! The picture as SVG, for slides and pages. Organizations are side by side; each channel is a line below them.
+//! The picture as SVG, for slides and pages. Organizations are side by side; each channel is a line
+//! below them.
 
 use super::{Graph, Lane, NodeBox, OrgBox};
 use std::fmt::Write as _;
@@ -19,9 +20,10 @@ const COLORS: &[&str] = &[
     "#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9",
 ];
 
-const STYLE: &str = "text{font-family:system-ui,'Segoe UI',Helvetica,Arial,sans-serif;fill:#1f2933}\
-.title{font-size:22px;font-weight:600}.name{font-size:15px;font-weight:600}.small{font-size:11px;fill:#61707f}\
-.node{font-size:13px}.outside{font-size:11px;fill:#087f5b}";
+const STYLE: &str = "text{font-family:system-ui,'Segoe \
+                     UI',Helvetica,Arial,sans-serif;fill:#1f2933}.title{font-size:22px;\
+                     font-weight:600}.name{font-size:15px;font-weight:600}.small{font-size:11px;\
+                     fill:#61707f}.node{font-size:13px}.outside{font-size:11px;fill:#087f5b}";
 
 const LEGEND: &str = "○ runs orderers   ● has peers   ↗ address outside the cluster";
 
@@ -43,9 +45,11 @@ pub fn svg(graph: &Graph) -> String {
         (layout.left(graph.orgs.len()) + MARGIN - GAP).max(2 * MARGIN + text_width(LEGEND, 7));
     let height = TOP + layout.org + graph.channels.len() * LANE + 2 * MARGIN;
     let mut text = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" height=\"{height}\">\n\
-         <style>{STYLE}</style>\n<rect width=\"{width}\" height=\"{height}\" fill=\"#fff\"/>\n\
-         <text class=\"title\" x=\"{MARGIN}\" y=\"40\">{}</text>\n<text class=\"small\" x=\"{MARGIN}\" y=\"60\">{LEGEND}</text>\n",
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
+         width=\"{width}\" height=\"{height}\">\n<style>{STYLE}</style>\n\
+         <rect width=\"{width}\" height=\"{height}\" fill=\"#fff\"/>\n\
+         <text class=\"title\" x=\"{MARGIN}\" y=\"40\">{}</text>\n\
+         <text class=\"small\" x=\"{MARGIN}\" y=\"60\">{LEGEND}</text>\n",
         escaped(&graph.title)
     );
     // Lines first, so that organizations cover them.
@@ -97,8 +101,10 @@ impl Layout {
             ""
         };
         let mut text = format!(
-            "<rect x=\"{x}\" y=\"{TOP}\" width=\"{width}\" height=\"{height}\" rx=\"10\" fill=\"#f5f7fa\" stroke=\"#9aa5b1\"{dashes}/>\n\
-             <text class=\"name\" x=\"{0}\" y=\"{1}\">{name}</text>\n<text class=\"small\" x=\"{0}\" y=\"{2}\">{msp_id}</text>\n",
+            "<rect x=\"{x}\" y=\"{TOP}\" width=\"{width}\" height=\"{height}\" rx=\"10\" \
+             fill=\"#f5f7fa\" stroke=\"#9aa5b1\"{dashes}/>\n\
+             <text class=\"name\" x=\"{0}\" y=\"{1}\">{name}</text>\n\
+             <text class=\"small\" x=\"{0}\" y=\"{2}\">{msp_id}</text>\n",
             x + 14,
             TOP + 24,
             TOP + 40
@@ -108,7 +114,8 @@ impl Layout {
             let height = node_height(node);
             let _ = writeln!(
                 text,
-                "<rect x=\"{}\" y=\"{y}\" width=\"{}\" height=\"{height}\" rx=\"6\" fill=\"#fff\" stroke=\"#cbd2d9\"/>\n\
+                "<rect x=\"{}\" y=\"{y}\" width=\"{}\" height=\"{height}\" rx=\"6\" \
+                 fill=\"#fff\" stroke=\"#cbd2d9\"/>\n\
                  <text class=\"node\" x=\"{}\" y=\"{}\">{}</text>",
                 x + 12,
                 width - 24,
@@ -133,13 +140,16 @@ impl Layout {
     fn lane(&self, place: usize, lane: &Lane) -> String {
         let color = COLORS[place % COLORS.len()];
         let y = TOP + self.org + MARGIN + place * LANE + LANE / 2;
-        // Each channel goes down from its own place below an organization, so that no line covers another.
+        // Each channel goes down from its own place below an organization, so that no line covers
+        // another.
         let x = |org: usize| self.left(org) + (place + 1) * self.columns[org] / (self.lanes + 1);
         let orgs = || lane.ordering.iter().chain(&lane.members);
         let end = orgs().copied().max().map_or(MARGIN + self.names, x);
         let mut text = format!(
-            "<text class=\"name\" x=\"{MARGIN}\" y=\"{}\" style=\"fill:{color}\">{}</text>\n<text class=\"small\" x=\"{MARGIN}\" y=\"{}\">{}</text>\n\
-             <path d=\"M{} {y}H{end}\" stroke=\"{color}\" stroke-width=\"4\" stroke-linecap=\"round\"/>\n",
+            "<text class=\"name\" x=\"{MARGIN}\" y=\"{}\" style=\"fill:{color}\">{}</text>\n\
+             <text class=\"small\" x=\"{MARGIN}\" y=\"{}\">{}</text>\n\
+             <path d=\"M{} {y}H{end}\" stroke=\"{color}\" stroke-width=\"4\" \
+             stroke-linecap=\"round\"/>\n",
             y,
             escaped(&lane.name),
             y + 16,
@@ -154,7 +164,9 @@ impl Layout {
             };
             let _ = writeln!(
                 text,
-                "<path d=\"M{0} {1}V{y}\" stroke=\"{color}\" stroke-width=\"2\"/><circle cx=\"{0}\" cy=\"{y}\" r=\"6\" fill=\"{fill}\" stroke=\"{color}\" stroke-width=\"2\"/>",
+                "<path d=\"M{0} {1}V{y}\" stroke=\"{color}\" stroke-width=\"2\"/><circle \
+                 cx=\"{0}\" cy=\"{y}\" r=\"6\" fill=\"{fill}\" stroke=\"{color}\" \
+                 stroke-width=\"2\"/>",
                 x(org),
                 TOP + self.org
             );

@@ -1,5 +1,6 @@
-//! Private data collections in a separate file, as for Fabric's command line. The file's content replaces its path in the tree, so that
-//! problems show the lines of that file. `network` interprets the collections.
+//! Private data collections in a separate file, as for Fabric's command line. The file's content
+//! replaces its path in the tree, so that problems show the lines of that file. `network`
+//! interprets the collections.
 
 use super::load;
 use super::sources::misplaced;
@@ -8,7 +9,8 @@ use crate::fs::Dir;
 use crate::yaml::{Content, Dialect, Node};
 use std::path::Path;
 
-/// Replaces paths with the content of their files, in the tree of network.yaml. Paths are relative to `dir`.
+/// Replaces paths with the content of their files, in the tree of network.yaml. Paths are relative
+/// to `dir`.
 pub fn bring_in(tree: &mut Node, dir: &Path, problems: &mut Problems) -> Result<(), Stop> {
     let chaincodes = tree
         .get_mut("network")
@@ -60,7 +62,8 @@ fn read(
         Some(Some(_)) => (Code::FK0103, "is not a list of collections"),
         None => (Code::FK0102, "was not found"),
     };
-    let help = "write a path relative to the folder of network.yaml, or write the collections here as a list";
+    let help = "write a path relative to the folder of network.yaml, or write the collections \
+                here as a list";
     let problem = Problem::new(code, format!("`{}` {what}", path.display()));
     problems.push(problem.at(place).help(help));
     Ok(None)

@@ -1,10 +1,12 @@
-//! configtx.yaml as configtxgen reads it, with all keys of Fabric 1.4 to 3.x. `network` interprets it.
-//! Fields: fabric `internal/configtxgen/genesisconfig/config.go`. Sizes and durations stay text here.
+//! configtx.yaml as configtxgen reads it, with all keys of Fabric 1.4 to 3.x. `network` interprets
+//! it. Fields: fabric `internal/configtxgen/genesisconfig/config.go`. Sizes and durations stay text
+//! here.
 
 use crate::yaml::{Ordered, Spanned};
 use serde::Deserialize;
 
-/// The whole file. Only `Profiles` has an effect; the other sections exist for YAML anchors, but configtxgen also rejects wrong keys there.
+/// The whole file. Only `Profiles` has an effect; the other sections exist for YAML anchors, but
+/// configtxgen also rejects wrong keys there.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct ConfigTx {

@@ -48,7 +48,8 @@ pub struct NodeSpec {
 }
 
 impl NodeSpec {
-    /// The subject attributes that are set, by key. Only those of the CA have an effect, on all certificates of its org.
+    /// The subject attributes that are set, by key. Only those of the CA have an effect, on all
+    /// certificates of its org.
     pub fn subject(&self) -> impl Iterator<Item = (&'static str, &Spanned<String>)> {
         let all = [
             ("Country", &self.country),

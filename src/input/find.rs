@@ -29,7 +29,8 @@ pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
         }
         [first, ..] => {
             let message = format!(
-                "found several configtx.yaml files ({names}), so none is used and the network has no channels"
+                "found several configtx.yaml files ({names}), so none is used and the network has \
+                 no channels"
             );
             let help = format!("choose one, for example `--configtx {}`", first.display());
             problems.push(Problem::new(Code::FK0115, message).help(help));
@@ -48,8 +49,9 @@ fn configtx_files(project: &Project) -> Vec<PathBuf> {
     }
 }
 
-/// The folder with keys if the project folder has no `crypto-config`: the one in an `MSPDir` of configtx.yaml, such as `organizations` in
-/// Fabric's test-network. It must have keys, or contain the crypto-config files, as it does there before the first run.
+/// The folder with keys if the project folder has no `crypto-config`: the one in an `MSPDir` of
+/// configtx.yaml, such as `organizations` in Fabric's test-network. It must have keys, or contain
+/// the crypto-config files, as it does there before the first run.
 pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
     named_crypto_dir(project).filter(|tree| is_below(project, tree))
 }
@@ -136,7 +138,8 @@ fn crypto_config_files(project: &Project) -> Vec<PathBuf> {
     nearest(project, &is_other)
 }
 
-/// All values of a key, at any level of the file. Problems with the file are reported when it is loaded.
+/// All values of a key, at any level of the file. Problems with the file are reported when it is
+/// loaded.
 fn values(file: &Path, key: &str) -> Vec<String> {
     let bytes = fs::named::read(file).ok().flatten().unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
@@ -163,7 +166,8 @@ fn plain(path: &Path) -> PathBuf {
     out
 }
 
-/// The crypto-config files. If the project folder has none, those of one subfolder, often one for each org.
+/// The crypto-config files. If the project folder has none, those of one subfolder, often one for
+/// each org.
 pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<PathBuf>, Stop> {
     let files = project.crypto_config_files();
     if !project.crypto_config.is_empty() || files.iter().any(|file| file.exists()) {
@@ -213,7 +217,8 @@ fn listed(project: &Project, files: &[PathBuf]) -> String {
     names.join(", ")
 }
 
-/// The matching files at the lowest depth below the project folder. Skips folders that cannot be read.
+/// The matching files at the lowest depth below the project folder. Skips folders that cannot be
+/// read.
 fn nearest(project: &Project, is_it: &dyn Fn(&str) -> bool) -> Vec<PathBuf> {
     let is_here = project.dir == Path::new(".");
     let mut folders = vec![if is_here {

@@ -17,7 +17,8 @@ const LENIENT: Rules = Rules {
     dialect: Dialect::V2,
     ..Rules::STRICT
 };
-/// configtxgen rejects unknown keys, ignores the case of keys, and converts between numbers and text.
+/// configtxgen rejects unknown keys, ignores the case of keys, and converts between numbers and
+/// text.
 const CONFIGTXGEN: Rules = Rules {
     keys: Keys::AnyCase,
     unknown: Unknown::Error,
@@ -75,7 +76,8 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     })
 }
 
-/// Fabric 3 uses a newer version of Go's YAML library. Without a Fabric version, the capability `V3_0` indicates Fabric 3.
+/// Fabric 3 uses a newer version of Go's YAML library. Without a Fabric version, the capability
+/// `V3_0` indicates Fabric 3.
 fn dialect(version: &str, configtx: Option<&Node>) -> Dialect {
     let major = version
         .split('.')
@@ -107,8 +109,10 @@ fn load_crypto_config(
     for file in files {
         let Some(tree) = load_tree(file, problems)? else {
             problems.push(
-                Problem::new(Code::FK0102, format!("`{}` was not found", file.display()))
-                    .help("for a new network, create the files with `fabkube init`; if your files are in another folder, add `-C DIR`"),
+                Problem::new(Code::FK0102, format!("`{}` was not found", file.display())).help(
+                    "for a new network, create the files with `fabkube init`; if your files are \
+                     in another folder, add `-C DIR`",
+                ),
             );
             continue;
         };
@@ -163,7 +167,8 @@ fn load_configtx_tree(
     Ok(tree.map(|tree| ConfigtxTree { tree, file }))
 }
 
-/// Settings of network.yaml in values, as PIVT allows: network.yaml overrides those in files, and `--set` overrides network.yaml.
+/// Settings of network.yaml in values, as PIVT allows: network.yaml overrides those in files, and
+/// `--set` overrides network.yaml.
 struct OfNetwork {
     below: Node,
     above: Node,
@@ -294,7 +299,8 @@ fn assigned(
     Ok(assignments)
 }
 
-/// The tree of a file: `None` if the file does not exist, `Some(None)` if it is invalid (which is reported).
+/// The tree of a file: `None` if the file does not exist, `Some(None)` if it is invalid (which is
+/// reported).
 fn load_tree(file: &Path, problems: &mut Problems) -> Result<Option<Option<Node>>, Stop> {
     let bytes = fs::named::read(file)?;
     Ok(bytes.map(|bytes| parse(file, bytes, problems)))

@@ -1,4 +1,5 @@
-//! The user's four files, loaded and merged into structs with the same keys. `network` interprets them.
+//! The user's four files, loaded and merged into structs with the same keys. `network` interprets
+//! them.
 
 pub mod choices;
 mod collections;

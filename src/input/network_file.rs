@@ -53,9 +53,11 @@ pub struct ChaincodeEntry {
     pub image: Option<Spanned<String>>,
     /// Overrides the `chaincode.runtime` of its orgs.
     pub runtime: Spanned<Choice<RuntimeKind>>,
-    /// The folder with its source code, which fabkube or the peers build. A chaincode with an image needs only `META-INF`.
+    /// The folder with its source code, which fabkube or the peers build. A chaincode with an
+    /// image needs only `META-INF`.
     pub path: Option<Spanned<String>>,
-    /// The files and folders in `path` that may contain private keys, but never those of the network.
+    /// The files and folders in `path` that may contain private keys, but never those of the
+    /// network.
     pub test_keys: Vec<Spanned<String>>,
     /// If this is a path, the content of that file replaces it before this struct is read.
     pub collections: Vec<Spanned<CollectionEntry>>,
@@ -73,12 +75,14 @@ pub struct ChaincodeEntry {
 #[serde(default, rename_all = "camelCase")]
 pub struct ChaincodeChannelEntry {
     pub name: Spanned<String>,
-    /// The local orgs that approve it for this channel. `None`: all orgs of the chaincode that are members.
+    /// The local orgs that approve it for this channel. `None`: all orgs of the chaincode that are
+    /// members.
     pub orgs: Option<Vec<Spanned<String>>>,
     pub policy: Option<Spanned<String>>,
 }
 
-/// A private data collection, with the keys of Fabric's file (fabric `internal/peer/chaincode/common.go`, collectionConfigJson).
+/// A private data collection, with the keys of Fabric's file (fabric
+/// `internal/peer/chaincode/common.go`, collectionConfigJson).
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CollectionEntry {

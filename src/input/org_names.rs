@@ -1,4 +1,5 @@
-//! Users can name an org in values.yaml by its Name, its Domain or its names in configtx.yaml. This module replaces them by the Domain.
+//! Users can name an org in values.yaml by its Name, its Domain or its names in configtx.yaml. This
+//! module replaces them by the Domain.
 
 use super::configtx::ConfigTx;
 use super::crypto_config::CryptoConfig;
@@ -10,7 +11,8 @@ struct Known<'a> {
     names: Vec<&'a str>,
 }
 
-/// Replaces names of orgs by Domains, in the maps of values that have orgs as keys. Skips ambiguous names.
+/// Replaces names of orgs by Domains, in the maps of values that have orgs as keys. Skips ambiguous
+/// names.
 pub fn to_domains(values: &mut Values, crypto_config: &CryptoConfig, configtx: Option<&ConfigTx>) {
     let specs = crypto_config.orderer_orgs.iter();
     let known: Vec<Known> = specs
@@ -37,7 +39,8 @@ pub fn to_domains(values: &mut Values, crypto_config: &CryptoConfig, configtx: O
     values.rename_orgs(&|word| domain_of(word, &known));
 }
 
-/// The Domain of the org with this name; `None` if the name is already a Domain, unknown or ambiguous.
+/// The Domain of the org with this name; `None` if the name is already a Domain, unknown or
+/// ambiguous.
 fn domain_of(word: &str, known: &[Known<'_>]) -> Option<String> {
     if known.iter().any(|org| org.domain == word) {
         return None;

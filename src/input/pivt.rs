@@ -1,5 +1,5 @@
-//! Keys of PIVT's Helm charts in network.yaml and values.yaml. Those of PIVT's network.yaml work in both files. Each other key is removed
-//! with a warning that names the replacement.
+//! Keys of PIVT's Helm charts in network.yaml and values.yaml. Those of PIVT's network.yaml work in
+//! both files. Each other key is removed with a warning that names the replacement.
 
 use crate::diag::{Code, Problem, Problems};
 use crate::yaml::{Content, Node, Step};
@@ -22,11 +22,13 @@ const KEYS: &[(&str, &str)] = &[
     ),
     (
         "hostAliases",
-        "remove it: the hosts of this network resolve automatically (`fabkube explain addresses`); for hosts outside the cluster, use `defaults.hostAliases` in values.yaml",
+        "remove it: the hosts of this network resolve automatically (`fabkube explain \
+         addresses`); for hosts outside the cluster, use `defaults.hostAliases` in values.yaml",
     ),
     (
         "persistence",
-        "remove it: every node has a volume; to choose the storage class, use `peer.storage.className` and `orderer.storage.className` in values.yaml",
+        "remove it: every node has a volume; to choose the storage class, use \
+         `peer.storage.className` and `orderer.storage.className` in values.yaml",
     ),
     ("backup.enabled", OF_BACKUPS),
     ("backup.key", OF_BACKUPS),
@@ -37,7 +39,8 @@ const KEYS: &[(&str, &str)] = &[
     ("restore", OF_BACKUPS),
     (
         "ingress",
-        "remove it: it configures fabric-ca and CouchDB; to expose nodes, use `peer.expose` and `orderer.expose`",
+        "remove it: it configures fabric-ca and CouchDB; to expose nodes, use `peer.expose` and \
+         `orderer.expose`",
     ),
     (
         "ca.userName",
@@ -50,7 +53,8 @@ const KEYS: &[(&str, &str)] = &[
     ),
     (
         "chaincode.include",
-        "remove it: `fabkube flow chaincodes` installs all chaincodes in network.yaml, or some with `--chaincode NAME`",
+        "remove it: `fabkube flow chaincodes` installs all chaincodes in network.yaml, or some \
+         with `--chaincode NAME`",
     ),
     (
         "chaincode.version",
@@ -62,7 +66,8 @@ const KEYS: &[(&str, &str)] = &[
     ),
     (
         "hlf-kafka",
-        "remove it: fabkube deploys the brokers in configtx.yaml; to configure them, use `kafka` in values.yaml",
+        "remove it: fabkube deploys the brokers in configtx.yaml; to configure them, use `kafka` \
+         in values.yaml",
     ),
     (
         "externalOrderer",
@@ -72,7 +77,8 @@ const KEYS: &[(&str, &str)] = &[
     ("peer.launchPods", "remove it: nodes always start"),
     (
         "peer.chaincode",
-        "use `peer.config` with the keys of core.yaml: `{chaincode: {logging: …}, vm: {docker: {attachStdout: …}}}`",
+        "use `peer.config` with the keys of core.yaml: `{chaincode: {logging: …}, vm: {docker: \
+         {attachStdout: …}}}`",
     ),
     (
         "peer.persistence",
@@ -177,7 +183,8 @@ const KEYS: &[(&str, &str)] = &[
     ("retryCount", OF_FLOWS),
     (
         "logLevel",
-        "remove it; to set the log level of nodes, use `peer.logSpec` and `orderer.logSpec` in values.yaml",
+        "remove it; to set the log level of nodes, use `peer.logSpec` and `orderer.logSpec` in \
+         values.yaml",
     ),
 ];
 
@@ -243,7 +250,8 @@ pub fn take_out(tree: &mut Node, problems: &mut Problems) {
     }
 }
 
-/// Removes the keys at a path and passes them to `taken` with their values. `[]` means every entry of a list.
+/// Removes the keys at a path and passes them to `taken` with their values. `[]` means every entry
+/// of a list.
 fn take(node: &mut Node, path: &str, taken: &mut impl FnMut(Node, Node)) {
     let Some((outer, rest)) = path.split_once('.') else {
         if let Content::Mapping(pairs) = &mut node.content {
@@ -274,7 +282,8 @@ mod tests {
     #[test]
     fn network_settings_are_extracted_from_values() {
         let mut problems = Problems::new();
-        let text = "{tlsEnabled: true, network: {name: a, channels: [{name: c}], genesisProfile: }, peer: {}}";
+        let text = "{tlsEnabled: true, network: {name: a, channels: [{name: c}], genesisProfile: \
+                    }, peer: {}}";
         let mut values = yaml::parse(Path::new("values.yaml"), text, &mut problems).unwrap();
         let network = take_network(&mut values);
         assert!(values.get("tlsEnabled").is_none() && values.get("peer").is_some());

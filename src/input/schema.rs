@@ -1,5 +1,5 @@
-//! The JSON Schema of values.yaml: keys and types from the `Settings` struct, defaults and comments from the embedded file. It uses draft 7,
-//! which most editors support.
+//! The JSON Schema of values.yaml: keys and types from the `Settings` struct, defaults and comments
+//! from the embedded file. It uses draft 7, which most editors support.
 
 use super::values::{self, DEFAULTS, Settings};
 use crate::diag::Problems;
@@ -178,13 +178,15 @@ impl Writer {
 fn of_orgs(path: &str) -> Option<&'static str> {
     match path {
         "orgs.name" => Some(
-            "The prefix for the names of the org's objects. Empty: its Name in crypto-config.yaml, adapted to the rules of Kubernetes.",
+            "The prefix for the names of the org's objects. Empty: its Name in \
+             crypto-config.yaml, adapted to the rules of Kubernetes.",
         ),
         "orgs.nodes" => Some("Settings for single nodes, by hostname."),
         "orgs.users" => Some("Named users: `alice` gets keys as `alice@<Domain>`."),
         "orgs.users.role" => Some("`client` (the default), or `admin` for another administrator."),
         "orgs.users.secretNamespace" => Some(
-            "The namespace in which an application gets the user's keys, in the Secret `<org>-user-<name>`.",
+            "The namespace in which an application gets the user's keys, in the Secret \
+             `<org>-user-<name>`.",
         ),
         "orgs.users.attributes" => {
             Some("Texts in the user's certificate, for access control in chaincodes.")

@@ -20,7 +20,8 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Starts again now. While the project has errors, the files of its last good state stay watched.
+    /// Starts again now. While the project has errors, the files of its last good state stay
+    /// watched.
     pub fn restart(&mut self, project: &Project) {
         let ignored = &mut Problems::new();
         let files = &mut self.files;

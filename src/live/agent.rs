@@ -94,8 +94,8 @@ impl Loaded {
     }
 }
 
-/// Reads a bundle, and the administrators' keys that the pod mounts. Fails with the reason why it has
-/// to try again.
+/// Reads a bundle, and the administrators' keys that the pod mounts. Fails with the reason why it
+/// has to try again.
 pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loaded, String> {
     let text = cluster
         .bundle(bundle, checksum)
@@ -104,7 +104,8 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
     let text =
         text.ok_or_else(|| format!("the ConfigMaps of `{bundle}` were rendered from other files"))?;
     let Bundle { desired, payload } = Bundle::from_text(&text).ok_or(
-        "another version of fabkube has rendered the manifests: set `fabkube.image` to an image of that version",
+        "another version of fabkube has rendered the manifests: set `fabkube.image` to an image \
+         of that version",
     )?;
 
     let (mut wallets, mut administrators) = (Vec::new(), Vec::new());

@@ -65,7 +65,8 @@ enum Next {
 }
 
 impl<O: Outside> Run<'_, O> {
-    /// Makes the network equal to the files. `progress` begins with the plan that the user has seen.
+    /// Makes the network equal to the files. `progress` begins with the plan that the user has
+    /// seen.
     ///
     /// The Lease is taken when the first step is ready. A person's run then keeps it to the end. An
     /// agent releases it when it cannot continue, because it may wait for other agents.

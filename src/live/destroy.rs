@@ -19,7 +19,8 @@ pub struct Teardown {
     pub objects: Vec<ObjectKey>,
     /// The claims of its present and former nodes.
     pub claims: Vec<ObjectKey>,
-    /// Claims that only a record assigns to it. They stay, because others may be able to edit records.
+    /// Claims that only a record assigns to it. They stay, because others may be able to edit
+    /// records.
     pub unproven_claims: Vec<Key>,
     /// The same for namespaces.
     pub former_namespaces: Vec<String>,

@@ -81,8 +81,8 @@ impl Journal {
         }
     }
 
-    /// Writes the entry, unless it says the same already. After [`Outcome::Done`], a new one begins.
-    /// A failure is only logged: the network matters more than its history.
+    /// Writes the entry, unless it says the same already. After [`Outcome::Done`], a new one
+    /// begins. A failure is only logged: the network matters more than its history.
     pub(super) async fn write(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
         let written = self.written.borrow().clone();
         let is_done = |entry: &Entry| entry.outcome == Outcome::Done;

@@ -197,8 +197,13 @@ impl Caller {
         {
             let newest = height.saturating_sub(1);
             return Err(Error::NotFound(match position {
-                Position::Number(number) if number > newest => format!("block {number} does not exist: the newest block of `{}` is {newest}", self.channel),
-                _ => "it has started from a snapshot, and lacks older blocks; ask the orderers with `--org`".to_owned(),
+                Position::Number(number) if number > newest => format!(
+                    "block {number} does not exist: the newest block of `{}` is {newest}",
+                    self.channel
+                ),
+                _ => "it has started from a snapshot, and lacks older blocks; ask the orderers \
+                      with `--org`"
+                    .to_owned(),
             }));
         }
         Ok(Source {

@@ -113,7 +113,8 @@ impl<'a, O: Outside> Running<'a, O> {
     }
 }
 
-/// Whether a step has to wait until a slow one has ended. A peer makes or imports one snapshot at a time.
+/// Whether a step has to wait until a slow one has ended. A peer makes or imports one snapshot at a
+/// time.
 fn disturbs(step: &Step, slow: &Step) -> bool {
     let needed = slow.action.nodes();
     let shares_node = || step.action.nodes().iter().any(|node| needed.contains(node));

@@ -179,7 +179,9 @@ impl Caller {
         layouts.sort_by_key(others);
         if !invocation.transient.is_empty() {
             if layouts.len() > 1 && others(&layouts[0]) > 0 {
-                let reason = "the policy lets several other organizations endorse, and only the gateway of Fabric 2.4 or later knows which may see the transient data";
+                let reason = "the policy lets several other organizations endorse, and only the \
+                              gateway of Fabric 2.4 or later knows which may see the transient \
+                              data";
                 return Err(at(gateway.node)(Error::Unsupported(reason.to_owned())));
             }
             layouts.truncate(1);
@@ -217,7 +219,8 @@ impl Caller {
             .iter()
             .flat_map(|group| (0..group.needed).map(move |_| group))
         {
-            let reason = "peers of other companies must endorse, and fabkube reaches them only through the gateway of Fabric 2.4 or later";
+            let reason = "peers of other companies must endorse, and fabkube reaches them only \
+                          through the gateway of Fabric 2.4 or later";
             let mut failure = at(gateway.node)(Error::Unsupported(reason.to_owned()));
             loop {
                 let node = unused.remove(
@@ -239,7 +242,8 @@ impl Caller {
 
     /// Sends the transaction to the first orderer that works, and to no other.
     async fn broadcast(&self, transaction: &Transaction, peer: &Node) -> Result<(), Failure> {
-        let reason = "the orderers belong to other companies, and fabkube reaches them only through the gateway of Fabric 2.4 or later";
+        let reason = "the orderers belong to other companies, and fabkube reaches them only \
+                      through the gateway of Fabric 2.4 or later";
         let mut failure = at(peer)(Error::Unsupported(reason.to_owned()));
         for node in self.nodes(Role::Orderer) {
             let orderer = self.live.orderer(node, &self.user).map_err(at(node))?;

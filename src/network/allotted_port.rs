@@ -1,4 +1,5 @@
-//! New node ports, which are allocated once and then stored in `fabkube.lock`. `resolve` chooses them.
+//! New node ports, which are allocated once and then stored in `fabkube.lock`. `resolve` chooses
+//! them.
 
 use super::{ExposedPort, Exposure, Listener, Network};
 use crate::diag::{Code, Place, Problem, Problems};
@@ -7,7 +8,8 @@ use crate::store::Generate;
 use std::fmt;
 use std::path::Path;
 
-/// A port that was free when the network was resolved. It belongs to its owner once it is in the lock file.
+/// A port that was free when the network was resolved. It belongs to its owner once it is in the
+/// lock file.
 #[derive(Clone, Debug)]
 pub struct AllottedPort {
     /// The folder of the node, or of the gateway's org, in cryptogen's tree.
@@ -42,7 +44,8 @@ impl AllottedPort {
 }
 
 impl Network {
-    /// The ports that the lock file does not have yet. Another run may have written the same ones in the meantime.
+    /// The ports that the lock file does not have yet. Another run may have written the same ones
+    /// in the meantime.
     pub fn allotted_now(&self, known: &NodePorts) -> Vec<&AllottedPort> {
         self.allotted_ports
             .iter()
@@ -67,7 +70,8 @@ impl Network {
         }
     }
 
-    /// Reports new ports if this run must not allot any, or if another run has taken them in the meantime.
+    /// Reports new ports if this run must not allot any, or if another run has taken them in the
+    /// meantime.
     pub fn check_ports(
         &self,
         known: &NodePorts,
@@ -83,7 +87,8 @@ impl Network {
 
             if is_taken || new.known(known).is_some() {
                 let message = format!(
-                    "another run of fabkube has changed `fabkube.lock` in the meantime, so the {new} is no longer valid"
+                    "another run of fabkube has changed `fabkube.lock` in the meantime, so the \
+                     {new} is no longer valid"
                 );
                 let problem = Problem::new(Code::FK0708, message)
                     .at(&Place::file(lock))
@@ -95,7 +100,9 @@ impl Network {
                     new.name
                 );
                 problems.push(Problem::new(Code::FK0700, message).at(&new.place).help(
-                    "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check`, and commit fabkube.lock; or choose a port yourself with `nodePort`, next to `type`",
+                    "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check`, \
+                     and commit fabkube.lock; or choose a port yourself with `nodePort`, next to \
+                     `type`",
                 ));
             }
         }

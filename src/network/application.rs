@@ -1,4 +1,5 @@
-//! Endorsement in a channel's Application section: who has to endorse, and whether peers accept chaincode definitions.
+//! Endorsement in a channel's Application section: who has to endorse, and whether peers accept
+//! chaincode definitions.
 
 use super::fabric::policy::{ImplicitRule, at_least};
 use super::{ApplicationConfig, Capabilities, Endorsement, MemberOrg, Policy};
@@ -19,7 +20,8 @@ impl ApplicationConfig {
             .map(|(_, policy)| policy)
     }
 
-    /// The endorsement policy of a chaincode with this definition; `None` if it is not in this section.
+    /// The endorsement policy of a chaincode with this definition; `None` if it is not in this
+    /// section.
     pub fn endorsement<'a>(&'a self, defined: Option<&'a Endorsement>) -> Option<&'a Policy> {
         match defined {
             Some(Endorsement::Signature(policy)) => Some(policy),
@@ -30,8 +32,8 @@ impl ApplicationConfig {
         }
     }
 
-    /// The endorsement policy for the commit of a chaincode definition; the default is a majority (fabric
-    /// `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
+    /// The endorsement policy for the commit of a chaincode definition; the default is a majority
+    /// (fabric `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
     pub fn commit_endorsement(&self) -> Cow<'_, Policy> {
         let majority = || Policy::ImplicitMeta {
             rule: ImplicitRule::Majority,
@@ -60,7 +62,8 @@ impl ApplicationConfig {
         }
     }
 
-    /// The same as an arithmetic expression of the shell, once each term `@Org1MSP ` is replaced by 1 or 0.
+    /// The same as an arithmetic expression of the shell, once each term `@Org1MSP ` is replaced by
+    /// 1 or 0.
     pub fn endorsement_sum(&self, policy: &Policy) -> String {
         let term = |msp_id: &str| format!("@{msp_id} ");
         match policy {
@@ -79,8 +82,8 @@ impl ApplicationConfig {
     }
 }
 
-/// Whether peers accept chaincode definitions for a channel with these capabilities in its Application section (fabric
-/// `common/capabilities/application.go`, LifecycleV20).
+/// Whether peers accept chaincode definitions for a channel with these capabilities in its
+/// Application section (fabric `common/capabilities/application.go`, LifecycleV20).
 pub fn take_definitions(capabilities: &Capabilities) -> bool {
     capabilities
         .iter()

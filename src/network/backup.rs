@@ -48,7 +48,8 @@ impl Network {
                     peer.name
                 );
                 problems.push(Problem::new(Code::FK0765, message).at(&peer.place).help(
-                    "before a restore, stop the peer and empty this database: the peer rebuilds it from its blocks",
+                    "before a restore, stop the peer and empty this database: the peer rebuilds \
+                     it from its blocks",
                 ));
             }
         }

@@ -32,7 +32,8 @@ pub struct Chaincode {
 }
 
 impl Chaincode {
-    /// Whether peers install it. Channels that only run chaincodes of Fabric 1.4 cannot define it yet.
+    /// Whether peers install it. Channels that only run chaincodes of Fabric 1.4 cannot define it
+    /// yet.
     pub fn is_installed(&self, channels: &[Channel]) -> bool {
         let is_its = |channel: &&Channel| self.channels.iter().any(|own| own.name == channel.name);
         self.lifecycle == Lifecycle::Instantiation
@@ -191,7 +192,8 @@ impl ChaincodeServer {
     /// For `fabkube connect --debug`, which needs `nc`. Without its registry.
     pub const RELAY_IMAGE: &str = "library/busybox:1.37.0";
 
-    /// The variables with the package ID, as Fabric's Go samples and its libraries for Java and Node call them.
+    /// The variables with the package ID, as Fabric's Go samples and its libraries for Java and
+    /// Node call them.
     pub const ID_VARIABLES: [&str; 3] = [
         "CHAINCODE_ID",
         "CORE_CHAINCODE_ID_NAME",

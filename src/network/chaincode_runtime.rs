@@ -46,12 +46,14 @@ impl ChaincodeRuntime {
     }
 }
 
-/// The external builder that starts chaincodes as Kubernetes Jobs (hyperledger-labs/fabric-builder-k8s), and its permissions.
+/// The external builder that starts chaincodes as Kubernetes Jobs
+/// (hyperledger-labs/fabric-builder-k8s), and its permissions.
 #[derive(Clone, Debug, Serialize)]
 pub struct K8sBuilder {
     /// The image that its programs are taken from.
     pub image: Image,
-    /// A separate namespace for chaincodes, because a peer that can start pods can read every Secret next to them.
+    /// A separate namespace for chaincodes, because a peer that can start pods can read every
+    /// Secret next to them.
     pub namespace: String,
     /// `<org>-chaincode`: the Role that peers have there, and the ServiceAccount of chaincodes.
     pub name: String,

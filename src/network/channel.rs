@@ -47,7 +47,8 @@ impl Channel {
         }
     }
 
-    /// The file of the transaction that creates it. Some channels with a genesis block could also be created by one.
+    /// The file of the transaction that creates it. Some channels with a genesis block could also
+    /// be created by one.
     pub fn transaction_file(&self) -> String {
         format!("{}.tx", self.name)
     }
@@ -61,12 +62,13 @@ pub enum Beginning {
     SystemBlock,
     /// By a genesis block, with which orderers and peers join.
     Block,
-    /// By a transaction for the orderers of the system channel, which generate the genesis block (Fabric up to 2.5).
+    /// By a transaction for the orderers of the system channel, which generate the genesis block
+    /// (Fabric up to 2.5).
     Transaction,
 }
 
-/// The `/Channel` group. A channel that a transaction creates has no Orderer section; a system channel rarely has an Application
-/// section.
+/// The `/Channel` group. A channel that a transaction creates has no Orderer section; a system
+/// channel rarely has an Application section.
 #[derive(Clone, Debug, Serialize)]
 pub struct ChannelConfig {
     pub consortium: Option<String>,
@@ -174,8 +176,8 @@ pub struct Consortium {
     pub orgs: Vec<MemberOrg>,
 }
 
-/// The enabled capabilities. `None` if the file has no map: then nothing is encoded. An empty map (all `false`) is encoded as an
-/// empty value (fabric `internal/configtxgen/encoder`).
+/// The enabled capabilities. `None` if the file has no map: then nothing is encoded. An empty map
+/// (all `false`) is encoded as an empty value (fabric `internal/configtxgen/encoder`).
 pub type Capabilities = Option<Vec<String>>;
 
 /// The `/Channel/Orderer` group.
@@ -232,7 +234,8 @@ pub struct MemberOrg {
     pub orderer_endpoints: Vec<Address>,
     /// Encoded in the Application group only.
     pub anchor_peers: Vec<AnchorPeer>,
-    /// The place of `SkipAsForeign`, if it is set: then others define the org, and the files only name it.
+    /// The place of `SkipAsForeign`, if it is set: then others define the org, and the files only
+    /// name it.
     #[serde(skip)]
     pub foreign: Option<Place>,
     #[serde(skip)]
@@ -296,13 +299,15 @@ pub struct Address {
 }
 
 impl Address {
-    /// The address in the configuration of a deployed channel: for everybody the external one, if there is one.
+    /// The address in the configuration of a deployed channel: for everybody the external one, if
+    /// there is one.
     pub fn deployed(&self) -> &HostPort {
         self.outside.as_ref().unwrap_or(&self.inside)
     }
 }
 
-/// Checks the name of a channel: `[a-z][a-z0-9.-]*`, at most 249 characters (fabric `common/configtx/validator.go`).
+/// Checks the name of a channel: `[a-z][a-z0-9.-]*`, at most 249 characters (fabric
+/// `common/configtx/validator.go`).
 pub fn check_channel_name(name: &str) -> Result<(), String> {
     if name.is_empty() {
         return Err("it is empty".to_owned());
@@ -316,7 +321,9 @@ pub fn check_channel_name(name: &str) -> Result<(), String> {
     let legal = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '.' || c == '-';
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(legal) {
         return Err(
-            "it must begin with a lower-case letter and contain only lower-case letters, digits, `.` and `-`".to_owned()
+            "it must begin with a lower-case letter and contain only lower-case letters, digits, \
+             `.` and `-`"
+                .to_owned(),
         );
     }
     Ok(())

@@ -1,4 +1,5 @@
-//! An organization's CLI pod: Fabric's command line in the cluster, which acts as the org's administrator.
+//! An organization's CLI pod: Fabric's command line in the cluster, which acts as the org's
+//! administrator.
 
 use super::{EnvVar, OrgRoot, Tls, Workload, workload::embeds};
 use serde::Serialize;
@@ -15,7 +16,8 @@ pub struct Cli {
     pub roots: Vec<OrgRoot>,
     /// Variables that do not depend on the nodes of the network.
     pub env: Vec<EnvVar>,
-    /// The addresses of all nodes, as a script that users source. Thus the pod does not restart when nodes are added.
+    /// The addresses of all nodes, as a script that users source. Thus the pod does not restart
+    /// when nodes are added.
     pub endpoints: String,
     pub paths: CliPaths,
 }
@@ -36,7 +38,8 @@ pub struct CliPaths {
 }
 
 impl CliPaths {
-    /// Variables that make Fabric's command line act as the administrator of the org with this MSP ID.
+    /// Variables that make Fabric's command line act as the administrator of the org with this MSP
+    /// ID.
     pub fn identity(&self, msp_id: &str, tls: Tls) -> Vec<EnvVar> {
         let Self { msp, tls: pair, .. } = self;
         [

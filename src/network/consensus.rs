@@ -25,7 +25,8 @@ pub enum Consensus {
 }
 
 impl Consensus {
-    /// The consenters that the channel's configuration names, in its order; Solo and Kafka have none.
+    /// The consenters that the channel's configuration names, in its order; Solo and Kafka have
+    /// none.
     pub fn consenters(&self) -> Vec<&Consenter> {
         match self {
             Consensus::Solo | Consensus::Kafka { .. } => Vec::new(),
@@ -54,7 +55,8 @@ impl Consensus {
         }
     }
 
-    /// The signing certificates of the consenters, if the channel's configuration has them, in its order.
+    /// The signing certificates of the consenters, if the channel's configuration has them, in its
+    /// order.
     pub fn identities(&self) -> impl Iterator<Item = &CertificateSource> {
         let consenters = match self {
             Consensus::Bft { consenters, .. } => consenters.as_slice(),
@@ -63,8 +65,8 @@ impl Consensus {
         consenters.iter().map(|consenter| &consenter.identity)
     }
 
-    /// How many of `orderers` may be down while the service still orders: Raft needs a majority of its consenters, BFT two thirds,
-    /// Solo its one node, and Kafka any.
+    /// How many of `orderers` may be down while the service still orders: Raft needs a majority of
+    /// its consenters, BFT two thirds, Solo its one node, and Kafka any.
     pub fn may_be_down(&self, orderers: usize) -> usize {
         match self {
             Consensus::Solo => 0,
@@ -85,7 +87,8 @@ pub struct RaftOptions {
     pub snapshot_interval_size: u32,
 }
 
-/// `SmartBFT`: the options, with durations as written. Fields: fabric-protos `orderer/smartbft/configuration.proto`.
+/// `SmartBFT`: the options, with durations as written. Fields: fabric-protos
+/// `orderer/smartbft/configuration.proto`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct BftOptions {
     pub request_batch_max_count: u64,

@@ -18,7 +18,8 @@ pub struct Exposure {
     pub by: ExposedBy,
     /// The external host; `None` if it is not declared.
     pub host: Option<String>,
-    /// The gRPC port, and the port between orderers if it is separate. Never administration or operations.
+    /// The gRPC port, and the port between orderers if it is separate. Never administration or
+    /// operations.
     pub ports: Vec<ExposedPort>,
     pub annotations: BTreeMap<String, String>,
     /// Where the user declared it.

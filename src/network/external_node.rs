@@ -123,7 +123,8 @@ fn service_of<'h>(host: &'h str, cluster_domain: &str) -> Option<(&'h str, &'h s
     is_one.then_some((name, namespace))
 }
 
-/// Whether Kubernetes refuses an IP address in endpoints (`pkg/apis/core/validation`, `ValidateNonSpecialIP`).
+/// Whether Kubernetes refuses an IP address in endpoints (`pkg/apis/core/validation`,
+/// `ValidateNonSpecialIP`).
 fn is_special(ip: IpAddr) -> bool {
     let is_link_local = match ip {
         IpAddr::V4(ip) => ip.is_link_local(),

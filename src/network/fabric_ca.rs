@@ -62,7 +62,8 @@ pub struct FabricCaPaths {
     pub tls: &'static str,
     /// Its volume: a folder for each CA, with its database and its own keys for Idemix.
     pub data: &'static str,
-    /// In memory: Fabric's crypto library copies the CAs' keys into its keystore (`util/csp.go`, ImportBCCSPKeyFromPEM).
+    /// In memory: Fabric's crypto library copies the CAs' keys into its keystore (`util/csp.go`,
+    /// ImportBCCSPKeyFromPEM).
     pub keystore: &'static str,
 }
 

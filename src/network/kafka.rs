@@ -14,7 +14,8 @@ pub struct Kafka {
     pub services: Vec<BrokerService>,
     /// What the brokers listen on, and what channels dial.
     pub port: u16,
-    /// The host of each broker after `<pod>.`, as in the channels, so that clients see no other names.
+    /// The host of each broker after `<pod>.`, as in the channels, so that clients see no other
+    /// names.
     pub domain: String,
     /// How many brokers store the messages of a channel.
     pub replication_factor: usize,
@@ -81,9 +82,9 @@ pub struct DataPaths {
 }
 
 impl DataPaths {
-    /// The volume is mounted exactly where the image `apache/kafka` declares one (docker/jvm/Dockerfile). Under a parent folder,
-    /// each new pod would hide it with an empty volume; and a read-only parent folder could not contain the image's other
-    /// volumes.
+    /// The volume is mounted exactly where the image `apache/kafka` declares one
+    /// (docker/jvm/Dockerfile). Under a parent folder, each new pod would hide it with an empty
+    /// volume; and a read-only parent folder could not contain the image's other volumes.
     pub const KAFKA: DataPaths = DataPaths {
         config: "/etc/kafka-config",
         volume: "/var/lib/kafka/data",

@@ -1,5 +1,6 @@
-//! The network model: every name, address, port, label, image and setting, decided once. It contains no secrets and is always
-//! valid; only [`resolve`] creates it. `crypto` generates its keys, `channel` its blocks, and `render` its manifests.
+//! The network model: every name, address, port, label, image and setting, decided once. It
+//! contains no secrets and is always valid; only [`resolve`] creates it. `crypto` generates its
+//! keys, `channel` its blocks, and `render` its manifests.
 
 pub mod agent;
 mod allotted_port;
@@ -90,7 +91,8 @@ use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// A whole network. Everything is in the user's order: ordering orgs first, then peer orgs, as their file lists them.
+/// A whole network. Everything is in the user's order: ordering orgs first, then peer orgs, as
+/// their file lists them.
 #[derive(Clone, Debug, Serialize)]
 pub struct Network {
     /// `network.name` of values.yaml, also in the labels `part-of` and `instance`.
@@ -206,7 +208,8 @@ impl Network {
         }
     }
 
-    /// Whether a host of a node in this network cannot be resolved by a Service, by a hosts file, or outside the cluster.
+    /// Whether a host of a node in this network cannot be resolved by a Service, by a hosts file,
+    /// or outside the cluster.
     pub fn is_lost(&self, host: &str) -> bool {
         let is_found = |node: &Node| {
             node.dialled.iter().any(|dialled| dialled == host)
@@ -253,8 +256,8 @@ impl Network {
             .any(|of| *of == CertificateSource::NodeSigning(id))
     }
 
-    /// Makes the first peer of each org without anchor peers its anchor peer. Genesis blocks must be
-    /// created before, because they equal those of configtxgen.
+    /// Makes the first peer of each org without anchor peers its anchor peer. Genesis blocks must
+    /// be created before, because they equal those of configtxgen.
     pub fn add_anchor_peers(&mut self) {
         for channel in &mut self.channels {
             let members = channel.config.application.iter_mut();
@@ -275,8 +278,8 @@ impl Network {
         }
     }
 
-    /// Removes the nodes and users whose certificates are in no block. An org without NodeOUs keeps its users, because blocks
-    /// list the certificates of its administrators.
+    /// Removes the nodes and users whose certificates are in no block. An org without NodeOUs keeps
+    /// its users, because blocks list the certificates of its administrators.
     pub fn leave_out_what_no_block_names(&mut self) {
         for org in &mut self.orgs {
             if org.kind == OrgKind::Peer {
@@ -290,7 +293,8 @@ impl Network {
         }
     }
 
-    /// The channels whose genesis block is generated here. With a transaction, orderers generate it.
+    /// The channels whose genesis block is generated here. With a transaction, orderers generate
+    /// it.
     pub fn channels_with_block(&self) -> impl Iterator<Item = &Channel> {
         let channels = self.channels.iter();
         channels.filter(|channel| channel.begins_with != Beginning::Transaction)
@@ -313,11 +317,14 @@ pub struct Namespace {
     pub create: bool,
     /// The strictest Pod Security level that all its pods meet; it is among the labels.
     pub pod_security: PodSecurity,
-    /// For its orderers, of any org. The budgets of all namespaces together allow only what each channel's consensus survives.
+    /// For its orderers, of any org. The budgets of all namespaces together allow only what each
+    /// channel's consensus survives.
     pub orderers_budget: Option<Budget>,
-    /// The Secret with the system channel's genesis block, if orderers in this namespace start with it.
+    /// The Secret with the system channel's genesis block, if orderers in this namespace start
+    /// with it.
     pub genesis: Option<GenesisSecret>,
-    /// The labels of the ConfigMap with the hosts of nodes, if the cluster's DNS does not resolve them.
+    /// The labels of the ConfigMap with the hosts of nodes, if the cluster's DNS does not resolve
+    /// them.
     pub hosts: Option<Labels>,
     /// Default resources for containers without their own, if there can be such.
     pub limits: Option<Limits>,
@@ -342,7 +349,8 @@ pub struct Limits {
     pub resources: Resources,
 }
 
-/// The Secret with the system channel's genesis block. It is public, but nodes mount all files of `channel` from Secrets.
+/// The Secret with the system channel's genesis block. It is public, but nodes mount all files of
+/// `channel` from Secrets.
 #[derive(Clone, Debug, Serialize)]
 pub struct GenesisSecret {
     pub name: String,

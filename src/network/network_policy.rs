@@ -4,7 +4,8 @@ use super::Labels;
 use crate::yaml::Value;
 use serde::Serialize;
 
-/// Allowed connections to some pods of a namespace. The policies of a pod add up; everything that none of them allows is blocked.
+/// Allowed connections to some pods of a namespace. The policies of a pod add up; everything that
+/// none of them allows is blocked.
 #[derive(Clone, Debug, Serialize)]
 pub struct NetworkPolicy {
     pub name: String,

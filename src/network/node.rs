@@ -1,4 +1,5 @@
-//! A node: a peer or an orderer, with everything that its pod, its Service and its certificates need.
+//! A node: a peer or an orderer, with everything that its pod, its Service and its certificates
+//! need.
 
 use super::{
     ChaincodeRuntime, Exposure, KeyAlgorithm, Operations, OrgId, Overrides, StateDatabase,
@@ -32,7 +33,8 @@ impl NodeId {
     }
 }
 
-/// The role of a node. The word is also the OU of its certificate and its folder in cryptogen's tree (`peers`, `orderers`).
+/// The role of a node. The word is also the OU of its certificate and its folder in cryptogen's
+/// tree (`peers`, `orderers`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
@@ -69,7 +71,8 @@ pub struct Node {
     pub address: String,
     /// Every host that it is dialled by, here and in channels' configuration; `host` is the first.
     pub dialled: Vec<String>,
-    /// The names in a generated TLS server certificate: cryptogen's first, then the Service's. They include IP addresses.
+    /// The names in a generated TLS server certificate: cryptogen's first, then the Service's.
+    /// They include IP addresses.
     pub sans: Vec<String>,
     /// Names that only clients dial: those of the gateway.
     pub client_names: Vec<String>,
@@ -96,10 +99,12 @@ pub struct Node {
     pub rollout: Rollout,
     #[serde(skip)]
     pub join_by: JoinBy,
-    /// How long its pod may take to stop; `None`: Kubernetes' default. Only peers have this setting.
+    /// How long its pod may take to stop; `None`: Kubernetes' default. Only peers have this
+    /// setting.
     pub termination_grace_period_seconds: Option<u64>,
     pub probes: Probes,
-    /// Folders in a peer's data that are filled once it has joined a channel and has a chaincode. Until then, it gets no clients.
+    /// Folders in a peer's data that are filled once it has joined a channel and has a chaincode.
+    /// Until then, it gets no clients.
     pub awaited: Vec<&'static str>,
     pub operations: Operations,
     /// Only peers have one.
@@ -158,7 +163,8 @@ pub struct Paths {
 }
 
 impl Paths {
-    /// The same in every container. They do not hide the image's sample files in `/etc/hyperledger/fabric`.
+    /// The same in every container. They do not hide the image's sample files in
+    /// `/etc/hyperledger/fabric`.
     pub const STANDARD: Paths = Paths {
         config: "/etc/hyperledger/config",
         msp: "/etc/hyperledger/msp",

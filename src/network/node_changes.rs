@@ -82,7 +82,8 @@ impl Network {
         }
     }
 
-    /// Whether a namespace belongs to this deployment: with `-n`, one project may have several deployments.
+    /// Whether a namespace belongs to this deployment: with `-n`, one project may have several
+    /// deployments.
     fn is_in(&self, namespace: &str) -> bool {
         self.common_namespace
             .as_deref()
@@ -118,8 +119,8 @@ impl Network {
         nodes
     }
 
-    /// Names the reason why certificates lack the names of Services, if the network is deployed in another namespace: `-n` was
-    /// probably forgotten.
+    /// Names the reason why certificates lack the names of Services, if the network is deployed in
+    /// another namespace: `-n` was probably forgotten.
     pub fn explain_names(&self, lock: &Lock, problems: &mut Problems) {
         let Some(common) = self.common_namespace.as_deref() else {
             return;
@@ -135,8 +136,9 @@ impl Network {
             let message =
                 format!("the network is deployed in the namespace `{other}`, not in `{common}`");
             let help = format!(
-                "use `-n {other}`, or write `namespaces: {{name: {other}}}` in values.yaml and omit `-n`; to deploy it a second time, in `{common}`, \
-                 first add its new host names to the certificates: `fabkube crypto renew --missing-sans -n {common}`"
+                "use `-n {other}`, or write `namespaces: {{name: {other}}}` in values.yaml and \
+                 omit `-n`; to deploy it a second time, in `{common}`, first add its new host \
+                 names to the certificates: `fabkube crypto renew --missing-sans -n {common}`"
             );
             problems.push(
                 Problem::new(Code::FK0906, message)
@@ -197,7 +199,8 @@ impl Network {
                 "to keep the volumes, restore the old Hostnames in crypto-config.yaml".to_owned()
             } else {
                 format!(
-                    "to keep the volumes, write the old name of the org in values.yaml: `orgs: {{{}: {{name: {}}}}}`",
+                    "to keep the volumes, write the old name of the org in values.yaml: `orgs: \
+                     {{{}: {{name: {}}}}}`",
                     org.domain, other.org_name
                 )
             };
@@ -209,13 +212,16 @@ impl Network {
         }
         if !replaced.is_empty() {
             let message = format!(
-                "nodes of `{}` would get the volumes of other nodes, which had these names before: `{}`",
+                "nodes of `{}` would get the volumes of other nodes, which had these names \
+                 before: `{}`",
                 org.short_name,
                 replaced.join("`, `")
             );
             let help = format!(
-                "give the org another name in values.yaml (`orgs: {{{}: {{name: …}}}}`), or change the Hostnames of the nodes; if you no \
-                 longer need the old nodes and their data, delete both before you apply: `kubectl -n {} delete statefulset,pvc -l 'app in ({})'`",
+                "give the org another name in values.yaml (`orgs: {{{}: {{name: …}}}}`), or \
+                 change the Hostnames of the nodes; if you no longer need the old nodes and their \
+                 data, delete both before you apply: `kubectl -n {} delete statefulset,pvc -l \
+                 'app in ({})'`",
                 org.domain,
                 org.namespace,
                 replaced.join(",")
@@ -228,7 +234,8 @@ impl Network {
         }
     }
 
-    /// Warns about StatefulSets that `kubectl apply` cannot update, because their volume claims have changed.
+    /// Warns about StatefulSets that `kubectl apply` cannot update, because their volume claims
+    /// have changed.
     pub fn check_volumes(&self, lock: &Lock, problems: &mut Problems) {
         for org in &self.orgs {
             let Some(known) = lock.deployed.get(&org.deployed_key()) else {
@@ -247,9 +254,12 @@ impl Network {
                 );
                 let had_couchdb = before.contains("couchdb ");
                 let help = match had_couchdb == claims.contains("couchdb ") {
-                    true => "to enlarge them, run `fabkube apply`; other changes need new volumes, and it shows how to get them".to_owned(),
+                    true => "to enlarge them, run `fabkube apply`; other changes need new \
+                             volumes, and it shows how to get them"
+                        .to_owned(),
                     false => format!(
-                        "a peer that has blocks must keep its state database: `peer: {{stateDatabase: {}}}`",
+                        "a peer that has blocks must keep its state database: `peer: \
+                         {{stateDatabase: {}}}`",
                         if had_couchdb { "couchdb" } else { "leveldb" }
                     ),
                 };

@@ -47,8 +47,9 @@ impl Metrics {
     }
 }
 
-/// TLS with the node's own key pair. Only `/metrics` and `/logspec` require a client certificate (`core/operations/system.go`):
-/// if the whole listener required one (`clientAuthRequired`), the kubelet's probes would fail.
+/// TLS with the node's own key pair. Only `/metrics` and `/logspec` require a client certificate
+/// (`core/operations/system.go`): if the whole listener required one (`clientAuthRequired`), the
+/// kubelet's probes would fail.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OperationsTls {
     /// The user's Secret with the CA of clients; `None`: the node's own TLS CA.

@@ -57,7 +57,8 @@ pub struct Org {
     pub msp_id: String,
     pub node_ous: NodeOus,
     pub ca: CertificateAuthority,
-    /// `User1@<domain>` …, the named users, and always `Admin@<domain>` as the last, as in cryptogen.
+    /// `User1@<domain>` …, the named users, and always `Admin@<domain>` as the last, as in
+    /// cryptogen.
     pub users: Vec<User>,
     /// Templates get each node separately.
     #[serde(skip)]
@@ -82,7 +83,8 @@ pub struct Org {
     pub cli: Option<Cli>,
     /// The ConfigMap with its connection profile, if there is one.
     pub connection_profile: Option<String>,
-    /// For its peers; `None` if it has only one, and for orderers, which have a budget per namespace.
+    /// For its peers; `None` if it has only one, and for orderers, which have a budget per
+    /// namespace.
     pub budget: Option<Budget>,
     pub monitoring: OrgMonitoring,
     /// Where the user wrote it.
@@ -96,14 +98,16 @@ impl Org {
         self.kind == OrgKind::Peer && !self.nodes.is_empty()
     }
 
-    /// Whether a name means this org: its name in crypto-config.yaml, its Domain or its MSP ID, in any case.
+    /// Whether a name means this org: its name in crypto-config.yaml, its Domain or its MSP ID, in
+    /// any case.
     pub fn is_called(&self, name: &str) -> bool {
         [&self.short_name, &self.domain, &self.msp_id]
             .into_iter()
             .any(|known| known.eq_ignore_ascii_case(name))
     }
 
-    /// Whether `--org` selects this org: by a name of [`Self::is_called`], or by [`Self::name`], in any case.
+    /// Whether `--org` selects this org: by a name of [`Self::is_called`], or by [`Self::name`], in
+    /// any case.
     pub fn is_selected_by(&self, name: &str) -> bool {
         self.is_called(name) || self.name.eq_ignore_ascii_case(name)
     }
@@ -164,7 +168,8 @@ pub struct OrgSecrets {
     pub admin_tls: String,
 }
 
-/// Which keys of an org's administrator are rendered: only those that something in the cluster needs.
+/// Which keys of an org's administrator are rendered: only those that something in the cluster
+/// needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AdminSecrets {
@@ -194,7 +199,8 @@ pub enum KeyAlgorithm {
     Ed25519,
 }
 
-/// The attributes, other than O and CN, that `CA:` gives to all certificates of an org. Empty ones are left out.
+/// The attributes, other than O and CN, that `CA:` gives to all certificates of an org. Empty ones
+/// are left out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Subject {
     pub country: String,

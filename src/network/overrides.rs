@@ -5,7 +5,8 @@ use crate::diag::Place;
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
-/// Values from `config` and `extraEnv`, and those derived from them, by key: `peer.gossip.orgLeader`.
+/// Values from `config` and `extraEnv`, and those derived from them, by key:
+/// `peer.gossip.orgLeader`.
 #[derive(Clone, Debug, Default)]
 pub struct Overrides(BTreeMap<String, Spanned<String>>);
 

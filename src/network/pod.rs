@@ -6,7 +6,8 @@ use crate::yaml::Value;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// Names of containers in templates. They are reserved in every pod, even if it does not have the container.
+/// Names of containers in templates. They are reserved in every pod, even if it does not have the
+/// container.
 pub const CONTAINERS: &[&str] = &["couchdb", "dind", "hosts", "k8s-builder", "orderer", "peer"];
 /// Names of volumes that every pod has.
 pub const VOLUMES: &[&str] = &["config", "data", "msp", "tls", "tmp"];
@@ -77,7 +78,8 @@ pub struct AntiAffinity {
 pub enum Reach {
     /// The pod's own.
     Namespace,
-    /// All namespaces. A list of them would grow with the network, and a selector needs labels that a Namespace may lack.
+    /// All namespaces. A list of them would grow with the network, and a selector needs labels that
+    /// a Namespace may lack.
     Cluster,
 }
 

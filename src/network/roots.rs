@@ -1,4 +1,5 @@
-//! TLS root certificates of orgs as files in a Secret, for pods that cannot mount the Secrets of orgs in other namespaces.
+//! TLS root certificates of orgs as files in a Secret, for pods that cannot mount the Secrets of
+//! orgs in other namespaces.
 
 use super::{Org, OrgId};
 use serde::Serialize;
@@ -7,7 +8,8 @@ use serde::Serialize;
 #[derive(Clone, Debug, Serialize)]
 pub struct OrgRoot {
     pub org: OrgId,
-    /// `org1.fabric.pem`. It contains the namespace because orgs in different namespaces may have the same name.
+    /// `org1.fabric.pem`. It contains the namespace because orgs in different namespaces may have
+    /// the same name.
     pub file: String,
 }
 

@@ -25,7 +25,8 @@ pub(crate) const NO_LOCK: &Lock = &Lock {
     system_channel: String::new(),
 };
 
-/// `samples/`: an ordering org of three Raft consenters, two peer orgs of two peers and a user, NodeOUs, one channel.
+/// `samples/`: an ordering org of three Raft consenters, two peer orgs of two peers and a user,
+/// NodeOUs, one channel.
 pub(crate) fn two_orgs() -> Network {
     resolved("samples")
 }
@@ -45,7 +46,8 @@ pub(crate) fn raft_two_orgs_by_domain() -> Network {
     resolved_for(&project, Purpose::Deployment)
 }
 
-/// The channel of a profile of a fixture, with hosts as written and the Fabric version that fits its files.
+/// The channel of a profile of a fixture, with hosts as written and the Fabric version that fits
+/// its files.
 pub(crate) fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network {
     let choice = ChannelChoice {
         channel: channel.to_owned(),
@@ -61,9 +63,11 @@ pub(crate) fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network
     )
 }
 
-/// The same orgs, with one channel that uses these Kafka brokers, and the reported problems. `values` override the sample's own.
+/// The same orgs, with one channel that uses these Kafka brokers, and the reported problems.
+/// `values` override the sample's own.
 pub(crate) fn by_kafka(brokers: &[&str], values: &str) -> (Network, Problems) {
-    // Problems of the original network, which uses Raft, do not matter: for example, that its Kafka settings have no effect.
+    // Problems of the original network, which uses Raft, do not matter: for example, that its Kafka
+    // settings have no effect.
     let inputs = inputs(values);
     let network = resolve(&inputs, NO_LOCK, Purpose::Deployment, &mut Problems::new()).unwrap();
     resolve::in_context(&inputs, |cx| resolve::tests::order_by(cx, network, brokers))

@@ -1,4 +1,5 @@
-//! The common fields of all kinds of pods. Each kind embeds them, so templates see them as its own fields.
+//! The common fields of all kinds of pods. Each kind embeds them, so templates see them as its own
+//! fields.
 
 use super::{Image, Labels, Pod, Resources, Toleration};
 use serde::Serialize;
@@ -8,7 +9,8 @@ use std::ops::Deref;
 /// The pods of a StatefulSet or a Deployment.
 #[derive(Clone, Debug, Serialize)]
 pub struct Workload {
-    /// The name of the StatefulSet or Deployment, and of its Service, ConfigMap and ServiceAccount.
+    /// The name of the StatefulSet or Deployment, and of its Service, ConfigMap and
+    /// ServiceAccount.
     pub name: String,
     pub namespace: String,
     /// Selects the pods.

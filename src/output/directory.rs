@@ -1,4 +1,5 @@
-//! A folder with a file for each object: `<namespace>/<name>.<kind>.yaml`. Other files do not change.
+//! A folder with a file for each object: `<namespace>/<name>.<kind>.yaml`. Other files do not
+//! change.
 
 use super::stream::{MARK, document};
 use crate::fs::{self, Dir, Mode};
@@ -29,7 +30,8 @@ pub fn files(objects: &[Object]) -> BTreeMap<PathBuf, &Object> {
         .collect()
 }
 
-/// The prefix `00-` makes `kubectl` apply cluster-wide objects first, because namespaces are among them.
+/// The prefix `00-` makes `kubectl` apply cluster-wide objects first, because namespaces are among
+/// them.
 fn path(object: &Object) -> PathBuf {
     let kind = object.kind.to_lowercase();
     match &object.namespace {
@@ -61,7 +63,8 @@ pub fn write(objects: &[Object], dir: &Dir) -> Result<Written, fs::Error> {
     })
 }
 
-/// The manifests in a folder that are no longer rendered, with their text. Files without our mark belong to the user.
+/// The manifests in a folder that are no longer rendered, with their text. Files without our mark
+/// belong to the user.
 pub fn stale(
     dir: &Dir,
     wanted: &BTreeMap<PathBuf, &Object>,

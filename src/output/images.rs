@@ -13,7 +13,8 @@ pub fn images(objects: &[Object]) -> BTreeSet<String> {
     found
 }
 
-/// Every kind has its pod template at another path. Pod templates contain lists of containers, those of Argo a single `container`.
+/// Every kind has its pod template at another path. Pod templates contain lists of containers,
+/// those of Argo a single `container`.
 fn collect(value: &Value, found: &mut BTreeSet<String>) {
     match value {
         Value::Mapping(entries) => {

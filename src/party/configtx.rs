@@ -1,4 +1,5 @@
-//! Generates configtx.yaml entries for other parties' organizations and consenters, for the user to copy.
+//! Generates configtx.yaml entries for other parties' organizations and consenters, for the user to
+//! copy.
 
 use super::organization::{Organization, PartyNode};
 use crate::network::OrgKind;
@@ -16,7 +17,8 @@ pub fn entry(organization: &Organization) -> String {
     let is_orderer = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());
     let rule = |rule: &str| rule.replace("ID", msp_id);
-    // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can contain.
+    // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
+    // contain.
     let anchor = msp_id.replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
     let (readers, writers) = match is_orderer {
         true => (rule("OR('ID.member')"), rule("OR('ID.member')")),
@@ -26,8 +28,10 @@ pub fn entry(organization: &Organization) -> String {
         ),
     };
     let mut text = format!(
-        "# Organizations:\n  - &{anchor}\n    Name: {msp_id}\n    ID: {msp_id}\n    MSPDir: {dir}/msp\n    Policies:\n      \
-         Readers: {{Type: Signature, Rule: \"{readers}\"}}\n      Writers: {{Type: Signature, Rule: \"{writers}\"}}\n      \
+        "# Organizations:\n  - &{anchor}\n    Name: {msp_id}\n    ID: {msp_id}\n    \
+         MSPDir: {dir}/msp\n    Policies:\n      \
+         Readers: {{Type: Signature, Rule: \"{readers}\"}}\n      \
+         Writers: {{Type: Signature, Rule: \"{writers}\"}}\n      \
          Admins: {{Type: Signature, Rule: \"{}\"}}\n",
         rule("OR('ID.admin')")
     );
@@ -55,8 +59,10 @@ pub fn entry(organization: &Organization) -> String {
     {
         let certificate = format!("{dir}/orderers/{name}/tls/server.crt");
         text.push_str(&format!(
-            "      - Host: {host}\n        Port: {port}\n        ClientTLSCert: {certificate}\n        ServerTLSCert: {certificate}\n        \
-             # BFT also needs an ID and: {{MSPID: {msp_id}, Identity: {dir}/orderers/{name}/msp/signcerts/{name}-cert.pem}}\n"
+            "      - Host: {host}\n        Port: {port}\n        \
+             ClientTLSCert: {certificate}\n        ServerTLSCert: {certificate}\n        \
+             # BFT also needs an ID and: {{MSPID: {msp_id}, Identity: \
+             {dir}/orderers/{name}/msp/signcerts/{name}-cert.pem}}\n"
         ));
     }
     text

@@ -1,5 +1,5 @@
-//! Finds the external addresses of nodes that have no external host name: from the user's options about the cluster's machines, and from
-//! the addresses that Kubernetes assigned to Services.
+//! Finds the external addresses of nodes that have no external host name: from the user's options
+//! about the cluster's machines, and from the addresses that Kubernetes assigned to Services.
 
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::network::{ExposedBy, HostPort, Listener, Node, names};

@@ -1,4 +1,5 @@
-//! Checks genesis blocks from other parties: they must belong to the named channel, and agree with this party about organizations.
+//! Checks genesis blocks from other parties: they must belong to the named channel, and agree with
+//! this party about organizations.
 
 use super::import::LocalState;
 use super::organization::Organization;
@@ -45,16 +46,20 @@ pub(super) fn check(
     None
 }
 
-/// The problem of a block that differs from the one in the lock file, which no longer exists here: the next run would reject it.
+/// The problem of a block that differs from the one in the lock file, which no longer exists here:
+/// the next run would reject it.
 pub(super) fn other_than_locked(first: &FirstBlock, place: &Place) -> Problem {
     let message = format!(
         "`fabkube.lock` lists another genesis block for channel `{}`, but that block was not found",
         first.channel
     );
-    Problem::new(Code::FK0915, message).at(&lock::place()).at(place).help(
-        "restore that block from git or a backup; or, to use the imported block, delete the channel's two lines from `channels` in `fabkube.lock` \
-        (`fabkube explain parties`)",
-    )
+    Problem::new(Code::FK0915, message)
+        .at(&lock::place())
+        .at(place)
+        .help(
+            "restore that block from git or a backup; or, to use the imported block, delete the \
+             channel's two lines from `channels` in `fabkube.lock` (`fabkube explain parties`)",
+        )
 }
 
 /// Reports blocks that contain other CAs for an organization than this party knows.
@@ -70,11 +75,13 @@ pub(super) fn check_roots(
             .flat_map(|known| org.others_than(known))
         {
             let message = format!(
-                "the genesis block of channel `{}` contains another {kind} for `{}` than your files",
+                "the genesis block of channel `{}` contains another {kind} for `{}` than your \
+                 files",
                 first.channel, org.msp_id
             );
             found.push(Problem::new(Code::FK0407, message).help(
-                "the block belongs to another network, or somebody has changed it: ask the company that created the channel, for example by phone",
+                "the block belongs to another network, or somebody has changed it: ask the \
+                 company that created the channel, for example by phone",
             ));
         }
     }
@@ -104,6 +111,7 @@ pub(super) fn check_members(first: &FirstBlock, local: LocalState<'_>) -> Option
         first.channel,
         missing.join("`, `")
     );
-    let help = "if you join a running channel, send your export to a member, who adds you; if you should be a founder, ask for a new block before you apply";
+    let help = "if you join a running channel, send your export to a member, who adds you; if you \
+                should be a founder, ask for a new block before you apply";
     Some(Problem::new(Code::FK0932, message).help(help))
 }

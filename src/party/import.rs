@@ -1,4 +1,5 @@
-//! Saves the certificates and genesis blocks from the files of other parties. Existing files are never overwritten; conflicts are errors.
+//! Saves the certificates and genesis blocks from the files of other parties. Existing files are
+//! never overwritten; conflicts are errors.
 
 use super::organization::{self, Organization};
 use super::{
@@ -54,8 +55,8 @@ impl Import {
         nodes.any(|node| node.at.is_some())
     }
 
-    /// Records genesis blocks and node addresses in the lock file. The addresses replace the old ones of the same organization, unless
-    /// its file contains none.
+    /// Records genesis blocks and node addresses in the lock file. The addresses replace the old
+    /// ones of the same organization, unless its file contains none.
     pub fn remember(&mut self, lock: &mut Lock) {
         lock.channels.extend(self.begun.clone());
         for organization in &self.organizations {
@@ -66,7 +67,8 @@ impl Import {
                     .or_default()
                     .is_empty()
                 {
-                    let what = "gives no address for any of its nodes, so channels cannot use them until you import a newer file that does";
+                    let what = "gives no address for any of its nodes, so channels cannot use \
+                                them until you import a newer file that does";
                     self.messages
                         .push(format!("`{}` {what}", organization.name));
                 }
@@ -94,11 +96,13 @@ impl Import {
         }
     }
 
-    /// Adds certificates and blocks to their stores, and returns the new ones. Renewed certificates replace the old ones, which are kept.
+    /// Adds certificates and blocks to their stores, and returns the new ones. Renewed certificates
+    /// replace the old ones, which are kept.
     pub fn store(&mut self, keys: &Store, blocks: &Store) -> Result<Vec<String>, Stop> {
         let mut made = Vec::new();
         if !self.blocks.is_empty() {
-            // Check this before writing the first certificate, so that nothing is imported if a folder is read-only.
+            // Check this before writing the first certificate, so that nothing is imported if a
+            // folder is read-only.
             blocks.try_adding()?;
         }
         for (dir, files) in &self.keys {
@@ -327,7 +331,8 @@ impl Import {
 /// Files to add, by folder, because the files of an org are added together or not at all.
 type New = BTreeMap<PathBuf, BTreeMap<PathBuf, Vec<u8>>>;
 
-/// Parses a file. A private key in it is reported before anything else, because the sender must know.
+/// Parses a file. A private key in it is reported before anything else, because the sender must
+/// know.
 fn read_file(
     PartyFile { file, bytes }: &PartyFile,
     problems: &mut Problems,
@@ -372,7 +377,8 @@ struct Received<'a> {
     place: &'a Place,
 }
 
-/// Adds a file. Reports a different one with the same path, here or in the import, unless `later` can choose between the two.
+/// Adds a file. Reports a different one with the same path, here or in the import, unless `later`
+/// can choose between the two.
 fn add(
     new: &mut New,
     received: Received<'_>,
@@ -399,11 +405,18 @@ fn add(
     }
     if known.is_some() {
         let message = format!("a different `{}` already exists", file.display());
-        problems.push(Problem::new(Code::FK0915, message).at(&Place::file(&store.path(&file))).at(place).help(
-            "find out which file is right; if it is the imported one, move yours away, and import again. If two companies created the same channel, \
-            one of them must give it up (`fabkube explain parties`). If two different channels have the same name, ask the sender to export \
-            only the shared channel: `fabkube export --channel NAME`",
-        ));
+        problems.push(
+            Problem::new(Code::FK0915, message)
+                .at(&Place::file(&store.path(&file)))
+                .at(place)
+                .help(
+                    "find out which file is right; if it is the imported one, move yours away, \
+                     and import again. If two companies created the same channel, one of them \
+                     must give it up (`fabkube explain parties`). If two different channels have \
+                     the same name, ask the sender to export only the shared channel: `fabkube \
+                     export --channel NAME`",
+                ),
+        );
     }
     files.insert(path, bytes.to_vec());
     Ok(())

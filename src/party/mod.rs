@@ -1,5 +1,6 @@
-//! The file that a party of a consortium sends to the others: its organizations, the addresses of their nodes, and the genesis blocks
-//! of shared channels. All of it is public: its types cannot contain a private key.
+//! The file that a party of a consortium sends to the others: its organizations, the addresses of
+//! their nodes, and the genesis blocks of shared channels. All of it is public: its types cannot
+//! contain a private key.
 
 mod configtx;
 mod external_access;
@@ -112,7 +113,8 @@ pub fn export(
                 .help(names_or(
                     "use one of",
                     &known,
-                    "run `fabkube render` to generate the genesis blocks of channels without external organizations",
+                    "run `fabkube render` to generate the genesis blocks of channels without \
+                     external organizations",
                 )),
         );
     }
@@ -238,23 +240,33 @@ fn dialled(
             "others cannot connect to `{}`: it is not exposed, or its external address is unknown",
             node.name
         );
-        problems.push(Problem::new(Code::FK0911, message).at(&node.place).help(format!(
-            "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, domain: {}.example.org}}}}` (`fabkube explain exposure`); if it is \
-            exposed already, add `--node-ip IP` or `--services FILE` to this command (`fabkube explain parties`)",
-            node.role.as_str(),
-            network.name
-        )));
+        problems.push(
+            Problem::new(Code::FK0911, message)
+                .at(&node.place)
+                .help(format!(
+                    "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, \
+                     domain: {}.example.org}}}}` (`fabkube explain exposure`); if it is exposed \
+                     already, add `--node-ip IP` or `--services FILE` to this command (`fabkube \
+                     explain parties`)",
+                    node.role.as_str(),
+                    network.name
+                )),
+        );
         return None;
     };
     let external = ExternalNode { address, at };
     if let Err(reason) = external.way(&network.name, &network.cluster_domain) {
         let message = format!("others cannot connect to `{}`: {reason}", node.name);
         let problem = Problem::new(Code::FK0916, message).at(&node.place);
-        problems.push(problem.help(if is_inner(&external.address.host, &network.cluster_domain) {
-            "use `--node-ip IP` instead, with an IP address that others can reach: it also works if the ports differ. Or set a `host` in `expose` that their DNS resolves (`fabkube explain parties`)"
-        } else {
-            "set a `host` in `expose` that their DNS resolves (`fabkube explain exposure`)"
-        }));
+        problems.push(problem.help(
+            if is_inner(&external.address.host, &network.cluster_domain) {
+                "use `--node-ip IP` instead, with an IP address that others can reach: it also \
+                 works if the ports differ. Or set a `host` in `expose` that their DNS resolves \
+                 (`fabkube explain parties`)"
+            } else {
+                "set a `host` in `expose` that their DNS resolves (`fabkube explain exposure`)"
+            },
+        ));
     }
     node_at(external.address, Some(external.at))
 }
@@ -272,7 +284,8 @@ fn within(node: &Node) -> Option<HostPort> {
     })
 }
 
-/// Whether a node has the same address inside and outside its cluster, because it is dialled by its domain.
+/// Whether a node has the same address inside and outside its cluster, because it is dialled by its
+/// domain.
 fn is_known_by_domain(network: &Network, node: &Node, address: &HostPort) -> bool {
     let mut ports = node
         .exposure
@@ -304,8 +317,8 @@ fn files(msp: &MspFolder) -> BTreeMap<String, String> {
     files
 }
 
-/// Reports a genesis block with addresses that only work in this cluster: external nodes could never connect to them without further
-/// information.
+/// Reports a genesis block with addresses that only work in this cluster: external nodes could
+/// never connect to them without further information.
 fn check_addresses(
     network: &Network,
     block: &ChannelBlock,
@@ -330,7 +343,8 @@ fn check_addresses(
     };
     if let Some(first) = addresses.iter().find(is_unknown) {
         let message = format!(
-            "the genesis block of channel `{}` contains addresses that only work in this cluster: `{first}`",
+            "the genesis block of channel `{}` contains addresses that only work in this cluster: \
+             `{first}`",
             block.channel
         );
         let place = network
@@ -338,8 +352,9 @@ fn check_addresses(
             .map(|channel| channel.place.clone())
             .unwrap_or_default();
         problems.push(Problem::new(Code::FK0912, message).at(&place).help(
-            "expose these nodes (`fabkube explain exposure`), and add `--node-ip IP` or `--services FILE` to this command: the clusters of others \
-            then redirect these names to the external addresses (`fabkube explain parties`)",
+            "expose these nodes (`fabkube explain exposure`), and add `--node-ip IP` or \
+             `--services FILE` to this command: the clusters of others then redirect these names \
+             to the external addresses (`fabkube explain parties`)",
         ));
     }
     Ok(())

@@ -139,12 +139,14 @@ pub fn check(
         .find(|org| org.domain == *domain || org.msp_id == *msp_id)
     {
         let message = format!(
-            "your files already define the org `{}`, which has the same MSP ID (`{msp_id}`) or domain (`{domain}`) as `{name}` in this file",
+            "your files already define the org `{}`, which has the same MSP ID (`{msp_id}`) or \
+             domain (`{domain}`) as `{name}` in this file",
             own.short_name
         );
         return refused(
             message,
-            "if you run this organization, do not import the file; if another company runs it, remove it from crypto-config.yaml",
+            "if you run this organization, do not import the file; if another company runs it, \
+             remove it from crypto-config.yaml",
         );
     }
     match crypto::check_of_others(files, network.fabric_version) {
@@ -156,7 +158,8 @@ pub fn check(
     }
 }
 
-/// Reports an MSP that is only invalid together with the files that exist here, because its folder will contain both.
+/// Reports an MSP that is only invalid together with the files that exist here, because its folder
+/// will contain both.
 pub fn check_together(
     organization: &Spanned<Organization>,
     network: &Network,
@@ -177,7 +180,8 @@ pub fn check_together(
             "the certificates of `{}` do not match those that are already in the folder: {reason}",
             organization.name
         );
-        let help = "if the organization has replaced certificates, move the old ones out of the folder, and import the file again";
+        let help = "if the organization has replaced certificates, move the old ones out of the \
+                    folder, and import the file again";
         problems.push(
             Problem::new(Code::FK0915, message)
                 .at(&organization.place)
@@ -188,7 +192,8 @@ pub fn check_together(
     Ok(())
 }
 
-/// Whether a word is safe as an ID, a host or the name of a node, which become parts of paths and of text to copy.
+/// Whether a word is safe as an ID, a host or the name of a node, which become parts of paths and
+/// of text to copy.
 fn is_plain(word: &str) -> bool {
     let is_usual = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     word.starts_with(|c: char| c.is_ascii_alphanumeric())

@@ -1,4 +1,5 @@
-//! Checks that no party declares nodes with the names or addresses of another one. It could redirect their connections to itself.
+//! Checks that no party declares nodes with the names or addresses of another one. It could
+//! redirect their connections to itself.
 
 use super::organization::Organization;
 use crate::diag::{Code, Problem, Problems};
@@ -45,7 +46,8 @@ impl Known<'_> {
     }
 }
 
-/// Reports imported nodes that belong to this party, or to another organization that was imported now or before.
+/// Reports imported nodes that belong to this party, or to another organization that was imported
+/// now or before.
 pub(super) fn check(
     imported: &[Spanned<Organization>],
     network: &Network,
@@ -72,7 +74,8 @@ pub(super) fn check(
             }));
         }
     }
-    // Only the new addresses of these organizations count, because their nodes may have exchanged addresses.
+    // Only the new addresses of these organizations count, because their nodes may have exchanged
+    // addresses.
     let is_imported = |dir: &str| {
         imported
             .iter()
@@ -119,8 +122,9 @@ pub(super) fn check(
                     other.name,
                     other.dir.display()
                 );
-                let help = "if both belong to one company, import all its files in one command. Otherwise, ask both companies whose node it is; \
-                if `externalNodes` in `fabkube.lock` contains the wrong one, delete it there";
+                let help = "if both belong to one company, import all its files in one command. \
+                            Otherwise, ask both companies whose node it is; if `externalNodes` in \
+                            `fabkube.lock` contains the wrong one, delete it there";
                 problems.push(
                     Problem::new(Code::FK0914, message)
                         .at(&organization.place)

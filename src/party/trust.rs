@@ -1,4 +1,5 @@
-//! What an import makes this party trust. Anybody can write an export, so more trust in a known organization needs consent.
+//! What an import makes this party trust. Anybody can write an export, so more trust in a known
+//! organization needs consent.
 
 use super::import::LocalState;
 use super::organization::Organization;
@@ -10,7 +11,8 @@ use crate::network::OrgKind;
 use crate::network::populate::elsewhere;
 use crate::yaml::Spanned;
 
-/// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml, and of `imported` ones.
+/// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml,
+/// and of `imported` ones.
 pub(super) fn known(
     msp_id: &str,
     local: LocalState<'_>,
@@ -37,7 +39,8 @@ pub(super) fn known(
     Ok(all)
 }
 
-/// Reports new CAs, administrators and addresses of an organization that this party knows, or that an `earlier` file describes.
+/// Reports new CAs, administrators and addresses of an organization that this party knows, or that
+/// an `earlier` file describes.
 pub(super) fn check_organization(
     organization: &Spanned<Organization>,
     local: LocalState<'_>,
@@ -81,7 +84,8 @@ pub(super) fn check_organization(
                     }
                 };
                 let help = format!(
-                    "ask the company that runs `{name}` whether its own `fabkube export` prints this fingerprint; if so, add `--trust {}`",
+                    "ask the company that runs `{name}` whether its own `fabkube export` prints \
+                     this fingerprint; if so, add `--trust {}`",
                     added.fingerprint
                 );
                 problems.push(
@@ -127,7 +131,8 @@ pub(super) fn check_block(
         block.channel
     );
     let help = format!(
-        "ask the company that created the channel; only if all of this is intended, add `--trust {hash}`:{}",
+        "ask the company that created the channel; only if all of this is intended, add `--trust \
+         {hash}`:{}",
         lines.concat()
     );
     Ok((!lines.is_empty()).then(|| Problem::new(Code::FK0917, message).help(help)))

@@ -10,7 +10,8 @@ use crate::reconcile::desired::digest;
 use crate::render::{self, Object, Secrets, Shown, Templates, View};
 use crate::store::{Generate, Policy};
 
-/// They stop Argo CD and Flux from deleting what a channel may still use. `fabkube apply` does that.
+/// They stop Argo CD and Flux from deleting what a channel may still use. `fabkube apply` does
+/// that.
 const NO_PRUNING: [(&str, &str); 2] = [
     ("argocd.argoproj.io/sync-options", "Prune=false"),
     ("kustomize.toolkit.fluxcd.io/prune", "disabled"),

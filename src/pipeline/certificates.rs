@@ -52,8 +52,8 @@ pub fn certificates(
     crypto::list(&network, &store, problems)
 }
 
-/// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block is reported like other
-/// problems.
+/// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block
+/// is reported like other problems.
 pub fn verify(
     project: &Project,
     keys: Keys,
@@ -85,7 +85,8 @@ pub fn verify(
     crypto::verify(&request, problems)
 }
 
-/// Renews certificates with their existing keys. The lock file stays unchanged, because it lists keys.
+/// Renews certificates with their existing keys. The lock file stays unchanged, because it lists
+/// keys.
 pub fn renew(
     project: &Project,
     choice: &crypto::Choice<'_>,

@@ -17,7 +17,8 @@ pub struct ChannelUpdates {
     pub material: Material,
 }
 
-/// Selects an organization by its name in one of the files, and optionally by a profile of configtx.yaml.
+/// Selects an organization by its name in one of the files, and optionally by a profile of
+/// configtx.yaml.
 #[derive(Clone, Copy, Debug)]
 pub struct WantedOrg<'a> {
     pub name: &'a str,
@@ -39,8 +40,8 @@ pub fn organization(
     channel::organization(&network, &project.crypto_store(), org, hosts, problems)
 }
 
-/// The updates that change a running channel to match the files. Generates the keys that they need. Orgs and consenters that are
-/// defined elsewhere stay unchanged.
+/// The updates that change a running channel to match the files. Generates the keys that they need.
+/// Orgs and consenters that are defined elsewhere stay unchanged.
 pub fn channel_updates(
     options: RunOptions<'_>,
     current: &channel::Current,

@@ -23,7 +23,8 @@ pub struct LocalUser {
     pub org: OrgId,
     /// The user's folder, with `msp` and `tls`.
     pub dir: PathBuf,
-    /// A name in the TLS certificates of the org's peers. Those from cryptogen may lack `localhost`.
+    /// A name in the TLS certificates of the org's peers. Those from cryptogen may lack
+    /// `localhost`.
     pub host: String,
     /// The file with the TLS root of the first orderer.
     pub orderer_roots: Option<PathBuf>,

@@ -24,8 +24,8 @@ pub fn channel_keys(
         problems,
     )?;
     one_channel_with_block(&network, problems)?;
-    // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise, generates the keys of peers and
-    // users too.
+    // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise,
+    // generates the keys of peers and users too.
     let store = Store::open(&options.project.crypto_store(), Generate::Never)?;
     let exist: Vec<bool> = network
         .orgs
@@ -70,7 +70,8 @@ fn one_channel_with_block<'a>(
     )
 }
 
-/// The only channel of those that a command supports. `kind` describes them, and `other` is the command for other channels.
+/// The only channel of those that a command supports. `kind` describes them, and `other` is the
+/// command for other channels.
 pub(super) fn one<'a>(
     channels: Vec<&'a Channel>,
     kind: &str,
@@ -95,9 +96,10 @@ pub(super) fn one<'a>(
         }
         ([], _) => {
             let problem = Problem::new(Code::FK0278, format!("no channel {kind}"));
-            problems.push(
-                problem.help("select a profile of configtx.yaml, and name the channel: `--profile PROFILE --channel NAME`"),
-            );
+            problems.push(problem.help(
+                "select a profile of configtx.yaml, and name the channel: `--profile PROFILE \
+                 --channel NAME`",
+            ));
         }
         (several, _) => {
             let problem = Problem::new(
@@ -132,8 +134,8 @@ pub(super) fn check_begins_with_block(
     }
 }
 
-/// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a dated folder. Returns the file of the
-/// new one.
+/// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a
+/// dated folder. Returns the file of the new one.
 pub fn replace_block(options: RunOptions<'_>, problems: &mut Problems) -> Result<String, Stop> {
     let keys = channel_keys(options, problems)?;
     let channel = one_channel_with_block(&keys.network, problems)?;

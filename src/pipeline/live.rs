@@ -38,7 +38,8 @@ pub struct SelectedCaller {
 }
 
 impl WantedCaller<'_> {
-    /// Fills in the defaults: the only possible channel, and its first user who has a key and is not revoked.
+    /// Fills in the defaults: the only possible channel, and its first user who has a key and is
+    /// not revoked.
     pub fn select(
         self,
         network: &Network,
@@ -85,7 +86,8 @@ impl WantedCaller<'_> {
         });
         with_key.ok_or_else(|| {
             let message = format!("the private key of `{}` was not found", first.common_name);
-            let help = "copy it into `crypto-config`; for a new network or user, `fabkube crypto generate` generates it";
+            let help = "copy it into `crypto-config`; for a new network or user, `fabkube crypto \
+                        generate` generates it";
             Problem::new(Code::FK0307, message).help(help).into()
         })
     }

@@ -1,4 +1,5 @@
-//! Remembers previous runs: the lock file and the node ports in it. `crypto` and `channel` read the stored keys and blocks.
+//! Remembers previous runs: the lock file and the node ports in it. `crypto` and `channel` read the
+//! stored keys and blocks.
 
 use super::RunOptions;
 use crate::channel::{self, Hosts};
@@ -22,8 +23,8 @@ pub(super) fn lock(
     }
 }
 
-/// The network that the files describe. Without keys in `fabkube.lock`, keys from other tools decide how nodes are dialled, and a
-/// stored genesis block has the name of the system channel.
+/// The network that the files describe. Without keys in `fabkube.lock`, keys from other tools
+/// decide how nodes are dialled, and a stored genesis block has the name of the system channel.
 pub(super) fn resolve(
     project: &Project,
     inputs: &Inputs,
@@ -51,7 +52,8 @@ pub(super) fn resolve(
     network
 }
 
-/// Records choices that later runs cannot see in the files: how nodes are dialled, and the name of the system channel.
+/// Records choices that later runs cannot see in the files: how nodes are dialled, and the name of
+/// the system channel.
 pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
     lock.addressing = match network.addressing {
         Addressing::Domain => "domain".to_owned(),
@@ -63,8 +65,8 @@ pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
     }
 }
 
-/// Reports node ports that are not allotted yet. Others use these ports, so they must not change, and this command cannot record
-/// new ones.
+/// Reports node ports that are not allotted yet. Others use these ports, so they must not change,
+/// and this command cannot record new ones.
 pub(super) fn needs_ports(
     project: &Project,
     network: &Network,
@@ -83,8 +85,8 @@ pub(super) fn needs_ports(
     problems.stop_on_errors()
 }
 
-/// Checks whether new node ports can be allotted. If the lock file is lost, the previous ports are unknown, and others may use
-/// them.
+/// Checks whether new node ports can be allotted. If the lock file is lost, the previous ports are
+/// unknown, and others may use them.
 pub(super) fn check_ports(
     options: RunOptions<'_>,
     network: &Network,
@@ -108,7 +110,8 @@ pub(super) fn check_ports(
                 .at(&Place::file(&file))
                 .at(&Place::file(&certificate))
                 .help(
-                    "restore `fabkube.lock` from git; if nobody uses the node ports yet, run `fabkube render --new-network`, which assigns new ones",
+                    "restore `fabkube.lock` from git; if nobody uses the node ports yet, run \
+                     `fabkube render --new-network`, which assigns new ones",
                 ),
         );
     } else if options.purpose.needs_ports() {

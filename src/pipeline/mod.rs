@@ -199,8 +199,9 @@ fn only(
     Ok(network)
 }
 
-/// Generates the keys and blocks of a network. Finds all problems before it writes anything. Writes the lock file last: if the
-/// run is killed earlier, the next run adds existing keys and blocks to it.
+/// Generates the keys and blocks of a network. Finds all problems before it writes anything. Writes
+/// the lock file last: if the run is killed earlier, the next run adds existing keys and blocks to
+/// it.
 pub fn generate(options: RunOptions<'_>, problems: &mut Problems) -> Result<Generated, Stop> {
     let network = network_with_lock(
         options.project,
@@ -297,7 +298,8 @@ fn keys_of(
     Ok(KeyedNetwork { network, material })
 }
 
-/// The keys, the stored blocks, and the lock on the stores. It is held until the lock file is written.
+/// The keys, the stored blocks, and the lock on the stores. It is held until the lock file is
+/// written.
 struct Provisioned<'a> {
     material: Material,
     history: History<'a>,

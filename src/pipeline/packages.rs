@@ -1,5 +1,5 @@
-//! Install packages of chaincodes. Generates no keys. If peers use TLS with a chaincode, the org's TLS CA must exist, because the
-//! package contains its certificate.
+//! Install packages of chaincodes. Generates no keys. If peers use TLS with a chaincode, the org's
+//! TLS CA must exist, because the package contains its certificate.
 
 use super::{RunOptions, keys_of, network};
 use crate::chaincode::{self, Package};
@@ -15,7 +15,8 @@ use crate::store::Generate;
 pub struct WantedPackages<'a> {
     /// The name of a chaincode, or its name and version like in its label: `basic_1.0`.
     pub chaincode: &'a str,
-    /// The org, by its name in crypto-config.yaml, its Domain or its MSP ID. By default, all orgs that install the chaincode.
+    /// The org, by its name in crypto-config.yaml, its Domain or its MSP ID. By default, all orgs
+    /// that install the chaincode.
     pub org: Option<&'a str>,
 }
 
@@ -178,7 +179,9 @@ fn installs<'c>(
     let help = names_or(
         "use `--org` with one of",
         &names,
-        "add a channel or an org with peers to the chaincode: `channels: [{name: mychannel}]` or `orgs: [Org1]`; if it already has one, remove `runtime: none` from network.yaml or values.yaml",
+        "add a channel or an org with peers to the chaincode: `channels: [{name: mychannel}]` or \
+         `orgs: [Org1]`; if it already has one, remove `runtime: none` from network.yaml or \
+         values.yaml",
     );
     problems.push(
         Problem::new(Code::FK0816, message)

@@ -1,4 +1,5 @@
-//! Exchanges files between the members of a consortium: exports what others need, and imports what they send.
+//! Exchanges files between the members of a consortium: exports what others need, and imports what
+//! they send.
 
 use super::lock_file::{check_ports, lock, remember_ports};
 use super::{KeyedNetwork, RunOptions, keys};
@@ -14,7 +15,8 @@ use crate::project::Project;
 use crate::store::{Generate, Store};
 use std::collections::BTreeMap;
 
-/// The file that other members need about the project's orgs, or about one org. Generates missing keys, but no blocks.
+/// The file that other members need about the project's orgs, or about one org. Generates missing
+/// keys, but no blocks.
 pub fn export(
     project: &Project,
     asked: ExportOptions<'_>,
@@ -70,7 +72,8 @@ pub struct Imported {
     pub generated: Vec<String>,
 }
 
-/// Imports the files of other members. Imports nothing if there is an error. See [`LocalState::trusted`].
+/// Imports the files of other members. Imports nothing if there is an error. See
+/// [`LocalState::trusted`].
 pub fn import(
     project: &Project,
     files: &[PartyFile],

@@ -1,4 +1,5 @@
-//! Does everything that `render` does, but in memory. So all problems are found before anything is written.
+//! Does everything that `render` does, but in memory. So all problems are found before anything is
+//! written.
 
 use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
 use crate::chaincode;
@@ -11,7 +12,8 @@ use crate::render::{Object, Secrets, Templates};
 use crate::store::{Generate, Keys, Policy};
 use std::collections::BTreeSet;
 
-/// Runs all stages without writing. Missing keys and blocks are generated in memory, so that later stages are checked too.
+/// Runs all stages without writing. Missing keys and blocks are generated in memory, so that later
+/// stages are checked too.
 pub fn rehearse(
     project: &Project,
     lock_policy: LockPolicy,

@@ -80,7 +80,8 @@ pub fn store_artifacts(
     Ok(generated)
 }
 
-/// The transaction that sets the anchor peers of an org. The channel must have been created by a transaction.
+/// The transaction that sets the anchor peers of an org. The channel must have been created by a
+/// transaction.
 pub fn anchors_transaction(
     project: &Project,
     org: &str,
@@ -115,8 +116,8 @@ pub fn anchors_transaction(
     )
 }
 
-/// The channels that are created through a system channel. As in configtxgen, this includes a channel from the command line if
-/// its profile has the necessary sections.
+/// The channels that are created through a system channel. As in configtxgen, this includes a
+/// channel from the command line if its profile has the necessary sections.
 fn created_channels<'a>(network: &'a Network, project: &Project) -> Vec<&'a Channel> {
     let is_named = project
         .channel

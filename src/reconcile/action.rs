@@ -361,7 +361,8 @@ pub struct Step {
     /// `None` if it can run now.
     #[serde(skip)]
     pub wait: Option<Wait>,
-    /// The workload that may not work before this step, which therefore needs no other explanation.
+    /// The workload that may not work before this step, which therefore needs no other
+    /// explanation.
     #[serde(skip)]
     pub explains: Option<Key>,
 }

@@ -83,7 +83,8 @@ impl Bundle {
         serde_json::to_string_pretty(&json).unwrap_or_default() + "\n"
     }
 
-    /// Reads the result of [`Self::into_text`]. `None` if another version of fabkube has written it.
+    /// Reads the result of [`Self::into_text`]. `None` if another version of fabkube has written
+    /// it.
     pub fn from_text(text: &str) -> Option<Self> {
         let json = serde_json::from_str(text).ok();
         let json = json.filter(|json: &Json| json.format == FORMAT)?;

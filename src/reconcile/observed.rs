@@ -83,7 +83,8 @@ impl Inventory {
             .collect()
     }
 
-    /// The signatures for one version of a channel's configuration, and for the files with this checksum.
+    /// The signatures for one version of a channel's configuration, and for the files with this
+    /// checksum.
     pub fn signatures_for(
         &self,
         channel: &str,
@@ -130,7 +131,8 @@ pub struct Changed {
     pub fields: Vec<String>,
     /// Whether nothing shows that fabkube has created it for this network.
     pub is_unowned: bool,
-    /// The names of a StatefulSet's claim templates, if these templates differ. They are immutable.
+    /// The names of a StatefulSet's claim templates, if these templates differ. They are
+    /// immutable.
     pub claims: Option<Vec<String>>,
 }
 
@@ -278,7 +280,8 @@ pub struct Node {
     pub packages: Option<Fact<Packages>>,
     /// Why no administrator could ask it. Its ledgers are then those in its metrics.
     pub anonymous: Option<String>,
-    /// Why the admin port of an orderer did not answer. Its ledgers are then those that it delivers.
+    /// Why the admin port of an orderer did not answer. Its ledgers are then those that it
+    /// delivers.
     pub admin_error: Option<fabric_client::Error>,
     /// Failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
@@ -331,7 +334,8 @@ pub struct Ledger {
     pub has_leader: Option<bool>,
     /// How many Raft consenters the leader reaches.
     pub active_consenters: Option<usize>,
-    /// The hash of the data in its block 0, if the files have a genesis block and the node has one.
+    /// The hash of the data in its block 0, if the files have a genesis block and the node has
+    /// one.
     pub genesis: Option<Vec<u8>>,
     /// Whether an orderer says that it does not order this channel.
     pub is_passive: bool,

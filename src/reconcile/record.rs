@@ -36,12 +36,14 @@ pub struct Record {
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
-    /// The digests of the TLS key and the signing key with which each node was last seen to run, by its name.
+    /// The digests of the TLS key and the signing key with which each node was last seen to run,
+    /// by its name.
     pub keys: BTreeMap<String, String>,
-    /// The certificates that each org has revoked, by its MSP ID. Older files may not even be able to read the channel.
+    /// The certificates that each org has revoked, by its MSP ID. Older files may not even be able
+    /// to read the channel.
     pub revoked: BTreeMap<String, BTreeSet<String>>,
-    /// For each follower, the height of the channel when it had joined. In a busy channel, followers
-    /// never have the newest block.
+    /// For each follower, the height of the channel when it had joined. In a busy channel,
+    /// followers never have the newest block.
     pub goals: BTreeMap<String, u64>,
     /// The addresses of the orderers in the running configuration.
     pub endpoints: BTreeSet<String>,

@@ -1,4 +1,5 @@
-//! Secrets whose contents are in a store outside of the cluster, from which the External Secrets Operator takes them.
+//! Secrets whose contents are in a store outside of the cluster, from which the External Secrets
+//! Operator takes them.
 
 use super::Object;
 use crate::diag::{Code, Problem, Problems, Stop};
@@ -15,7 +16,10 @@ pub fn replace(
 ) -> Result<(), Stop> {
     if settings.store.is_empty() {
         let problem = Problem::new(Code::FK0605, "`--secrets external` needs a secret store");
-        problems.push(problem.help("write the name of your ClusterSecretStore or SecretStore in values.yaml: `externalSecrets: {store: NAME}`"));
+        problems.push(problem.help(
+            "write the name of your ClusterSecretStore or SecretStore in values.yaml: \
+             `externalSecrets: {store: NAME}`",
+        ));
         return Err(Stop::Reported);
     }
     for object in objects.iter_mut().filter(|object| object.is_secret()) {

@@ -40,7 +40,8 @@ pub(super) fn canonical(text: &str) -> Result<String, Error> {
     document(text, "canonical").map(|document| yaml::to_text(&document))
 }
 
-/// `text | overlaid(map)`: merges a map into YAML text, and formats the result in its canonical form.
+/// `text | overlaid(map)`: merges a map into YAML text, and formats the result in its canonical
+/// form.
 pub(super) fn overlaid(text: &str, over: &Value) -> Result<String, Error> {
     let over = yaml::value_of(over)
         .map_err(|reason| refused(format!("`overlaid` needs a map: {reason}")))?;

@@ -1,4 +1,5 @@
-//! Renders templates into Kubernetes objects. `network` decides names and settings; `output` writes the objects.
+//! Renders templates into Kubernetes objects. `network` decides names and settings; `output` writes
+//! the objects.
 
 mod context;
 mod engine;
@@ -37,7 +38,8 @@ pub enum Secrets {
     Omit,
     /// Only Secrets.
     Only,
-    /// Replaces every secret value by a digest of public parts. The output is the same with and without private keys.
+    /// Replaces every secret value by a digest of public parts. The output is the same with and
+    /// without private keys.
     Redact,
     /// Replaces Secrets by ExternalSecrets.
     External,
@@ -64,9 +66,11 @@ pub struct Request<'a> {
     pub secrets: Secrets,
 }
 
-/// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most 256 KiB.
+/// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most
+/// 256 KiB.
 const NOTED_SIZE: usize = 180 * 1024;
-/// Kubernetes refuses larger objects (etcd's request limit is 1.5 MiB, the data of a ConfigMap or Secret 1 MiB).
+/// Kubernetes refuses larger objects (etcd's request limit is 1.5 MiB, the data of a ConfigMap or
+/// Secret 1 MiB).
 const LARGEST_SIZE: usize = 1024 * 1024;
 
 /// All objects of the network, scope by scope in the order of the model.
@@ -108,7 +112,8 @@ fn render_twice(
         _ => place(template, 0),
     };
     let message = "your templates use a private key or a password outside of the data of a Secret";
-    let help = "put the value into `data` of a Secret, and mount that; for a checksum, use `identity.checksum`";
+    let help = "put the value into `data` of a Secret, and mount that; for a checksum, use \
+                `identity.checksum`";
     problems.push(Problem::new(Code::FK0606, message).at(&place).help(help));
     Err(Stop::Reported)
 }
@@ -181,7 +186,8 @@ fn check_unique(objects: &[Object], problems: &mut Problems) {
                 (
                     "the template renders more than one",
                     format!(
-                        "the template is rendered once for each {variable}: give each object its own name, such as `name: {{{{ {variable}.name ~ \"-note\" }}}}`"
+                        "the template is rendered once for each {variable}: give each object its \
+                         own name, such as `name: {{{{ {variable}.name ~ \"-note\" }}}}`"
                     ),
                 )
             } else {

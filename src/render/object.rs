@@ -79,7 +79,8 @@ impl Object {
         });
     }
 
-    /// Changes the data of an object that contains `key`. Others are skipped, because parsing is slow.
+    /// Changes the data of an object that contains `key`. Others are skipped, because parsing is
+    /// slow.
     pub(super) fn edit(&mut self, key: &str, change: impl FnOnce(&mut Value)) {
         if self.text.contains(key) {
             let mut value = self.value();
@@ -108,15 +109,16 @@ impl Object {
         yaml::to_text(&value)
     }
 
-    /// The object as data, read from its text: as data, all objects of a large network take ten times the memory.
+    /// The object as data, read from its text: as data, all objects of a large network take ten
+    /// times the memory.
     pub fn value(&self) -> Value {
         let mut documents = yaml::documents(&self.text).unwrap_or_default();
         documents.pop().unwrap_or_default()
     }
 }
 
-/// Checks characters that Kubernetes refuses in every name (apimachinery `pkg/api/validation/path/name.go`). They could also
-/// write files outside of the output folder.
+/// Checks characters that Kubernetes refuses in every name (apimachinery
+/// `pkg/api/validation/path/name.go`). They could also write files outside of the output folder.
 fn check_name(name: &str) -> Result<(), String> {
     if name == "." || name == ".." || name.contains(['/', '%']) {
         return Err(format!("`{name}` is not a valid name in Kubernetes"));

@@ -1,4 +1,5 @@
-//! Adapts pods to OpenShift, which assigns their user and group IDs. It refuses fixed IDs (the SCC `restricted-v2`).
+//! Adapts pods to OpenShift, which assigns their user and group IDs. It refuses fixed IDs (the SCC
+//! `restricted-v2`).
 
 use crate::yaml::Value;
 

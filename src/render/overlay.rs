@@ -1,10 +1,11 @@
-//! Merges the user's settings for core.yaml or orderer.yaml into the rendered file. `network` has checked whether they are
-//! allowed.
+//! Merges the user's settings for core.yaml or orderer.yaml into the rendered file. `network` has
+//! checked whether they are allowed.
 
 use crate::yaml::{Mapping, Value};
 
-/// Merges one map into another, key by key. Other values, including lists, are replaced as a whole. Keys are compared without
-/// case, like in Fabric (viper and mapstructure), which would pick one of two spellings at random.
+/// Merges one map into another, key by key. Other values, including lists, are replaced as a whole.
+/// Keys are compared without case, like in Fabric (viper and mapstructure), which would pick one of
+/// two spellings at random.
 pub fn overlay(base: &mut Value, over: Value) {
     match (base, over) {
         (Value::Mapping(base), Value::Mapping(over)) => {

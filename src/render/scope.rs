@@ -1,4 +1,5 @@
-//! Scopes: templates are rendered once for each of them. `context` creates the scopes and their variables.
+//! Scopes: templates are rendered once for each of them. `context` creates the scopes and their
+//! variables.
 
 use minijinja::value::{Serde, Value};
 use serde::Serialize;

@@ -1,4 +1,5 @@
-//! The embedded templates, and the user's templates, which replace them file by file. `engine` renders them.
+//! The embedded templates, and the user's templates, which replace them file by file. `engine`
+//! renders them.
 
 use super::ScopeKind;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
@@ -80,8 +81,8 @@ impl Templates {
         Self { files }
     }
 
-    /// The embedded templates with those of a user's folder. A file with the same path replaces a template; other files are
-    /// added.
+    /// The embedded templates with those of a user's folder. A file with the same path replaces a
+    /// template; other files are added.
     pub fn load(dir: Option<&Path>, problems: &mut Problems) -> Result<Self, Stop> {
         let mut templates = Self::built_in();
         let Some(dir) = dir else { return Ok(templates) };
@@ -121,12 +122,19 @@ impl Templates {
             if template.scope().is_none() && !template.is_partial() {
                 let known: Vec<&str> = ScopeKind::ALL.iter().map(|kind| kind.folder()).collect();
                 problems.push(
-                    Problem::new(Code::FK0504, format!("the template `{name}` is never rendered, because it is not in a known folder"))
-                        .at(&Place::file(&path))
-                        .help(format!(
-                            "move it to one of the folders `{}`, or start its name with `_` if other templates include it",
-                            known.join("`, `")
-                        )),
+                    Problem::new(
+                        Code::FK0504,
+                        format!(
+                            "the template `{name}` is never rendered, because it is not in a \
+                             known folder"
+                        ),
+                    )
+                    .at(&Place::file(&path))
+                    .help(format!(
+                        "move it to one of the folders `{}`, or start its name with `_` if other \
+                         templates include it",
+                        known.join("`, `")
+                    )),
                 );
             }
             templates.files.insert(name, template);

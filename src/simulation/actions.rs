@@ -109,13 +109,15 @@ impl World {
             .filter(|channel| can_keep(channel) || !matches!(action, Action::Restart { .. }))
             .collect();
 
-        // A known gap: fabkube does not ask orderers that the files no longer have, and counts on them.
+        // A known gap: fabkube does not ask orderers that the files no longer have, and counts on
+        // them.
         let nodes = self.files.nodes();
         working.retain(|name| {
             let mut consenters = self.channels[*name].config.consenters.iter();
             consenters.all(|node| nodes.contains(node) || self.can_vote(node, name))
         });
-        // Once a channel has a consenter's new key, the others must follow, or it could not restart.
+        // Once a channel has a consenter's new key, the others must follow, or it could not
+        // restart.
         if let Action::Update {
             edit: Edit::Settings(keys),
             ..

@@ -1,5 +1,5 @@
-//! A folder where files are added, but never overwritten or deleted. Only renewals, revocations and `channel genesis --replace` replace files.
-//! `crypto` and `channel` decide what is in it.
+//! A folder where files are added, but never overwritten or deleted. Only renewals, revocations and
+//! `channel genesis --replace` replace files. `crypto` and `channel` decide what is in it.
 
 mod policy;
 #[cfg(test)]
@@ -164,7 +164,8 @@ impl Store {
         self.dir.remove(below)
     }
 
-    /// Fails if the store is not writable. Call it before generating anything that depends on the store.
+    /// Fails if the store is not writable. Call it before generating anything that depends on the
+    /// store.
     pub fn try_adding(&self) -> Result<(), fs::Error> {
         if self.generate.writes() {
             self.dir.try_writing()
@@ -173,7 +174,8 @@ impl Store {
         }
     }
 
-    /// Adds files to a folder, in this order, or atomically if the folder is new. The paths of the files are relative to it.
+    /// Adds files to a folder, in this order, or atomically if the folder is new. The paths of the
+    /// files are relative to it.
     pub fn add_all(&self, below: &Path, files: &[NewFile<'_>]) -> Result<Added, fs::Error> {
         if self.memory.is_none()
             && !self.dir.exists(below)?
@@ -187,8 +189,8 @@ impl Store {
         Ok(Added::Files)
     }
 
-    /// Keeps other runs from adding files until the claim is dropped. Waits for another run that has a claim, and shows that.
-    /// Returns `None` for commands that write nothing.
+    /// Keeps other runs from adding files until the claim is dropped. Waits for another run that
+    /// has a claim, and shows that. Returns `None` for commands that write nothing.
     pub fn claim(
         &self,
         problems: &mut Problems,
@@ -243,8 +245,8 @@ impl Store {
         }
     }
 
-    /// Runs `work`, which adds files, and `then`, which adds none. Flushes the files to disk at the same time, so that there is
-    /// little to wait for at the end.
+    /// Runs `work`, which adds files, and `then`, which adds none. Flushes the files to disk at the
+    /// same time, so that there is little to wait for at the end.
     pub fn keeping<W, T>(
         &self,
         work: impl FnOnce() -> Result<W, Stop>,

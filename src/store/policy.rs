@@ -23,10 +23,11 @@ impl Generate {
 pub enum Keys {
     /// They are part of the output, so missing keys are reported.
     Needed,
-    /// Only orgs with at least one private key need all of them (`check`, `crypto verify`). An org without any belongs to another
-    /// company, or this is a copy for reviews.
+    /// Only orgs with at least one private key need all of them (`check`, `crypto verify`). An org
+    /// without any belongs to another company, or this is a copy for reviews.
     WhereAnyAre,
-    /// The output does not contain them (`--secrets omit|redact`, `show`). Reviews and CI have none.
+    /// The output does not contain them (`--secrets omit|redact`, `show`). Reviews and CI have
+    /// none.
     NotNeeded,
 }
 

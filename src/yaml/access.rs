@@ -1,4 +1,5 @@
-//! serde's access to the items of lists, the entries of maps, and the places of `Spanned`. `de` reads the values.
+//! serde's access to the items of lists, the entries of maps, and the places of `Spanned`. `de`
+//! reads the values.
 
 use super::de::De;
 use super::node::Node;
@@ -44,7 +45,8 @@ pub(super) struct Field<'f> {
 
 /// The entries of a mapping. `value` is the entry whose key was read last.
 pub(super) struct Fields<'f> {
-    /// Not generic, because serde's code for each struct would be compiled again for each type of iterator.
+    /// Not generic, because serde's code for each struct would be compiled again for each type of
+    /// iterator.
     pub fields: std::vec::IntoIter<Field<'f>>,
     pub value: Option<Field<'f>>,
     pub of: &'f De<'f>,

@@ -14,11 +14,13 @@ const MOST_STEPS: usize = 30;
 /// How the values are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SetKind {
-    /// `--set`: `true`, `false`, `null` and whole numbers have their own type; everything else is text.
+    /// `--set`: `true`, `false`, `null` and whole numbers have their own type; everything else is
+    /// text.
     Typed,
     /// `--set-string`: always text.
     String,
-    /// `--set-file`: names of files, as text. The caller replaces them with the content of the files.
+    /// `--set-file`: names of files, as text. The caller replaces them with the content of the
+    /// files.
     File,
 }
 
@@ -29,8 +31,8 @@ pub struct Assignment {
     pub value: Node,
 }
 
-/// Parses the value of an option such as `--set` into assignments, to be applied in this order with [`Node::set`]. Reports
-/// FK0110 and returns `None` if it is invalid.
+/// Parses the value of an option such as `--set` into assignments, to be applied in this order with
+/// [`Node::set`]. Reports FK0110 and returns `None` if it is invalid.
 pub fn assignments(text: &str, kind: SetKind, problems: &mut Problems) -> Option<Vec<Assignment>> {
     let option = match kind {
         SetKind::Typed => "--set",
@@ -51,7 +53,8 @@ pub fn assignments(text: &str, kind: SetKind, problems: &mut Problems) -> Option
             let before = text.split('=').next().unwrap_or_default();
             let place = Place::option(&format!("{option} {before}"));
             let help = format!(
-                "write `{option} path.to.key=value`; put a backslash before a `.` or `=` in the name of a key, and before a `,` in a value"
+                "write `{option} path.to.key=value`; put a backslash before a `.` or `=` in the \
+                 name of a key, and before a `,` in a value"
             );
             problems.push(Problem::new(Code::FK0110, message).at(&place).help(help));
             None

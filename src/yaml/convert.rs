@@ -1,5 +1,5 @@
-//! Converts scalars to the type of a field, as Go's YAML libraries and mapstructure (with weak typing) do.
-//! `scalar` resolves scalars without a known type.
+//! Converts scalars to the type of a field, as Go's YAML libraries and mapstructure (with weak
+//! typing) do. `scalar` resolves scalars without a known type.
 
 use super::merge::Dialect;
 use super::node::Scalar;
@@ -61,7 +61,8 @@ pub(super) fn boolean(scalar: &Scalar, rules: Rules) -> Option<bool> {
     }
 }
 
-/// A field of an integer type. yaml.v2 truncates floats, v4 accepts only whole ones. mapstructure also parses strings.
+/// A field of an integer type. yaml.v2 truncates floats, v4 accepts only whole ones. mapstructure
+/// also parses strings.
 pub(super) fn integer(scalar: &Scalar, width: Width, rules: Rules) -> Option<i128> {
     let in_v2 = matches!(rules.dialect, Dialect::V2 | Dialect::V2Structs);
     let value = match scalar.resolved(rules.dialect).ok()? {
@@ -74,8 +75,9 @@ pub(super) fn integer(scalar: &Scalar, width: Width, rules: Rules) -> Option<i12
     width.fitting(value)
 }
 
-/// A field of type string: the text of the scalar (`version: 1.10` stays `1.10`). mapstructure gets a value that is already
-/// resolved and converts it back to text: `010` becomes `8`, `1.10` becomes `1.1`, `yes` becomes `1`.
+/// A field of type string: the text of the scalar (`version: 1.10` stays `1.10`). mapstructure gets
+/// a value that is already resolved and converts it back to text: `010` becomes `8`, `1.10` becomes
+/// `1.1`, `yes` becomes `1`.
 pub(super) fn string(scalar: &Scalar, rules: Rules) -> Option<String> {
     let resolved = scalar.resolved(rules.dialect).ok()?;
     if rules.typing == Typing::Go {

@@ -1,4 +1,5 @@
-//! The serde deserializer: reads each value as the type of its field, and reports problems through `report`.
+//! The serde deserializer: reads each value as the type of its field, and reports problems through
+//! `report`.
 
 use super::access::{Field, Fields, Items, Placed};
 use super::choice::CHOICE;
@@ -31,7 +32,8 @@ impl<'n> De<'n> {
         self.context.wrong(self.node, self.path, expected);
     }
 
-    /// The converted scalar. Null becomes the default value; so does a wrong value, which is reported.
+    /// The converted scalar. Null becomes the default value; so does a wrong value, which is
+    /// reported.
     fn scalar<T: Default>(
         &self,
         expected: &str,
@@ -61,7 +63,8 @@ impl<'n> De<'n> {
     }
 
     fn items<'de, V: Visitor<'de>>(&self, items: &[Node], visitor: V) -> Result<V::Value> {
-        // v4 leaves nulls out of lists of strings, numbers and structs (`sequence` and `null` in its constructor.go).
+        // v4 leaves nulls out of lists of strings, numbers and structs (`sequence` and `null` in
+        // its constructor.go).
         let drop =
             self.context.rules.typing == Typing::Go && self.context.rules.dialect == Dialect::V4;
         visitor.visit_seq(Items {
@@ -99,13 +102,15 @@ impl<'n> De<'n> {
         self.fields(Vec::new(), visitor)
     }
 
-    /// Reports that this is not a map, and reads an empty one. Errors that follow from it are not reported again.
+    /// Reports that this is not a map, and reads an empty one. Errors that follow from it are not
+    /// reported again.
     fn no_map<'de, V: Visitor<'de>>(&self, visitor: V) -> Result<V::Value> {
         self.wrong("a map");
         self.empty_map(visitor).map_err(Failure::reported)
     }
 
-    /// The entries of a mapping that belong to fields of a struct, each once. Other keys are reported.
+    /// The entries of a mapping that belong to fields of a struct, each once. Other keys are
+    /// reported.
     fn known<'m>(
         &self,
         entries: &'m [(Node, Node)],
@@ -145,7 +150,8 @@ impl<'n> De<'n> {
         fields
     }
 
-    /// configtxgen panics if its YAML library does not read a key as a string (`toMapStringInterface` in viperutil).
+    /// configtxgen panics if its YAML library does not read a key as a string
+    /// (`toMapStringInterface` in viperutil).
     fn check_key(&self, key: &Node) {
         let Content::Scalar(scalar) = &key.content else {
             return self
@@ -245,7 +251,8 @@ impl<'de> Deserializer<'de> for De<'_> {
         match &self.node.content {
             Content::Sequence(items) => self.items(items, visitor),
             Content::Scalar(_) if self.node.is_null() => self.items(&[], visitor),
-            // mapstructure turns a single value into a list of one item, and an empty map into an empty list.
+            // mapstructure turns a single value into a list of one item, and an empty map into an
+            // empty list.
             Content::Mapping(entries) if self.weak() && entries.is_empty() => {
                 self.items(&[], visitor)
             }

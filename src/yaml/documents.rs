@@ -1,11 +1,12 @@
-//! Parses rendered templates. Users' files are read by `parse` and `read`, which follow Go's YAML libraries.
+//! Parses rendered templates. Users' files are read by `parse` and `read`, which follow Go's YAML
+//! libraries.
 
 use serde::Deserialize;
 use serde_yaml::{Deserializer, Mapping, Value};
 
-/// Parses YAML 1.2 into one value per document, without empty documents. Keys become strings, as in Kubernetes, and `<<` is an
-/// ordinary key. Fails for invalid YAML, duplicate keys, tags, and keys that are not scalars, with the line (counted from 1, or 0
-/// if it is unknown) and a message.
+/// Parses YAML 1.2 into one value per document, without empty documents. Keys become strings, as in
+/// Kubernetes, and `<<` is an ordinary key. Fails for invalid YAML, duplicate keys, tags, and keys
+/// that are not scalars, with the line (counted from 1, or 0 if it is unknown) and a message.
 pub fn documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
     let mut found = Vec::new();
     for document in Deserializer::from_str(text) {

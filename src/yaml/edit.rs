@@ -24,9 +24,10 @@ impl Node {
         }
     }
 
-    /// Overrides this tree with `over`, as Helm merges values files: maps are merged by key, and any other value replaces the old
-    /// one. `null` also replaces it, and stays in the tree. Unlike in Helm, a key without a value changes nothing. Values and keys
-    /// keep the place that they came from, and new keys are added at the end.
+    /// Overrides this tree with `over`, as Helm merges values files: maps are merged by key, and
+    /// any other value replaces the old one. `null` also replaces it, and stays in the tree.
+    /// Unlike in Helm, a key without a value changes nothing. Values and keys keep the place
+    /// that they came from, and new keys are added at the end.
     pub fn overlay(&mut self, over: Node) {
         match (&mut self.content, over) {
             (
@@ -69,8 +70,9 @@ impl Node {
         self
     }
 
-    /// Sets the value at a path, and creates the maps and lists on the way; values of another type are replaced. An index beyond
-    /// the end of a list fills it with nulls, so the caller must limit indexes, as `assignments` does.
+    /// Sets the value at a path, and creates the maps and lists on the way; values of another type
+    /// are replaced. An index beyond the end of a list fills it with nulls, so the caller must
+    /// limit indexes, as `assignments` does.
     pub fn set(&mut self, path: &[Step], value: Node) {
         let Some((step, rest)) = path.split_first() else {
             *self = value;

@@ -1,4 +1,5 @@
-//! Values that fabkube passes on unchanged, such as Kubernetes structures and Fabric's settings, with their places.
+//! Values that fabkube passes on unchanged, such as Kubernetes structures and Fabric's settings,
+//! with their places.
 
 use super::{Mapping, Ordered, Spanned, Value};
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};

@@ -1,4 +1,5 @@
-//! Writes strings plain, in quotes, or as a block, so that every reader of YAML 1.1 and 1.2 reads the same string.
+//! Writes strings plain, in quotes, or as a block, so that every reader of YAML 1.1 and 1.2 reads
+//! the same string.
 
 use std::borrow::Cow;
 
@@ -90,7 +91,8 @@ fn is_plain(text: &str) -> bool {
             || !text.contains(": ") && !text.contains(" #") && text.chars().all(is_printable))
 }
 
-/// Like `all`, but it does not stop early, so the processor can test many bytes at once. Most of the output passes through here.
+/// Like `all`, but it does not stop early, so the processor can test many bytes at once. Most of
+/// the output passes through here.
 fn all_bytes(text: &str, test: impl Fn(u8) -> bool) -> bool {
     text.bytes().fold(true, |all, byte| all & test(byte))
 }
@@ -104,7 +106,8 @@ fn is_word(text: &str) -> bool {
     .any(|word| text.eq_ignore_ascii_case(word))
 }
 
-/// Whether a reader could read it as a number, a date or a time: it has a digit, and only characters that these can have.
+/// Whether a reader could read it as a number, a date or a time: it has a digit, and only
+/// characters that these can have.
 fn is_number_like(text: &str) -> bool {
     text.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f' | b'A'..=b'F' | b'x' | b'X' | b'o' | b'O' | b'_' | b'.' | b':' | b'+' | b'-' | b'T' | b't' | b'Z' | b'z' | b' '))
         && text.contains(|c: char| c.is_ascii_digit())

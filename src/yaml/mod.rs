@@ -1,10 +1,12 @@
-//! All reading and writing of YAML: users' files become values with places, and fabkube's output becomes canonical text.
+//! All reading and writing of YAML: users' files become values with places, and fabkube's output
+//! becomes canonical text.
 //!
-//! Fabric reads its files with Go's YAML libraries, which differ from YAML 1.2 and from each other in values such as `yes` and
-//! `010`, in the order of merges (`<<`), and in duplicate keys. Therefore, [`parse`] first builds a tree that keeps text, order and
-//! lines. [`Node::merged`] applies merges and duplicate keys according to a [`Dialect`]. [`read`] then fills a serde struct (a
-//! mirror of the file), with [`Rules`] for keys and scalars. Values files are merged between the last two steps
-//! ([`Node::overlay`], [`Node::set`]).
+//! Fabric reads its files with Go's YAML libraries, which differ from YAML 1.2 and from each other
+//! in values such as `yes` and `010`, in the order of merges (`<<`), and in duplicate keys.
+//! Therefore, [`parse`] first builds a tree that keeps text, order and lines. [`Node::merged`]
+//! applies merges and duplicate keys according to a [`Dialect`]. [`read`] then fills a serde struct
+//! (a mirror of the file), with [`Rules`] for keys and scalars. Values files are merged between the
+//! last two steps ([`Node::overlay`], [`Node::set`]).
 
 mod access;
 mod assign;

@@ -1,4 +1,5 @@
-//! The tree of a YAML file as written, with text, order and places. `scalar` and `merge` interpret it.
+//! The tree of a YAML file as written, with text, order and places. `scalar` and `merge` interpret
+//! it.
 
 use crate::diag::Place;
 
@@ -68,7 +69,8 @@ impl Node {
         }
     }
 
-    /// The value of a key, or `None` if there is no such key or this is not a mapping. The last of duplicate keys counts.
+    /// The value of a key, or `None` if there is no such key or this is not a mapping. The last of
+    /// duplicate keys counts.
     pub fn get(&self, key: &str) -> Option<&Node> {
         let Content::Mapping(entries) = &self.content else {
             return None;

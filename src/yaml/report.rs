@@ -11,8 +11,8 @@ use std::collections::BTreeSet;
 pub(super) struct Context {
     pub rules: Rules,
     pub problems: RefCell<Problems>,
-    /// Problems that were already reported, with the last key instead of the whole path: a value is reported once, even if aliases
-    /// repeat it under other paths.
+    /// Problems that were already reported, with the last key instead of the whole path: a value
+    /// is reported once, even if aliases repeat it under other paths.
     reported: RefCell<BTreeSet<(Code, Option<Place>, String)>>,
 }
 
@@ -110,7 +110,8 @@ impl Context {
             }
             (Some(name), Keys::Exact) if name.eq_ignore_ascii_case(text) => {
                 format!(
-                    "write `{name}`, or move this into an existing `{name}`: keys are case-sensitive"
+                    "write `{name}`, or move this into an existing `{name}`: keys are \
+                     case-sensitive"
                 )
             }
             (Some(name), Keys::AnyCase) if name.eq_ignore_ascii_case(text) => {

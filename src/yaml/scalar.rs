@@ -1,4 +1,5 @@
-//! Resolves scalars as Go's YAML libraries do: to null, booleans, numbers or text. `convert` then applies the type of a field.
+//! Resolves scalars as Go's YAML libraries do: to null, booleans, numbers or text. `convert` then
+//! applies the type of a field.
 
 use super::merge::Dialect;
 use super::node::{Scalar, Style};
@@ -26,7 +27,8 @@ impl Scalar {
         }
     }
 
-    /// Resolves the scalar (`resolve` in go-yaml's resolve.go). Returns the tag as an error if the text does not match it.
+    /// Resolves the scalar (`resolve` in go-yaml's resolve.go). Returns the tag as an error if the
+    /// text does not match it.
     pub(super) fn resolved(&self, dialect: Dialect) -> Result<Resolved, String> {
         if self.is_null() {
             return Ok(Resolved::Null);
@@ -66,7 +68,8 @@ fn plain(text: &str, dialect: Dialect) -> Resolved {
     }
 }
 
-/// The other words for true and false in YAML 1.1. yaml.v2 accepts them everywhere, v4 only for boolean fields.
+/// The other words for true and false in YAML 1.1. yaml.v2 accepts them everywhere, v4 only for
+/// boolean fields.
 pub(super) fn legacy_bool(text: &str) -> Option<bool> {
     match text {
         "y" | "Y" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" => Some(true),
@@ -86,7 +89,8 @@ fn number(text: &str) -> Resolved {
         return Resolved::Int(int);
     }
     match plain.parse::<f64>() {
-        // Rust also parses `inf`, `nan` and `infinity`; Go's YAML needs digits, and reads numbers that are too large as text.
+        // Rust also parses `inf`, `nan` and `infinity`; Go's YAML needs digits, and reads numbers
+        // that are too large as text.
         Ok(float)
             if float.is_finite()
                 && plain
@@ -99,7 +103,8 @@ fn number(text: &str) -> Resolved {
     }
 }
 
-/// Go's `strconv.ParseInt(text, 0, 64)` and `ParseUint`, without underscores: `0x`, `0b`, `0o`, and a leading 0 for octal.
+/// Go's `strconv.ParseInt(text, 0, 64)` and `ParseUint`, without underscores: `0x`, `0b`, `0o`, and
+/// a leading 0 for octal.
 pub(super) fn go_int(text: &str) -> Option<i128> {
     let (sign, digits) = match text.as_bytes().first()? {
         b'-' => (-1, &text[1..]),

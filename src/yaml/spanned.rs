@@ -11,8 +11,8 @@ use std::ops::Deref;
 /// The name under which a [`Spanned`] asks the reader for its place.
 pub(super) const SPANNED: &str = "$fabkube::yaml::Spanned";
 
-/// A value and its place, for example a field `name: Spanned<String>`. Only [`super::read`] sets the place; other readers and
-/// `Default` leave it empty. Places do not matter for equality.
+/// A value and its place, for example a field `name: Spanned<String>`. Only [`super::read`] sets
+/// the place; other readers and `Default` leave it empty. Places do not matter for equality.
 #[derive(Clone, Debug)]
 pub struct Spanned<T> {
     pub value: T,

@@ -1,13 +1,15 @@
-//! Writes canonical YAML: blocks, two spaces per level, keys in their order, and the same bytes for the same data.
+//! Writes canonical YAML: blocks, two spaces per level, keys in their order, and the same bytes for
+//! the same data.
 //!
-//! It replaces the library's writer, which does not quote strings that readers of YAML 1.1 misread (`yes`, `1_000`, `12:30:45`).
-//! kubectl is such a reader, because sigs.k8s.io/yaml is based on Go's yaml.v2.
+//! It replaces the library's writer, which does not quote strings that readers of YAML 1.1 misread
+//! (`yes`, `1_000`, `12:30:45`). kubectl is such a reader, because sigs.k8s.io/yaml is based on
+//! Go's yaml.v2.
 
 use super::literal::{block, lines, one_line};
 use serde_yaml::Value;
 
-/// A value as a YAML document with a final line end. Every reader of YAML 1.1 or 1.2 reads the same data from it. Tags are not
-/// written, and keys must be scalars, as [`super::documents`] ensures.
+/// A value as a YAML document with a final line end. Every reader of YAML 1.1 or 1.2 reads the same
+/// data from it. Tags are not written, and keys must be scalars, as [`super::documents`] ensures.
 pub fn to_text(value: &Value) -> String {
     let mut out = String::new();
     write(Position::Document, &mut out, value);
@@ -328,10 +330,14 @@ mod tests {
     #[test]
     fn data_is_written_in_block_style_and_in_order() {
         let value: Value = serde_yaml::from_str(
-            "{kind: ConfigMap, apiVersion: v1, data: {run.sh: \"#!/bin/sh\\necho hi\\n\", on: 'yes', n: 3, f: 1.5}, args: [a, [b, c], {d: e, f: [g]}], none: ~, no: [], nil: {}}",
+            "{kind: ConfigMap, apiVersion: v1, data: {run.sh: \"#!/bin/sh\\necho hi\\n\", on: \
+             'yes', n: 3, f: 1.5}, args: [a, [b, c], {d: e, f: [g]}], none: ~, no: [], nil: {}}",
         )
         .unwrap();
-        let wanted = "kind: ConfigMap\napiVersion: v1\ndata:\n  run.sh: |\n    #!/bin/sh\n    echo hi\n  \"on\": \"yes\"\n  \"n\": 3\n  f: 1.5\nargs:\n  - a\n  - - b\n    - c\n  - d: e\n    f:\n      - g\nnone: null\n\"no\": []\nnil: {}\n";
+        let wanted = "kind: ConfigMap\napiVersion: v1\ndata:\n  run.sh: |\n    #!/bin/sh\n    \
+                      echo hi\n  \"on\": \"yes\"\n  \"n\": 3\n  f: 1.5\nargs:\n  - a\n  \
+                      - - b\n    - c\n  - d: e\n    f:\n      - g\nnone: null\n\"no\": []\n\
+                      nil: {}\n";
         assert_eq!(to_text(&value), wanted);
         assert_eq!(documents(wanted), Ok(vec![value]));
     }

@@ -52,7 +52,8 @@ fn checksum(cluster: &Cluster) -> &str {
 /// `schemas` checks the fields of the golden files.
 #[test]
 fn manifests_match_golden_files_and_pods_are_restricted() {
-    let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.enabled=true,networkPolicies.enabled=true";
+    let monitoring = "monitoring.serviceMonitor.enabled=true,monitoring.prometheusRule.\
+                      enabled=true,networkPolicies.enabled=true";
     let (job, pod) = (["flow", "channels", "--run", "1"], "/spec/template/spec");
     let workflow = [
         "flow",
@@ -277,16 +278,23 @@ pub fn large_network() -> Project {
         |one: &dyn Fn(usize) -> String, count: usize| (1..=count).map(one).collect::<String>();
     let org = |i| {
         format!(
-            "  - {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: true, Template: {{Count: 3}}}}\n"
+            "  - {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: true, Template: \
+             {{Count: 3}}}}\n"
         )
     };
     project.write(
         "crypto-config.yaml",
-        &format!("OrdererOrgs:\n  - {{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [{{Hostname: o}}]}}\nPeerOrgs:\n{}", list(&org, orgs)),
+        &format!(
+            "OrdererOrgs:\n  \
+             - {{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [{{Hostname: \
+             o}}]}}\nPeerOrgs:\n{}",
+            list(&org, orgs)
+        ),
     );
     let policies = |more: &str| {
         format!(
-            "{{Readers: {{Type: ImplicitMeta, Rule: ANY Readers}}, Writers: {{Type: ImplicitMeta, Rule: ANY Writers}}, Admins: {{Type: ImplicitMeta, Rule: MAJORITY Admins}}{more}}}"
+            "{{Readers: {{Type: ImplicitMeta, Rule: ANY Readers}}, Writers: {{Type: ImplicitMeta, \
+             Rule: ANY Writers}}, Admins: {{Type: ImplicitMeta, Rule: MAJORITY Admins}}{more}}}"
         )
     };
     let signed = |msp: &str| {
@@ -301,7 +309,9 @@ pub fn large_network() -> Project {
     };
     let member = |i| {
         format!(
-            "  - &Org{i}\n    Name: Org{i}\n    ID: Org{i}MSP\n    MSPDir: crypto-config/peerOrganizations/org{i}.example.com/msp\n    Policies: {}\n    AnchorPeers: [{{Host: peer0.org{i}.example.com, Port: 7051}}]\n",
+            "  - &Org{i}\n    Name: Org{i}\n    ID: Org{i}MSP\n    \
+             MSPDir: crypto-config/peerOrganizations/org{i}.example.com/msp\n    \
+             Policies: {}\n    AnchorPeers: [{{Host: peer0.org{i}.example.com, Port: 7051}}]\n",
             signed(&format!("Org{i}MSP"))
         )
     };
@@ -312,7 +322,8 @@ pub fn large_network() -> Project {
         .collect::<Vec<_>>()
         .join(", ");
     let block_validation = ", BlockValidation: {Type: ImplicitMeta, Rule: ANY Writers}";
-    let endorsement = ", Endorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}, LifecycleEndorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}";
+    let endorsement = ", Endorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}, \
+                       LifecycleEndorsement: {Type: ImplicitMeta, Rule: MAJORITY Endorsement}";
     let profile = |i| {
         format!(
             "  channel{i}:\n    Policies: {}\n    Capabilities: {{V2_0: true}}\n    Orderer:\n      OrdererType: etcdraft\n      EtcdRaft: {{Consenters: [{{Host: o.example.com, Port: 7050, ClientTLSCert: {tls}, ServerTLSCert: {tls}}}]}}\n      Organizations: [*Orderer]\n      Policies: {}\n      Capabilities: {{V2_0: true}}\n    Application:\n      Organizations: [{all}]\n      Policies: {}\n      Capabilities: {{V2_0: true}}\n",
@@ -322,7 +333,9 @@ pub fn large_network() -> Project {
         )
     };
     let orderer = format!(
-        "  - &Orderer\n    Name: Orderer\n    ID: OrdererMSP\n    MSPDir: crypto-config/ordererOrganizations/example.com/msp\n    Policies: {}\n    OrdererEndpoints: [o.example.com:7050]\n",
+        "  - &Orderer\n    Name: Orderer\n    ID: OrdererMSP\n    \
+         MSPDir: crypto-config/ordererOrganizations/example.com/msp\n    Policies: {}\n    \
+         OrdererEndpoints: [o.example.com:7050]\n",
         signed("OrdererMSP")
     );
     project.write(

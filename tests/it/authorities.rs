@@ -43,11 +43,14 @@ pub fn company_ca(dir: &Path, key: Key<'_>) {
 /// Like `company_ca`, with a given key type for the root.
 fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) {
     std::fs::create_dir_all(dir).unwrap();
-    let ca = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\n";
+    let ca = "basicConstraints=critical,CA:TRUE\n\
+              keyUsage=critical,keyCertSign,cRLSign\n\
+              subjectKeyIdentifier=hash\n";
     std::fs::write(dir.join("extensions"), ca).unwrap();
     // Covers domain components, multi-valued RDNs and a non-ASCII string.
     let root = "/DC=com/DC=company/O=Company Ltd/CN=Company Root";
-    let subject = "/DC=com/DC=company/C=NL/O=Company Ltd/OU=Ledger+OU=Team/CN=K\u{f6}ln Issuing CA+serialNumber=7";
+    let subject = "/DC=com/DC=company/C=NL/O=Company Ltd/OU=Ledger+OU=Team/CN=K\u{f6}ln Issuing \
+                   CA+serialNumber=7";
     let request = ["req", "-new", "-nodes", "-utf8", "-multivalue-rdn"];
     let of_root = [
         &request[..],
@@ -81,7 +84,9 @@ fn company_ca_below(dir: &Path, root_key: Key<'_>, key: Key<'_>) {
     );
 }
 
-const COMPANY_ORG: &str = "PeerOrgs:\n- {Name: Org1, Domain: org1.example.com, EnableNodeOUs: true, Template: {Count: 1}, Users: {Count: 1}}\n";
+const COMPANY_ORG: &str = "PeerOrgs:\n\
+                           - {Name: Org1, Domain: org1.example.com, EnableNodeOUs: true, \
+                           Template: {Count: 1}, Users: {Count: 1}}\n";
 
 fn copy(project: &Project, from: &Path, to: &str) {
     project.write(
@@ -298,7 +303,9 @@ fn fabric_3_supports_ed25519_with_openssl() {
             format!("{{Count: 1, {algorithm}}}"),
         );
         format!(
-            "PeerOrgs:\n- {{Name: Org1, Domain: org1.example.com, Template: {template}, Users: {users}{more}}}\n"
+            "PeerOrgs:\n\
+             - {{Name: Org1, Domain: org1.example.com, Template: {template}, Users: \
+             {users}{more}}}\n"
         )
     };
     // Go's format: PKCS#8 without the public key.

@@ -32,7 +32,8 @@ fn build(project: &Project, context: &str, docker: &str) -> String {
     let config = format!(
         "current-context: {context}
 contexts: [{{name: {context}, context: {{cluster: c}}}}]
-clusters: [{{name: c, cluster: {{server: 'http://127.0.0.1:1'}}}}]"
+clusters: \
+         [{{name: c, cluster: {{server: 'http://127.0.0.1:1'}}}}]"
     );
     project.write("kubeconfig", &config);
     let ran = Command::new(env!("CARGO_BIN_EXE_fabkube"))

@@ -37,7 +37,8 @@ fn changed(project: &Project) -> String {
 
 const BASIC: &str =
     "  - {name: basic, image: 'example/basic:1.0', channels: [{name: mychannel}]}\n";
-const NEXT: &str = "  - {name: basic, version: '2.0', image: 'example/basic:2.0', channels: [{name: mychannel}]}\n";
+const NEXT: &str = "  - {name: basic, version: '2.0', image: 'example/basic:2.0', channels: \
+                    [{name: mychannel}]}\n";
 
 #[test]
 fn new_chaincode_or_version_adds_objects_without_changing_pods() {
@@ -46,7 +47,9 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
         "
         ConfigMap/org1-peer0 ConfigMap/org1-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1
         + lifecycle/chaincodes
-        ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 Deployment/org2-cc-basic-1-0
+        ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 \
+         Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 \
+         Deployment/org2-cc-basic-1-0
         (new)
         ",
     );
@@ -58,7 +61,9 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
     expect(
         &changes(&before, &after),
         "
-        ServiceAccount/org1-cc-basic-2-0 ServiceAccount/org2-cc-basic-2-0 Service/org1-cc-basic-2-0 Service/org2-cc-basic-2-0 Deployment/org1-cc-basic-2-0 Deployment/org2-cc-basic-2-0
+        ServiceAccount/org1-cc-basic-2-0 ServiceAccount/org2-cc-basic-2-0 \
+         Service/org1-cc-basic-2-0 Service/org2-cc-basic-2-0 Deployment/org1-cc-basic-2-0 \
+         Deployment/org2-cc-basic-2-0
         (new)
         ",
     );
@@ -167,7 +172,8 @@ fn per_peer_servers_combine_global_and_org_settings() {
         peer: {image: {registry: docker.io}}
         orderer: {image: {registry: docker.io}}
         couchdb: {image: {registry: docker.io}}
-        chaincode: {replicas: 2, resources: {limits: {memory: 1Gi}}, extraEnv: [{name: LOG, value: debug}]}
+        chaincode: {replicas: 2, resources: {limits: {memory: 1Gi}}, extraEnv: [{name: LOG, value: \
+         debug}]}
         orgs:
           org1.example.com: {chaincode: {servers: peer, nodeSelector: {disk: ssd}}}
           org2.example.com: {chaincode: {runtime: none}}
@@ -229,7 +235,8 @@ fn tls_adds_a_server_key_pair_and_changes_the_package() {
             .stdout
     };
     assert_ne!(id(&plain), id(&project));
-    let server = "crypto-config/peerOrganizations/org1.example.com/chaincodes/org1-cc-basic-1-0.org1.example.com/tls";
+    let server = "crypto-config/peerOrganizations/org1.example.com/chaincodes/org1-cc-basic-1-0.\
+                  org1.example.com/tls";
     let files: Vec<String> = project
         .tree(server)
         .into_keys()

@@ -69,7 +69,9 @@ fn chain_validation_matches_fabric() {
 fn codes(case: &str, version: &str) -> BTreeSet<String> {
     const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
     let project = Project::empty();
-    let org = "PeerOrgs:\n- {Name: Org1, Domain: org1.example.com, EnableNodeOUs: true, Template: {Count: 1}}\n";
+    let org = "PeerOrgs:\n\
+               - {Name: Org1, Domain: org1.example.com, EnableNodeOUs: true, Template: {Count: \
+               1}}\n";
     project.write("crypto-config.yaml", org);
     let units = ["Client", "Peer", "Admin", "Orderer"].map(|name| {
         format!(

@@ -16,7 +16,8 @@ fn fixture(name: &str) -> Project {
     project
 }
 
-const SYSTEM_CHANNEL: &str = "network:\n  genesisProfile: SystemChannelGenesis\n  systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
+const SYSTEM_CHANNEL: &str = "network:\n  genesisProfile: SystemChannelGenesis\n  \
+                              systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
 
 #[test]
 fn system_channel_gets_a_block_and_other_channels_get_transactions() {
@@ -130,7 +131,8 @@ fn bft_network_infers_its_fabric_version() {
             && !text("orderer.alpha.example.org:7050")
     );
     // The block also identifies consenters by their signing certificates.
-    let signcerts = "crypto-config/ordererOrganizations/beta.example.org/orderers/orderer.beta.example.org/msp/signcerts";
+    let signcerts = "crypto-config/ordererOrganizations/beta.example.org/orderers/orderer.beta.\
+                     example.org/msp/signcerts";
     let folder =
         "crypto-config/ordererOrganizations/beta.example.org/orderers/orderer.beta.example.org/msp";
     assert!(project.path().join(signcerts).exists());

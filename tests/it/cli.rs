@@ -179,7 +179,7 @@ fn render_points_to_apply_after_the_first_run() {
     assert!(!first.contains("kubectl cannot"), "{first}");
 
     let hint = "next: if the network is running, use `fabkube apply`: kubectl cannot restart \
-        nodes in order, update channels or chaincodes, or remove anything\n";
+                nodes in order, update channels or chaincodes, or remove anything\n";
     assert_eq!(stderr(&["render"]), hint);
     assert_eq!(stderr(&["render", "--frozen"]), hint);
     assert_eq!(stderr(&["render", "--quiet"]), "");
@@ -217,7 +217,10 @@ fn render_check_compares_the_output_folder() {
     project.replace("values.yaml", "cpu: 250m", "cpu: 300m");
     let ran = check().wrong();
     assert!(
-        ran.stdout.contains("--- out/fabric/org1-peer0.statefulset.yaml\n+++ out/fabric/org1-peer0.statefulset.yaml\n"),
+        ran.stdout.contains(
+            "--- out/fabric/org1-peer0.statefulset.yaml\n\
+             +++ out/fabric/org1-peer0.statefulset.yaml\n"
+        ),
         "{}",
         ran.stdout
     );
@@ -251,7 +254,8 @@ fn render_check_compares_the_output_folder() {
     );
     project.write(
         "out/fabric/old.secret.yaml",
-        "---\n# Source: peer/own.yaml.j2\napiVersion: v1\nkind: Secret\nmetadata: {name: old}\ndata: {key: c2VjcmV0}\n",
+        "---\n# Source: peer/own.yaml.j2\napiVersion: v1\nkind: Secret\nmetadata: {name: old}\n\
+         data: {key: c2VjcmV0}\n",
     );
     let ran = check().wrong();
     assert!(

@@ -32,7 +32,8 @@ fn enabling_a_cli_pod_changes_nothing_else() {
     expect(
         &changes(&before, &after),
         "
-        ServiceAccount/org1-cli Secret/org1-admin-msp Secret/org1-admin-tls Secret/org1-cli-roots ConfigMap/org1-cli Deployment/org1-cli
+        ServiceAccount/org1-cli Secret/org1-admin-msp Secret/org1-admin-tls Secret/org1-cli-roots \
+         ConfigMap/org1-cli Deployment/org1-cli
         (new)
         ",
     );
@@ -58,7 +59,8 @@ fn settings_cascade_from_defaults_to_an_orgs_cli() {
         cli: {enabled: true, podLabels: {team: ops}, priorityClassName: low}
         orgs:
           example.com: {cli: {enabled: false}}
-          org2.example.com: {cli: {image: {repository: mine/tools, tag: v1}, logSpec: debug, serviceAccount: {annotations: {a: b}}}}
+          org2.example.com: {cli: {image: {repository: mine/tools, tag: v1}, logSpec: debug, \
+         serviceAccount: {annotations: {a: b}}}}
         ",
     );
     expect(
@@ -123,7 +125,8 @@ fn orgs_with_the_same_name_are_qualified_by_namespace() {
     let project = Project::sample();
     project.replace("crypto-config.yaml", "Name: Org2", "Name: Org1");
     project.remove("network.yaml");
-    let values = "namespaces: {mode: per-org, of: {org1.example.com: one, org2.example.com: two}}\ncli: {enabled: true}\n";
+    let values = "namespaces: {mode: per-org, of: {org1.example.com: one, org2.example.com: \
+                  two}}\ncli: {enabled: true}\n";
     project.write("own.yaml", values);
     let file = endpoints(&render(&project, &["--secrets", "redact"]), "orderer");
     let lines: Vec<&str> = file

@@ -80,14 +80,16 @@ gateway: {expose: {type: nodePort, host: gateway.example.net}}
 orderer: {expose: {type: nodePort, host: machine.example.net}}
 orgs:
   org1.example.com: {nodes: {peer1: {expose: {host: 192.0.2.1}}}}
-  org2.example.com: {peer: {expose: {type: ingress, domain: example.net}}, gateway: {expose: {type: none}}}
+  org2.example.com: {peer: {expose: {type: ingress, domain: example.net}}, gateway: {expose: \
+                       {type: none}}}
 ";
 
 #[test]
 fn outside_option_adds_rules_for_unshared_exposed_hosts() {
     let project = exposed(EXPOSED);
     let without = coredns(&project, &[]).ok();
-    let declared = "gateway.example.net, org1-peer0.example.net, org2-peer0.example.net, org2-peer1.example.net";
+    let declared = "gateway.example.net, org1-peer0.example.net, org2-peer0.example.net, \
+                    org2-peer1.example.net";
     assert_eq!(without.stdout, "");
     for note in [
         "no rules needed: nodes connect by Service name, which the cluster's DNS resolves\n"
@@ -125,7 +127,8 @@ fn external_hosts_are_reported_but_not_rewritten() {
     project.replace(
         "configtx.yaml",
         "      - Host: peer0.org1.example.com\n",
-        "      - {Host: Peer9.partner.example.org, Port: 7051}\n      - {Host: 203.0.113.9, Port: 7051}\n      - Host: peer0.org1.example.com\n",
+        "      - {Host: Peer9.partner.example.org, Port: 7051}\n      \
+         - {Host: 203.0.113.9, Port: 7051}\n      - Host: peer0.org1.example.com\n",
     );
     let ran = coredns(&project, &[]).ok();
     assert!(
@@ -138,7 +141,8 @@ fn external_hosts_are_reported_but_not_rewritten() {
     // A host alias puts the host in the pods' hosts files.
     project.write(
         "own.yaml",
-        "{addressing: domain, defaults: {hostAliases: [{ip: 203.0.113.7, hostnames: [peer9.partner.example.org]}]}}",
+        "{addressing: domain, defaults: {hostAliases: [{ip: 203.0.113.7, hostnames: \
+         [peer9.partner.example.org]}]}}",
     );
     assert!(!coredns(&project, &[]).ok().stderr.contains("elsewhere"));
 }

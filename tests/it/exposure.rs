@@ -80,7 +80,8 @@ pub fn addresses(project: &Project) -> BTreeSet<String> {
 #[test]
 fn channel_config_uses_orderer_node_ports() {
     let (project, changed) = with(
-        "{nodePorts: {range: 30100-30199}, orderer: {expose: {type: nodePort, host: node.example.net}}}",
+        "{nodePorts: {range: 30100-30199}, orderer: {expose: {type: nodePort, host: \
+         node.example.net}}}",
     );
     expect(
         &changed,
@@ -103,7 +104,8 @@ fn channel_config_uses_orderer_node_ports() {
         + protocol: TCP
         + appProtocol: tls
         + targetPort: grpc
-        Service/orderer-orderer0-external Service/orderer-orderer1-external Service/orderer-orderer2-external
+        Service/orderer-orderer0-external Service/orderer-orderer1-external \
+         Service/orderer-orderer2-external
         (new)
         ",
     );
@@ -152,11 +154,14 @@ fn peers_advertise_their_load_balancers() {
     let (project, changed) = with(
         "
         peer:
-          expose: {type: loadBalancer, domain: fabric.example.net, externalTrafficPolicy: Local, annotations: {dns/of: peers}}
+          expose: {type: loadBalancer, domain: fabric.example.net, externalTrafficPolicy: Local, \
+         annotations: {dns/of: peers}}
         orgs:
           org1.example.com:
-            peer: {expose: {loadBalancerClass: example.net/lb, loadBalancerSourceRanges: [192.0.2.0/24]}}
-            nodes: {peer1: {expose: {host: 203.0.113.7, port: 17051, annotations: {dns/own: \"yes\"}}}}
+            peer: {expose: {loadBalancerClass: example.net/lb, loadBalancerSourceRanges: \
+         [192.0.2.0/24]}}
+            nodes: {peer1: {expose: {host: 203.0.113.7, port: 17051, annotations: {dns/own: \
+         \"yes\"}}}}
           org2.example.com: {peer: {expose: {type: none}}}
         ",
     );
@@ -217,9 +222,11 @@ fn peers_advertise_their_load_balancers() {
 fn ingress_passes_tls_through_to_node_and_gateway_hosts() {
     let (project, changed) = with(
         "
-        gateway: {expose: {type: ingress, className: nginx, annotations: {nginx.ingress.kubernetes.io/ssl-passthrough: \"false\"}}}
+        gateway: {expose: {type: ingress, className: nginx, annotations: \
+         {nginx.ingress.kubernetes.io/ssl-passthrough: \"false\"}}}
         orgs:
-          org1.example.com: {peer: {expose: {type: ingress}}, gateway: {expose: {host: gateway.org1.example.com}}}
+          org1.example.com: {peer: {expose: {type: ingress}}, gateway: {expose: {host: \
+         gateway.org1.example.com}}}
           org2.example.com: {gateway: {expose: {type: none}}}
         ",
     );
@@ -238,7 +245,8 @@ fn ingress_passes_tls_through_to_node_and_gateway_hosts() {
         StatefulSet/org1-peer1
         - value: org1-peer1.fabric.svc.cluster.local:7051
         + value: peer1.org1.example.com:443
-        Ingress/org1-peer-gateway-svc-external Ingress/org1-peer0-external Ingress/org1-peer1-external
+        Ingress/org1-peer-gateway-svc-external Ingress/org1-peer0-external \
+         Ingress/org1-peer1-external
         (new)
         ",
     );
@@ -288,7 +296,8 @@ fn tls_route_attaches_to_a_cluster_gateway() {
         "
         orgs:
           org2.example.com:
-            gateway: {expose: {type: tlsRoute, domain: fabric.example.net, port: 8443, gateway: {name: edge, namespace: infra, sectionName: tls}}}
+            gateway: {expose: {type: tlsRoute, domain: fabric.example.net, port: 8443, gateway: \
+         {name: edge, namespace: infra, sectionName: tls}}}
         ",
     );
     expect(
@@ -332,7 +341,8 @@ fn exposing_later_requires_new_certificates_and_a_channel_update() {
     let project = Project::sample_with_stores();
     project.write(
         "own.yaml",
-        "{peer: {expose: &by {type: loadBalancer, domain: example.net}}, orderer: {expose: *by}, gateway: {expose: *by}}",
+        "{peer: {expose: &by {type: loadBalancer, domain: example.net}}, orderer: {expose: *by}, \
+         gateway: {expose: *by}}",
     );
     let own = ["-f", "values.yaml", "-f", "own.yaml"];
     let ran = project
@@ -390,13 +400,14 @@ fn exposed_host_in_configtx_resolves_to_its_node() {
 fn session_affinity_applies_to_internal_and_external_services() {
     for kind in ["nodePort", "loadBalancer"] {
         let values = format!(
-            "{{gateway: {{expose: {{type: {kind}}}}}, orgs: {{org1.example.com: {{gateway: {{sessionAffinity: ClientIP, \
-             sessionAffinityTimeoutSeconds: 600}}}}}}}}"
+            "{{gateway: {{expose: {{type: {kind}}}}}, orgs: {{org1.example.com: {{gateway: \
+             {{sessionAffinity: ClientIP, sessionAffinityTimeoutSeconds: 600}}}}}}}}"
         );
         let project = project(&values);
         for service in ["org1-peer-gateway-svc", "org1-peer-gateway-svc-external"] {
             let service = object(&project, &format!("Service/{service}"));
-            let affinity = "sessionAffinity: ClientIP\nsessionAffinityConfig:\nclientIP:\ntimeoutSeconds: 600\n";
+            let affinity = "sessionAffinity: ClientIP\nsessionAffinityConfig:\nclientIP:\n\
+                            timeoutSeconds: 600\n";
             assert!(service.contains(affinity), "{service}");
         }
         let other = object(&project, "Service/org2-peer-gateway-svc-external");

@@ -358,7 +358,8 @@ fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
         )
         .ok()
         .stderr;
-    let message = "the TLS certificate of `fabric-ca.org1.example.com` is not valid for `org1-ca.elsewhere.svc.cluster.local`";
+    let message = "the TLS certificate of `fabric-ca.org1.example.com` is not valid for \
+                   `org1-ca.elsewhere.svc.cluster.local`";
     assert!(
         warned.contains(&format!("warning[FK0313]: {message}")),
         "{warned}"

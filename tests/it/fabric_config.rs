@@ -7,7 +7,8 @@ fn core_yaml_overrides_merge_from_component_to_node() {
     expect(
         &with_values(
             "
-            peer: {config: {peer: {Gossip: {pullInterval: 5s}}, chaincode: {externalBuilders: [{name: own, path: /opt/own}]}}}
+            peer: {config: {peer: {Gossip: {pullInterval: 5s}}, chaincode: {externalBuilders: \
+             [{name: own, path: /opt/own}]}}}
             orgs:
               org1.example.com:
                 peer: {config: {ledger: {state: {couchDBConfig: {cacheSize: 128}}}}}
@@ -15,7 +16,8 @@ fn core_yaml_overrides_merge_from_component_to_node() {
                   peer1:
                     config:
                       peer: {gossip: {pullInterval: 6s, pullPeerNum: 1}}
-                      chaincode: {externalBuilders: [{name: k8s_builder, path: /opt/k8s, propagateEnvironment: [CORE_PEER_ID]}]}
+                      chaincode: {externalBuilders: [{name: k8s_builder, path: /opt/k8s, \
+             propagateEnvironment: [CORE_PEER_ID]}]}
             ",
         ),
         "
@@ -69,7 +71,8 @@ fn core_yaml_overrides_merge_from_component_to_node() {
 fn orderer_yaml_overrides_can_add_keys() {
     expect(
         &with_values(
-            "orderer: {config: {General: {Cluster: {DialTimeout: 10s}, cluster: {sendbuffersize: 50}}, Consensus: {EvictionSuspicion: 20m}}}",
+            "orderer: {config: {General: {Cluster: {DialTimeout: 10s}, cluster: {sendbuffersize: \
+             50}}, Consensus: {EvictionSuspicion: 20m}}}",
         ),
         "
         StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2

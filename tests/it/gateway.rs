@@ -60,9 +60,11 @@ fn host_aliases_replace_inherited_ones() {
     expect(
         &with_values(
             "
-            defaults: {hostAliases: [{ip: 203.0.113.7, hostnames: [orderer0.partner.org, orderer1.partner.org]}]}
+            defaults: {hostAliases: [{ip: 203.0.113.7, hostnames: [orderer0.partner.org, \
+             orderer1.partner.org]}]}
             peer: {hostAliases: []}
-            orgs: {org1.example.com: {nodes: {peer1: {hostAliases: [{ip: '2001:db8::7', hostnames: [peer0.partner.org]}]}}}}
+            orgs: {org1.example.com: {nodes: {peer1: {hostAliases: [{ip: '2001:db8::7', hostnames: \
+             [peer0.partner.org]}]}}}}
             ",
         ),
         r#"

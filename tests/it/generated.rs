@@ -76,7 +76,8 @@ pub fn network(seed: u64) -> Generated {
         crypto_config: crypto_config(&orgs, dice),
         configtx: String::new(),
         network: by_name.then(|| {
-            "network: {channels: [{name: trade, profile: The_Profile}, {name: other.channel-2, profile: The_Profile}]}\n"
+            "network: {channels: [{name: trade, profile: The_Profile}, {name: other.channel-2, \
+             profile: The_Profile}]}\n"
                 .to_owned()
         }),
         values: values(&orgs, dice),
@@ -257,12 +258,16 @@ fn nodes(database: &str, dice: &mut Dice) -> String {
         let apart = dice.pick(&["soft", "hard", "none"]);
         let _ = writeln!(
             text,
-            "defaults:\n  podAntiAffinity: {apart}\n  priorityClassName: high\n  nodeSelector: {{disk: ssd}}"
+            "defaults:\n  podAntiAffinity: {apart}\n  priorityClassName: high\n  \
+             nodeSelector: {{disk: ssd}}"
         );
         text.push_str(
             "  tolerations: [{key: fabric, operator: Exists}]\n  podLabels: {team: trade}\n",
         );
-        text.push_str("  topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway}]\n");
+        text.push_str(
+            "  topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: \
+             ScheduleAnyway}]\n",
+        );
         text.push_str("  hostAliases: [{ip: 203.0.113.7, hostnames: [far.away.example]}]\n");
     }
     if dice.one_in(2) {
@@ -318,7 +323,8 @@ fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
     policies(&mut text, "    ", "");
     let _ = writeln!(
         text,
-        "    Capabilities: {capabilities}\n    Orderer:\n      OrdererType: etcdraft\n      Policies:"
+        "    Capabilities: {capabilities}\n    Orderer:\n      OrdererType: etcdraft\n      \
+         Policies:"
     );
     policies(&mut text, "      ", "BlockValidation");
     let _ = writeln!(
@@ -346,7 +352,8 @@ fn configtx(orgs: &[Org], generated: &mut Generated, dice: &mut Dice) {
             let _ = writeln!(text, "          - Host: {host}\n            Port: {port}");
             let _ = writeln!(
                 text,
-                "            ClientTLSCert: {certificate}\n            ServerTLSCert: ../{certificate}"
+                "            ClientTLSCert: {certificate}\n            \
+                 ServerTLSCert: ../{certificate}"
             );
             let name = if loopback || dice.one_in(2) {
                 host

@@ -35,11 +35,15 @@ fn adding_a_peer_changes_no_existing_object() {
             "      Count: 3\n    Users:",
         )
     };
-    expect(&grown(change),
+    expect(
+        &grown(change),
         "
-        ServiceAccount/org1-peer2 ServiceAccount/org2-peer2 ConfigMap/org1-peer2 ConfigMap/org2-peer2 Service/org1-peer2 Service/org2-peer2 StatefulSet/org1-peer2 StatefulSet/org2-peer2
+        ServiceAccount/org1-peer2 ServiceAccount/org2-peer2 ConfigMap/org1-peer2 \
+         ConfigMap/org2-peer2 Service/org1-peer2 Service/org2-peer2 StatefulSet/org1-peer2 \
+         StatefulSet/org2-peer2
         (new)
-        ");
+        ",
+    );
 }
 
 /// Every peer's configuration names a gossip bootstrap peer.
@@ -52,11 +56,15 @@ fn prepending_a_peer_keeps_the_bootstrap_peer() {
             "    Specs: [{Hostname: alpha}]\n    Template:\n",
         );
     };
-    expect(&grown(change),
+    expect(
+        &grown(change),
         "
-        ServiceAccount/org1-alpha ServiceAccount/org2-alpha ConfigMap/org1-alpha ConfigMap/org2-alpha Service/org1-alpha Service/org2-alpha StatefulSet/org1-alpha StatefulSet/org2-alpha
+        ServiceAccount/org1-alpha ServiceAccount/org2-alpha ConfigMap/org1-alpha \
+         ConfigMap/org2-alpha Service/org1-alpha Service/org2-alpha StatefulSet/org1-alpha \
+         StatefulSet/org2-alpha
         (new)
-        ");
+        ",
+    );
 }
 
 /// A loopback anchor peer refers to the first peer. Adding a peer must not cause a channel update.
@@ -103,7 +111,8 @@ fn adding_an_orderer_changes_no_existing_object() {
 #[test]
 fn adding_an_org_changes_no_existing_object() {
     let change = |project: &Project| {
-        let org = "  - Name: Org3\n    Domain: org3.example.com\n    EnableNodeOUs: true\n    Template: {Count: 1}\n";
+        let org = "  - Name: Org3\n    Domain: org3.example.com\n    EnableNodeOUs: true\n    \
+                   Template: {Count: 1}\n";
         project.write(
             "crypto-config.yaml",
             &(project.read("crypto-config.yaml") + org),
@@ -112,7 +121,8 @@ fn adding_an_org_changes_no_existing_object() {
     expect(
         &grown(change),
         "
-        ServiceAccount/org3-peer0 ConfigMap/org3-peer0 Service/org3-peer-gateway-svc Service/org3-peer0 StatefulSet/org3-peer0
+        ServiceAccount/org3-peer0 ConfigMap/org3-peer0 Service/org3-peer-gateway-svc \
+         Service/org3-peer0 StatefulSet/org3-peer0
         (new)
         ",
     );
@@ -121,16 +131,21 @@ fn adding_an_org_changes_no_existing_object() {
 #[test]
 fn adding_a_channel_and_a_chaincode_restarts_no_node() {
     let change = |project: &Project| {
-        let more = "    - name: second\n      profile: TwoOrgs\n  chaincodes:\n    - {name: basic, image: 'a/b:1', channels: [{name: mychannel}]}\n";
+        let more = "    - name: second\n      profile: TwoOrgs\n  chaincodes:\n    \
+                    - {name: basic, image: 'a/b:1', channels: [{name: mychannel}]}\n";
         project.write("network.yaml", &(project.read("network.yaml") + more));
     };
-    expect(&grown(change),
+    expect(
+        &grown(change),
         "
         ConfigMap/org1-peer0 ConfigMap/org1-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1
         + lifecycle/chaincodes
-        ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 Deployment/org2-cc-basic-1-0
+        ServiceAccount/org1-cc-basic-1-0 ServiceAccount/org2-cc-basic-1-0 \
+         Service/org1-cc-basic-1-0 Service/org2-cc-basic-1-0 Deployment/org1-cc-basic-1-0 \
+         Deployment/org2-cc-basic-1-0
         (new)
-        ");
+        ",
+    );
 }
 
 #[test]
@@ -156,7 +171,11 @@ fn removed_nodes_are_no_longer_rendered() {
     expect(
         &changes(&before, &after),
         "
-        PodDisruptionBudget/org1-peers PodDisruptionBudget/org2-peers ServiceAccount/org1-peer1 ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 ConfigMap/org1-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc Service/org1-peer1 Service/org2-peer0 Service/org2-peer1 StatefulSet/org1-peer1 StatefulSet/org2-peer0 StatefulSet/org2-peer1
+        PodDisruptionBudget/org1-peers PodDisruptionBudget/org2-peers ServiceAccount/org1-peer1 \
+         ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 ConfigMap/org1-peer1 \
+         ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc \
+         Service/org1-peer1 Service/org2-peer0 Service/org2-peer1 StatefulSet/org1-peer1 \
+         StatefulSet/org2-peer0 StatefulSet/org2-peer1
         (gone)
         ",
     );

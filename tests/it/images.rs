@@ -16,7 +16,8 @@ fn images(project: &Project, values: &str) -> Vec<String> {
 
 #[test]
 fn images_are_unique_and_sorted() {
-    let own = "peer: {extraContainers: [{name: a, image: 'logger:1'}], extraInitContainers: [{name: b, image: 'busybox:1'}]}\n";
+    let own = "peer: {extraContainers: [{name: a, image: 'logger:1'}], extraInitContainers: \
+               [{name: b, image: 'busybox:1'}]}\n";
     let all = [
         "busybox:1",
         "docker.io/curlimages/curl:8.16.0",
@@ -32,7 +33,8 @@ fn images_are_unique_and_sorted() {
 
 #[test]
 fn list_includes_optional_components_and_flows() {
-    let own = "ca: {enabled: true}\ncli: {enabled: true}\nflow: {image: {registry: tools.corp, repository: curl, tag: v1}}\n";
+    let own = "ca: {enabled: true}\ncli: {enabled: true}\n\
+               flow: {image: {registry: tools.corp, repository: curl, tag: v1}}\n";
     let listed = images(&Project::sample_with_stores(), own);
     for image in [
         "docker.io/hyperledger/fabric-ca:1.5.21",
@@ -50,7 +52,8 @@ fn list_includes_optional_components_and_flows() {
 fn list_uses_the_configured_registry_and_digests() {
     let digest = format!("sha256:{}", "0a".repeat(32));
     let own = format!(
-        "image: {{registry: 'registry.corp:5000/mirror/'}}\norderer: {{image: {{digest: '{digest}'}}}}\n"
+        "image: {{registry: 'registry.corp:5000/mirror/'}}\n\
+         orderer: {{image: {{digest: '{digest}'}}}}\n"
     );
     let listed = images(&Project::other_sample_with_stores("kafka"), &own);
     assert!(

@@ -121,7 +121,8 @@ fn org_is_found_by_any_name_even_outside_profiles() {
     // An org that is in no profile and whose MSP belongs to another company.
     let msp = "crypto-config/peerOrganizations/org2.example.com/msp";
     copy_tree(&project.path().join(msp), &project.path().join("elsewhere"));
-    let third = "  - Name: Third\n    ID: ThirdMSP\n    MSPDir: elsewhere\n    Policies: *OrdererOrgPolicies\n";
+    let third = "  - Name: Third\n    ID: ThirdMSP\n    MSPDir: elsewhere\n    \
+                 Policies: *OrdererOrgPolicies\n";
     project.replace(
         "configtx.yaml",
         "  - &Org2\n",

@@ -24,7 +24,8 @@ fn list_prints_every_expected_certificate() {
         "{}",
         ran.stdout
     );
-    let path = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.crt";
+    let path = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/\
+                server.crt";
     let line = lines.iter().find(|line| line.ends_with(path)).unwrap();
     let cells: Vec<&str> = line.split_whitespace().collect();
     assert_eq!(
@@ -112,7 +113,8 @@ fn list_exits_with_1_if_certificates_are_expiring() {
 #[test]
 fn list_continues_after_an_unreadable_certificate() {
     let project = Project::sample_with_stores();
-    let path = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.crt";
+    let path = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/\
+                server.crt";
     project.write(path, "garbage");
     let ran = project.run(&["crypto", "list"]).wrong();
     assert!(
@@ -282,7 +284,10 @@ fn verify_requires_private_keys_only_if_the_org_has_some() {
         "{}",
         ran.stderr
     );
-    project.remove("crypto-config/peerOrganizations/org2.example.com/peers/peer0.org2.example.com/tls/server.key");
+    project.remove(
+        "crypto-config/peerOrganizations/org2.example.com/peers/peer0.org2.example.com/tls/server.\
+         key",
+    );
     let ran = project.run(&["crypto", "verify"]).wrong();
     assert!(ran.stderr.contains("error[FK0307]"), "{}", ran.stderr);
     project.run(&["crypto", "verify", "--without-keys"]).ok();
@@ -295,7 +300,10 @@ fn check_reports_missing_keys_that_render_needs() {
     project.write("values.yaml", &own);
     project.run(&["crypto", "generate"]).ok();
     project.remove("crypto-config/peerOrganizations/org1.example.com/ca/priv_sk");
-    project.remove("crypto-config/peerOrganizations/org2.example.com/peers/peer0.org2.example.com/tls/server.key");
+    project.remove(
+        "crypto-config/peerOrganizations/org2.example.com/peers/peer0.org2.example.com/tls/server.\
+         key",
+    );
     let render = project.run(&["render"]).wrong().stderr;
     let check = project.run(&["check"]).wrong().stdout;
     for code in ["error[FK0720]", "error[FK0307]"] {
@@ -516,7 +524,8 @@ fn renew_lists_remaining_certificates_after_a_write_error() {
     };
     let ran = renew();
     set(0o700);
-    let said = "renewed 3 of 7 certificates; fix the error, then run the same command again for the others:\n";
+    let said = "renewed 3 of 7 certificates; fix the error, then run the same command again for \
+                the others:\n";
     assert!(ran.code == 2 && ran.stderr.contains(said), "{ran:?}");
     assert_eq!(
         ran.stderr.matches("\n  crypto-config/").count(),
@@ -539,7 +548,10 @@ fn renew_lists_remaining_certificates_after_a_write_error() {
 #[test]
 fn unreadable_keys_are_an_error_only_when_needed() {
     let project = Project::sample_with_stores();
-    let key = project.path().join("crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.key");
+    let key = project.path().join(
+        "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/server.\
+         key",
+    );
     std::fs::set_permissions(&key, std::fs::Permissions::from_mode(0o000)).unwrap();
     run_unprivileged(&project, &["render", "--secrets", "redact"]).ok();
     let ran = run_unprivileged(&project, &["render"]).wrong();

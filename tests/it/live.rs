@@ -50,7 +50,8 @@ pub fn run_in(project: &Project, server: &str, user: &str, arguments: &str) -> S
     let config = format!(
         "current-context: c
 contexts: [{{name: c, context: {{cluster: c, user: u}}}}]
-clusters: [{{name: c, cluster: {{server: 'http://{server}'}}}}]
+clusters: [{{name: \
+         c, cluster: {{server: 'http://{server}'}}}}]
 users: [{{name: u, user: {user}}}]"
     );
     project.write("kubeconfig", &config);
@@ -265,6 +266,7 @@ fn history_lists_runs_with_their_changes() {
         let data = json!({"data": {"run-1": entry.to_string(), "run-2": "{"}});
         request.ends_with("/sample-history").then_some((200, data))
     });
-    let expected = "2026-01-02 03:04 UTC  apply    failed   abc1234  ann\n    restart: o1 forged\n    reason: timed out\n";
+    let expected = "2026-01-02 03:04 UTC  apply    failed   abc1234  ann\n    \
+                    restart: o1 forged\n    reason: timed out\n";
     expect(&run(&server, "{}", "history"), '0', expected);
 }

@@ -36,13 +36,20 @@ fn objects_and_addresses_use_per_org_namespaces() {
         "
         Namespace/fabric
         (gone)
-        PodDisruptionBudget/sample-orderers ServiceAccount/orderer-orderer0 ServiceAccount/orderer-orderer1 ServiceAccount/orderer-orderer2 Service/orderer-orderer-svc Service/orderer-orderer0 Service/orderer-orderer1 Service/orderer-orderer2
+        PodDisruptionBudget/sample-orderers ServiceAccount/orderer-orderer0 \
+         ServiceAccount/orderer-orderer1 ServiceAccount/orderer-orderer2 \
+         Service/orderer-orderer-svc Service/orderer-orderer0 Service/orderer-orderer1 \
+         Service/orderer-orderer2
         - namespace: fabric
         + namespace: ord
-        PodDisruptionBudget/org1-peers ServiceAccount/org1-peer0 ServiceAccount/org1-peer1 ConfigMap/org1-peer0 ConfigMap/org1-peer1 Service/org1-peer-gateway-svc Service/org1-peer0 Service/org1-peer1
+        PodDisruptionBudget/org1-peers ServiceAccount/org1-peer0 ServiceAccount/org1-peer1 \
+         ConfigMap/org1-peer0 ConfigMap/org1-peer1 Service/org1-peer-gateway-svc \
+         Service/org1-peer0 Service/org1-peer1
         - namespace: fabric
         + namespace: org1
-        PodDisruptionBudget/org2-peers ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc Service/org2-peer0 Service/org2-peer1
+        PodDisruptionBudget/org2-peers ServiceAccount/org2-peer0 ServiceAccount/org2-peer1 \
+         ConfigMap/org2-peer0 ConfigMap/org2-peer1 Service/org2-peer-gateway-svc \
+         Service/org2-peer0 Service/org2-peer1
         - namespace: fabric
         + namespace: 2nd
         StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
@@ -122,9 +129,11 @@ fn show_marks_namespaces_that_fabkube_does_not_create() {
             .ok()
             .stdout
     };
-    let line = "namespace default for orderer, org1, org2 (not created by fabkube, needs Pod Security restricted, 1 of 3";
+    let line = "namespace default for orderer, org1, org2 (not created by fabkube, needs Pod \
+                Security restricted, 1 of 3";
     assert!(shown(&["-n", "default"]).contains(line));
-    let line = "namespace fabric for orderer, org1, org2 (not created by fabkube, needs Pod Security privileged, 1 of 3";
+    let line = "namespace fabric for orderer, org1, org2 (not created by fabkube, needs Pod \
+                Security privileged, 1 of 3";
     assert!(shown(&["--set", "namespaces.create=false,chaincode.runtime=dind"]).contains(line));
 }
 
@@ -140,7 +149,10 @@ fn orgs_can_share_a_namespace_unless_their_names_collide() {
     );
     let shown = project.run(&["show", "-f", "own.yaml"]).ok().stdout;
     assert!(
-        shown.contains("namespace one for orderer, bank (Pod Security restricted, 1 of 3 orderers can be evicted at once)\n"),
+        shown.contains(
+            "namespace one for orderer, bank (Pod Security restricted, 1 of 3 orderers can be \
+             evicted at once)\n"
+        ),
         "{shown}"
     );
     assert!(

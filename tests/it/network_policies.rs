@@ -520,6 +520,7 @@ fn chaincode_jobs_reach_the_chaincode_port_of_peers() {
 fn renders_a_policy_per_component_and_a_default_deny() {
     expect(
         &with_values("networkPolicies: {enabled: true}"),
-        "NetworkPolicy/sample-default-deny NetworkPolicy/sample-orderers NetworkPolicy/org1-peers NetworkPolicy/org2-peers\n(new)",
+        "NetworkPolicy/sample-default-deny NetworkPolicy/sample-orderers \
+         NetworkPolicy/org1-peers NetworkPolicy/org2-peers\n(new)",
     );
 }

@@ -41,7 +41,9 @@ fn domain_addressing_keeps_host_names_and_mounts_a_hosts_file() {
         assert!(before.contains(part), "{before}");
     }
     // Adding an org restarts nothing, because pod specs do not contain the host list.
-    let more = "PeerOrgs:\n  - {Name: Org3, Domain: org3.example.com, EnableNodeOUs: true, Template: {Count: 1}}";
+    let more = "PeerOrgs:\n  \
+                - {Name: Org3, Domain: org3.example.com, EnableNodeOUs: true, Template: {Count: \
+                1}}";
     project.replace("crypto-config.yaml", "PeerOrgs:", more);
     project.run(&["crypto", "generate", "-f", "own.yaml"]).ok();
     assert_eq!(peer1(render(&project, &["-f", "own.yaml"])), before);
@@ -228,7 +230,8 @@ fn adding_a_peer_changes_no_existing_object() {
     expect(
         &changes,
         "
-        ServiceAccount/org1-peer2 Secret/org1-peer2-couchdb Secret/org1-peer2-msp Secret/org1-peer2-tls ConfigMap/org1-peer2 Service/org1-peer2 StatefulSet/org1-peer2
+        ServiceAccount/org1-peer2 Secret/org1-peer2-couchdb Secret/org1-peer2-msp \
+         Secret/org1-peer2-tls ConfigMap/org1-peer2 Service/org1-peer2 StatefulSet/org1-peer2
         (new)
         ",
     );
@@ -246,7 +249,8 @@ fn adding_a_non_consenter_orderer_changes_no_existing_object() {
     expect(
         &changes,
         "
-        ServiceAccount/orderer-orderer3 Secret/orderer-orderer3-msp Secret/orderer-orderer3-tls Service/orderer-orderer3 StatefulSet/orderer-orderer3
+        ServiceAccount/orderer-orderer3 Secret/orderer-orderer3-msp Secret/orderer-orderer3-tls \
+         Service/orderer-orderer3 StatefulSet/orderer-orderer3
         (new)
         ",
     );
@@ -271,7 +275,9 @@ fn adding_a_channel_only_generates_its_block() {
 
 #[test]
 fn adding_an_org_changes_no_existing_object() {
-    let more = "PeerOrgs:\n  - {Name: Org3, Domain: org3.example.com, EnableNodeOUs: true, Template: {Count: 1}}";
+    let more = "PeerOrgs:\n  \
+                - {Name: Org3, Domain: org3.example.com, EnableNodeOUs: true, Template: {Count: \
+                1}}";
     let (changes, _) = grown(|project| project.replace("crypto-config.yaml", "PeerOrgs:", more));
     let (names, what) = changes.trim_end().rsplit_once('\n').unwrap();
     assert!(

@@ -88,8 +88,9 @@ fn node_ports_are_stable_when_nodes_change() {
     // Change the range, and set one port explicitly.
     project.write(
         "own.yaml",
-        "{nodePorts: {range: 31000-31010}, peer: {expose: {type: nodePort}}, gateway: {expose: {type: nodePort}}, \
-         orgs: {org1.example.com: {nodes: {peer0: {expose: {nodePort: 31000}}}}}}",
+        "{nodePorts: {range: 31000-31010}, peer: {expose: {type: nodePort}}, gateway: {expose: \
+         {type: nodePort}}, orgs: {org1.example.com: {nodes: {peer0: {expose: {nodePort: \
+         31000}}}}}}",
     );
     let gateways = [
         "zero-peer-gateway-svc 31001",
@@ -236,7 +237,8 @@ fn channel_genesis_records_its_ports_in_the_lock() {
 #[test]
 fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
     let project = project(
-        "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: nodePort}}}",
+        "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: \
+         nodePort}}}",
     );
     let first = [
         "orderer-orderer0 30000",
@@ -284,13 +286,18 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
     project.write(
         "own.yaml",
         &format!(
-            "{{orderer: {{expose: {{type: nodePort, domain: example.net}}}}, orgs: {{example.com: {{nodes: {{{orderers}}}}}}}}}"
+            "{{orderer: {{expose: {{type: nodePort, domain: example.net}}}}, orgs: {{example.com: \
+             {{nodes: {{{orderers}}}}}}}}}"
         ),
     );
     assert_eq!(node_ports(&project), set(first));
     // Or they can have the ports allocated again.
     project.remove("fabkube.lock");
-    project.write("own.yaml", "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: nodePort}}}");
+    project.write(
+        "own.yaml",
+        "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: \
+         nodePort}}}",
+    );
     project
         .run(&[&["render", "--new-network"], WITH_OWN].concat())
         .ok();
@@ -328,8 +335,9 @@ fn ports_recorded_by_a_killed_run_are_reused() {
 
 #[test]
 fn show_marks_unallocated_ports() {
-    let values = "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: {type: nodePort}}, \
-                  orgs: {example.com: {nodes: {orderer0: {expose: {port: 443}}, orderer1: {expose: {nodePort: 30007}}}}}}";
+    let values = "{orderer: {expose: {type: nodePort, domain: example.net}}, gateway: {expose: \
+                  {type: nodePort}}, orgs: {example.com: {nodes: {orderer0: {expose: {port: \
+                  443}}, orderer1: {expose: {nodePort: 30007}}}}}}";
     let project = project(values);
     let show = |more: &[&str]| {
         project
@@ -340,15 +348,22 @@ fn show_marks_unallocated_ports() {
     let shown = show(&[]).stdout;
     for line in [
         format!(
-            "[grpc 7050, grpc 443, admin 7053, operations 9443]  exposed by nodePort [grpc orderer-orderer0.example.net:443, {awaits}]"
+            "[grpc 7050, grpc 443, admin 7053, operations 9443]  exposed by nodePort [grpc \
+             orderer-orderer0.example.net:443, {awaits}]"
         ),
-        "grpc 30007, admin 7053, operations 9443]  exposed by nodePort [grpc orderer-orderer1.example.net:30007]".to_owned(),
-        format!("[grpc 7050, admin 7053, operations 9443]  exposed by nodePort [grpc orderer-orderer2.example.net, {awaits}]"),
+        "grpc 30007, admin 7053, operations 9443]  exposed by nodePort [grpc \
+         orderer-orderer1.example.net:30007]"
+            .to_owned(),
+        format!(
+            "[grpc 7050, admin 7053, operations 9443]  exposed by nodePort [grpc \
+             orderer-orderer2.example.net, {awaits}]"
+        ),
         format!("exposed by nodePort [grpc, {awaits}]"),
     ] {
         assert!(shown.contains(&line), "{line}\n{shown}");
     }
-    let note = "note: `render` has not allocated these node ports yet and may choose others: node port 30000 of orderer-orderer0-external (grpc), ";
+    let note = "note: `render` has not allocated these node ports yet and may choose others: node \
+                port 30000 of orderer-orderer0-external (grpc), ";
     assert!(show(&["-o", "json"]).stderr.contains(note));
     rendered(&project);
     let shown = show(&[]).stdout;

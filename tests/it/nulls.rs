@@ -199,11 +199,13 @@ fn null_removes_an_inherited_map_entry() {
             "
             defaults: {nodeSelector: {os: linux}}
             orderer: {nodeSelector: {os: ~}}
-            peer: {nodeSelector: {disk: ssd}, config: {chaincode: {executetimeout: 60s}}, resources: {requests: {cpu: ~}}}
+            peer: {nodeSelector: {disk: ssd}, config: {chaincode: {executetimeout: 60s}}, \
+             resources: {requests: {cpu: ~}}}
             orgs:
               org1.example.com:
                 peer: {nodeSelector: {disk: ~}}
-                nodes: {peer1: {nodeSelector: {os: null, disk: hdd}, config: {chaincode: ~}, storage: {size: ~}}}
+                nodes: {peer1: {nodeSelector: {os: null, disk: hdd}, config: {chaincode: ~}, \
+             storage: {size: ~}}}
               org2.example.com:
                 peer: {nodeSelector: {os: , disk: }}
             ",
@@ -238,7 +240,8 @@ fn null_removes_an_inherited_map_entry() {
 fn null_on_the_command_line_unsets_file_values() {
     let folder = Project::sample_with_stores();
     folder.write("more.yaml", "peer: {storage: {size: 5Gi}}");
-    let set = "peer.storage.size=null,orgs.org1\\.example\\.com.nodes.peer0.resources=null,couchdb.resources.requests.cpu=null";
+    let set = "peer.storage.size=null,orgs.org1\\.example\\.com.nodes.peer0.resources=null,\
+               couchdb.resources.requests.cpu=null";
     expect(
         &variants::changes(
             variants::sample(),

@@ -50,7 +50,8 @@ fn metrics_provider_is_set_per_node() {
 #[test]
 fn custom_statsd_prefix_replaces_the_node_name() {
     let values = "orgs: {org1.example.com: {nodes: {peer0: {
-        metrics: {provider: statsd, statsd: {address: 'a:1'}}, config: {metrics: {statsd: {prefix: mine}}}}}}}";
+        metrics: {provider: statsd, statsd: {address: 'a:1'}}, config: {metrics: {statsd: {prefix: \
+                  mine}}}}}}}";
     let changed = with_values(values);
     assert!(
         changed.contains("+ prefix: mine\n") && !changed.contains("STATSD_PREFIX"),
@@ -67,8 +68,10 @@ fn log_settings_resolve_from_component_to_org_to_node() {
             orderer: {logSpec: warn}
             couchdb: {logLevel: warning}
             orgs:
-              org1.example.com: {peer: {logSpec: 'info:gossip=debug'}, nodes: {peer1: {logSpec: error, couchdb: {logLevel: error}}}}
-              org2.example.com: {peer: {logFormat: ''}, couchdb: {logLevel: ''}, nodes: {peer1: {logSpec: debug}}}
+              org1.example.com: {peer: {logSpec: 'info:gossip=debug'}, nodes: {peer1: {logSpec: \
+             error, couchdb: {logLevel: error}}}}
+              org2.example.com: {peer: {logFormat: ''}, couchdb: {logLevel: ''}, nodes: {peer1: \
+             {logSpec: debug}}}
             ",
         ),
         "
@@ -142,7 +145,8 @@ fn operations_tls_applies_to_port_and_probes() {
 
 #[test]
 fn prometheus_can_use_a_certificate_from_another_ca() {
-    let values = "{operations: {tls: {enabled: true, clientSecret: prometheus}}, monitoring: {serviceMonitor: {enabled: true}}}";
+    let values = "{operations: {tls: {enabled: true, clientSecret: prometheus}}, monitoring: \
+                  {serviceMonitor: {enabled: true}}}";
     let tls = &object(values, "ServiceMonitor/org1-peers")["spec"]["endpoints"][0]["tlsConfig"];
     let secret = |name: &str, key: &str| serde_json::json!({ "name": name, "key": key });
     assert_eq!(tls["ca"]["secret"], secret("org1-admin-tls", "ca.crt"));
@@ -173,10 +177,13 @@ fn prometheus_can_use_a_certificate_from_another_ca() {
 fn monitoring_adds_objects_and_changes_none() {
     expect(
         &with_values(
-            "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, dashboard: {enabled: true, namespace: grafana}}",
+            "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, \
+             dashboard: {enabled: true, namespace: grafana}}",
         ),
         "
-        ConfigMap/sample-dashboard PrometheusRule/orderer-orderers ServiceMonitor/orderer-orderers PrometheusRule/org1-peers ServiceMonitor/org1-peers PrometheusRule/org2-peers ServiceMonitor/org2-peers PrometheusRule/sample
+        ConfigMap/sample-dashboard PrometheusRule/orderer-orderers ServiceMonitor/orderer-orderers \
+         PrometheusRule/org1-peers ServiceMonitor/org1-peers PrometheusRule/org2-peers \
+         ServiceMonitor/org2-peers PrometheusRule/sample
         (new)
         ",
     );
@@ -184,7 +191,8 @@ fn monitoring_adds_objects_and_changes_none() {
 
 #[test]
 fn service_monitors_select_only_node_services() {
-    let values = "monitoring: {serviceMonitor: {enabled: true, interval: 30s, scrapeTimeout: 10s, labels: {release: prometheus}}}";
+    let values = "monitoring: {serviceMonitor: {enabled: true, interval: 30s, scrapeTimeout: 10s, \
+                  labels: {release: prometheus}}}";
     let project = Project::sample_with_stores();
     project.write("own.yaml", values);
     let objects = render(&project, &["-f", "values.yaml", "-f", "own.yaml"]);
@@ -260,7 +268,8 @@ fn service_monitors_select_only_node_services() {
 /// The expiry times must match those from `crypto list`.
 #[test]
 fn rules_record_every_node_and_certificate_expiry() {
-    let values = "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true, certificateDays: 45}}";
+    let values = "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true, \
+                  certificateDays: 45}}";
     let rule = object(values, "PrometheusRule/org1-peers");
     let rules = rule["spec"]["groups"][0]["rules"].as_array().unwrap();
     let recorded = |name: &str| {
@@ -324,7 +333,8 @@ fn rules_record_every_node_and_certificate_expiry() {
 /// The CA's operations port uses plain HTTP, even when the nodes use TLS on theirs.
 #[test]
 fn fabric_ca_is_monitored() {
-    let watching = "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}, operations: {tls: {enabled: true}}";
+    let watching = "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: \
+                    true}}, operations: {tls: {enabled: true}}";
     let values = format!("{{{watching}, orgs: {{org1.example.com: {{ca: {{enabled: true}}}}}}}}");
     let project = Project::sample();
     project.write("own.yaml", &values);
@@ -403,7 +413,8 @@ fn kafka_volumes_are_monitored() {
 
 #[test]
 fn alerts_cover_all_namespaces_of_a_network() {
-    let values = "{namespaces: {mode: per-org}, monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}}";
+    let values = "{namespaces: {mode: per-org}, monitoring: {serviceMonitor: {enabled: true}, \
+                  prometheusRule: {enabled: true}}}";
     let project = Project::sample();
     project.write("own.yaml", values);
     let stream = project
@@ -424,7 +435,8 @@ fn alerts_cover_all_namespaces_of_a_network() {
 #[test]
 fn dashboard_is_valid_json_and_keeps_grafana_placeholders() {
     let map = object(
-        "monitoring: {serviceMonitor: {enabled: true}, dashboard: {enabled: true, labels: {team: ops}}}",
+        "monitoring: {serviceMonitor: {enabled: true}, dashboard: {enabled: true, labels: {team: \
+         ops}}}",
         "ConfigMap/sample-dashboard",
     );
     let labels = &map["metadata"]["labels"];

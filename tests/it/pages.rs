@@ -158,7 +158,8 @@ fn run_page(file: &str, target: Target) {
     }
     // Live commands check their arguments and the project before they look for a cluster.
     script += &format!(
-        "offline() {{ said=$(\"$@\" 2>&1) || true; echo \"$said\"; [[ $said = *'{NO_CLUSTER}'* ]]; }}\n"
+        "offline() {{ said=$(\"$@\" 2>&1) || true; echo \"$said\"; [[ $said = *'{NO_CLUSTER}'* \
+         ]]; }}\n"
     );
     for (i, step) in steps.iter().enumerate() {
         let out = outside.path().join(format!("{i}.out"));

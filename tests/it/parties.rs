@@ -259,7 +259,10 @@ fn import_replaces_renewed_certificates() {
     mill.write("old.yaml", &exported);
     mill.run(&["import", "old.yaml"]).ok();
     let tls = |project: &Project| {
-        project.read("crypto-config/ordererOrganizations/orderers.harbor.example.com/orderers/orderer0.orderers.harbor.example.com/tls/server.crt")
+        project.read(
+            "crypto-config/ordererOrganizations/orderers.harbor.example.com/orderers/orderer0.\
+             orderers.harbor.example.com/tls/server.crt",
+        )
     };
     let old = tls(&mill);
     harbor
@@ -304,7 +307,11 @@ fn import_rejects_an_expired_ca() {
         .collect::<String>();
     project.write(
         "old.yaml",
-        &format!("apiVersion: fabkube/v1\nkind: Party\norganizations:\n  - name: Old\n    mspId: OldMSP\n    domain: old.example.com\n    role: peer\n    files:\n      msp/cacerts/ca.pem: |\n{certificate}"),
+        &format!(
+            "apiVersion: fabkube/v1\nkind: Party\norganizations:\n  - name: Old\n    \
+             mspId: OldMSP\n    domain: old.example.com\n    role: peer\n    files:\n      \
+             msp/cacerts/ca.pem: |\n{certificate}"
+        ),
     );
     assert!(
         project
@@ -404,7 +411,8 @@ pub fn by_common_names(configtx: &str) -> String {
 /// A network that started with one party, and so uses in-cluster addresses.
 #[test]
 fn service_names_route_to_the_remote_cluster() {
-    let values = "network: {name: harbor}\npeer: {expose: {type: nodePort}}\norderer: {expose: {type: nodePort}}\n";
+    let values = "network: {name: harbor}\npeer: {expose: {type: nodePort}}\n\
+                  orderer: {expose: {type: nodePort}}\n";
     let (mill, objects) = mill_beside(
         values,
         &["--node-ip", "203.0.113.7", "--services", "services.json"],
@@ -510,7 +518,8 @@ fn service_names_route_to_the_remote_cluster() {
 /// Like PIVT's clusters, whose host names are not in public DNS.
 #[test]
 fn domain_names_resolve_through_host_aliases() {
-    let values = "network: {name: harbor}\naddressing: domain\npeer: {expose: {type: loadBalancer}}\norderer: {expose: {type: loadBalancer}}\n";
+    let values = "network: {name: harbor}\naddressing: domain\n\
+                  peer: {expose: {type: loadBalancer}}\norderer: {expose: {type: loadBalancer}}\n";
     let (_, objects) = mill_beside(values, &["--services", "services.json"]);
     let aliases = |text: &str| {
         let (_, aliases) = text.split_once("hostAliases:\n")?;
@@ -543,7 +552,8 @@ fn other_parties_endorse_when_the_policy_requires_it() {
         (", policy: \"OR('HarborMSP.peer')\"", "harbor"),
     ] {
         let chaincode = format!(
-            "  chaincodes: [{{name: store, image: 'a/b:1', initRequired: true, channels: [{{name: trade{policy}}}]}}]\n"
+            "  chaincodes: [{{name: store, image: 'a/b:1', initRequired: true, channels: \
+             [{{name: trade{policy}}}]}}]\n"
         );
         harbor.write("network.yaml", &(network.clone() + &chaincode));
         let job = harbor.run(&["render", "--populate"]).ok().stdout;

@@ -27,8 +27,10 @@ fn extra_env_volumes_and_containers_are_added_verbatim() {
                     - {name: builder, emptyDir: , nothing: }
                     - {name: more, configMap: {name: more, defaultMode: 0440}}
                     extraVolumeMounts: [{name: builder, mountPath: /opt/builder, readOnly: yes}]
-                    extraInitContainers: [{name: fetch, image: 'fetch:1', securityContext: &strict {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]
-                    extraContainers: [{name: logger, image: 'logger:1', args: ['010', '-x'], securityContext: *strict}]
+                    extraInitContainers: [{name: fetch, image: 'fetch:1', securityContext: &strict \
+             {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]
+                    extraContainers: [{name: logger, image: 'logger:1', args: ['010', '-x'], \
+             securityContext: *strict}]
             ",
         ),
         r#"
@@ -78,7 +80,8 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
         &with_values(
             "
             orgs:
-              example.com: {nodes: {orderer0: {hsm: &hsm {library: /lib/hsm.so, label: fabric, pinSecret: hsm}}}}
+              example.com: {nodes: {orderer0: {hsm: &hsm {library: /lib/hsm.so, label: fabric, \
+             pinSecret: hsm}}}}
               org1.example.com: {nodes: {peer0: {hsm: *hsm}}}
             ",
         ),
@@ -143,14 +146,19 @@ fn labels_annotations_and_scheduling_settings_are_applied() {
     expect(
         &with_values(
             "
-            defaults: {podLabels: {team: blockchain}, podAnnotations: {example.com/scrape: true}, priorityClassName: high}
+            defaults: {podLabels: {team: blockchain}, podAnnotations: {example.com/scrape: true}, \
+             priorityClassName: high}
             orderer: {podLabels: {team: ordering}}
-            peer: {serviceAccount: {annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::1:role/x'}}}
+            peer: {serviceAccount: {annotations: {eks.amazonaws.com/role-arn: \
+             'arn:aws:iam::1:role/x'}}}
             orgs:
               org1.example.com:
-                peer: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: arch, operator: In, values: [amd64]}]}]}}}}
+                peer: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: \
+             {nodeSelectorTerms: [{matchExpressions: [{key: arch, operator: In, values: \
+             [amd64]}]}]}}}}
                 nodes:
-                  peer1: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {org: org1}}}]}
+                  peer1: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, \
+             whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {org: org1}}}]}
             ",
         ),
         r#"
@@ -275,7 +283,8 @@ fn pod_anti_affinity_is_configurable() {
     );
     expect(
         &with_values(
-            "orgs: {org1.example.com: {nodes: {peer0: {affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: []}}}}}}",
+            "orgs: {org1.example.com: {nodes: {peer0: {affinity: {podAntiAffinity: \
+             {preferredDuringSchedulingIgnoredDuringExecution: []}}}}}}",
         ),
         "
         StatefulSet/org1-peer0
@@ -296,7 +305,8 @@ fn pod_anti_affinity_is_configurable() {
 fn pod_security_level_matches_the_pods() {
     expect(
         &with_values(
-            "orgs: {example.com: {nodes: {orderer0: {extraContainers: [{name: shell, image: 'shell:1'}]}}}}",
+            "orgs: {example.com: {nodes: {orderer0: {extraContainers: [{name: shell, image: \
+             'shell:1'}]}}}}",
         ),
         "
         Namespace/fabric

@@ -190,7 +190,10 @@ fn profile_includes_the_ca_when_enabled() {
         (&ca["caName"], &ca["httpOptions"]["verify"]),
         (&"ca".into(), &true.into())
     );
-    let root = project.read("crypto-config/peerOrganizations/org1.example.com/fabric-ca/fabric-ca.org1.example.com/tls/ca.crt");
+    let root = project.read(
+        "crypto-config/peerOrganizations/org1.example.com/fabric-ca/fabric-ca.org1.example.com/\
+         tls/ca.crt",
+    );
     assert_eq!(ca["tlsCACerts"]["pem"], serde_json::json!([root]));
     assert_eq!(
         with_ca["organizations"]["Org1"]["certificateAuthorities"],

@@ -14,34 +14,61 @@ const SETTINGS: &[(&str, &str)] = &[
           affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution:
             [{weight: 1, preference: {matchExpressions: [{key: a, operator: Exists}]}}]}},
           topologySpreadConstraints:
-            [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {org: org1}}}]}",
+            [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: \
+         {matchLabels: {org: org1}}}]}",
     ),
     ("`podAntiAffinity: hard`", "{podAntiAffinity: hard}"),
     ("`priorityClassName`", "{priorityClassName: fabric}"),
     ("`resources.limits`", "{resources: {limits: {memory: 2Gi}}}"),
     ("`namespaces.mode: per-org`", "namespaces: {mode: per-org}"),
-    ("`networkPolicies.enabled`", "networkPolicies: {enabled: true}"),
-    ("`image.registry`, `image.pullSecrets`", "image: {registry: mirror.example.com, pullSecrets: [mirror]}"),
-    ("`peer.image.digest`, `orderer.image.digest`", "{image: {digest: 'sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef'}}"),
+    (
+        "`networkPolicies.enabled`",
+        "networkPolicies: {enabled: true}",
+    ),
+    (
+        "`image.registry`, `image.pullSecrets`",
+        "image: {registry: mirror.example.com, pullSecrets: [mirror]}",
+    ),
+    (
+        "`peer.image.digest`, `orderer.image.digest`",
+        "{image: {digest: \
+         'sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef'}}",
+    ),
     (
         "`peer.expose`, `gateway.expose`",
         "peer: {expose: {type: loadBalancer, domain: a.example.org}}
 gateway: {expose: {type: loadBalancer, domain: a.example.org}}",
     ),
-    ("`orderer.expose`", "orderer: {expose: {type: loadBalancer, domain: a.example.org}}"),
-    ("`gateway.sessionAffinity: ClientIP`", "gateway: {sessionAffinity: ClientIP}"),
+    (
+        "`orderer.expose`",
+        "orderer: {expose: {type: loadBalancer, domain: a.example.org}}",
+    ),
+    (
+        "`gateway.sessionAffinity: ClientIP`",
+        "gateway: {sessionAffinity: ClientIP}",
+    ),
     ("`addressing: domain`", "addressing: domain"),
-    ("`hostAliases`", "{hostAliases: [{ip: 203.0.113.7, hostnames: [orderer0.partner.example.com]}]}"),
+    (
+        "`hostAliases`",
+        "{hostAliases: [{ip: 203.0.113.7, hostnames: [orderer0.partner.example.com]}]}",
+    ),
     (
         "`monitoring.serviceMonitor`, `.prometheusRule`, `.dashboard`",
-        "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, dashboard: {enabled: true}}",
+        "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, \
+         dashboard: {enabled: true}}",
     ),
-    ("`operations.tls.enabled`", "operations: {tls: {enabled: true}}"),
+    (
+        "`operations.tls.enabled`",
+        "operations: {tls: {enabled: true}}",
+    ),
     ("`logFormat: json`", "{logFormat: json}"),
     ("`couchdb.logLevel`", "couchdb: {logLevel: warning}"),
     ("`ca.enabled`", "ca: {enabled: true}"),
     ("`cli.enabled`", "cli: {enabled: true}"),
-    ("`connectionProfile.enabled`", "connectionProfile: {enabled: true}"),
+    (
+        "`connectionProfile.enabled`",
+        "connectionProfile: {enabled: true}",
+    ),
 ];
 
 const OF_NODES: &str = "nodes with this setting";

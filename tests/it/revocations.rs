@@ -277,7 +277,8 @@ fn an_update_from_older_files_cannot_undo_a_revocation() {
 #[test]
 fn mutual_tls_reaches_nodes_jobs_and_profiles() {
     let project = Project::sample_with_stores();
-    let own = "peer: {config: {peer: {tls: {clientAuthRequired: true}}}}\norderer: {config: {General: {TLS: {ClientAuthRequired: true}}}}";
+    let own = "peer: {config: {peer: {tls: {clientAuthRequired: true}}}}\n\
+               orderer: {config: {General: {TLS: {ClientAuthRequired: true}}}}";
     for values in [own, "mutualTls: true"] {
         project.write("values.yaml", values);
         let all = project

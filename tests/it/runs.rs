@@ -16,7 +16,11 @@ fn project_of(orgs: usize) -> Project {
     let project = Project::empty();
     let orgs: String = (1..=orgs)
         .map(|i| {
-            format!("- {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: {}, Template: {{Count: 8}}, Users: {{Count: 2}}}}\n", i % 2 == 0)
+            format!(
+                "- {{Name: Org{i}, Domain: org{i}.example.com, EnableNodeOUs: {}, Template: \
+                 {{Count: 8}}, Users: {{Count: 2}}}}\n",
+                i % 2 == 0
+            )
         })
         .collect();
     let orderers =
@@ -206,8 +210,10 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
         command(&project, &[&args[..], &named].concat())
     };
     // Copies of the CA are replaced first, once all backups are written.
-    let first =
-        project.path().join("crypto-config/peerOrganizations/org2.example.com/msp/tlscacerts/tlsca.org2.example.com-cert.pem");
+    let first = project.path().join(
+        "crypto-config/peerOrganizations/org2.example.com/msp/tlscacerts/tlsca.org2.example.\
+         com-cert.pem",
+    );
     let first = || std::fs::read(&first).unwrap();
     let (begun, before, copy) = (Instant::now(), project.tree("crypto-config"), first());
     let mut whole = renew(0).stderr(Stdio::null()).spawn().unwrap();
@@ -273,7 +279,8 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
         half_done += u32::from(changed > 0 && changed < all);
     }
     eprintln!(
-        "{killed} of {kills} runs were killed, {half_done} times with some of the certificates replaced"
+        "{killed} of {kills} runs were killed, {half_done} times with some of the certificates \
+         replaced"
     );
     assert!(
         half_done > 0,
@@ -374,9 +381,11 @@ fn growth_is_reported_and_keeps_existing_files() {
     let said = project.run(&["crypto", "generate"]).ok().stderr;
     for line in [
         "warning[FK0105]: `Users` of an ordering org has no effect",
-        "note[FK0343]: found 1 folder of unknown orgs, nodes or users\n  --> crypto-config/peerOrganizations/org12.example.com\n",
+        "note[FK0343]: found 1 folder of unknown orgs, nodes or users\n  \
+         --> crypto-config/peerOrganizations/org12.example.com\n",
         "generated crypto-config/peerOrganizations/org1.example.com/peers/peer8.org1.example.com\n",
-        "generated crypto-config/peerOrganizations/org13.example.com/users/Admin@org13.example.com\n",
+        "generated \
+         crypto-config/peerOrganizations/org13.example.com/users/Admin@org13.example.com\n",
         "13 orgs, 137 nodes and users: generated 14, kept 149 ",
     ] {
         assert!(said.contains(line), "{line}\n{said}");

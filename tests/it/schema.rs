@@ -121,12 +121,17 @@ fn values_that_fabkube_accepts_are_valid() {
     for values in [
         "{}",
         "peer: {nodeSelector: , priorityClassName: , extraEnv: }",
-        "peer: {image: {tag: 2.5}, resources: {limits: {cpu: 1}}, affinity: {nodeAffinity: {anything: 1}}, stateDatabase: leveldb}",
-        "orgs: {org1.example.com: {peer: {storage: {size: 5Gi}}, nodes: {peer0: {couchdb: {user: me}, extraContainers: [{name: a}]}}}}",
-        "defaults: {tolerations: [{key: a, operator: Exists, tolerationSeconds: 5}], nodeSelector: {a: b}}",
+        "peer: {image: {tag: 2.5}, resources: {limits: {cpu: 1}}, affinity: {nodeAffinity: \
+         {anything: 1}}, stateDatabase: leveldb}",
+        "orgs: {org1.example.com: {peer: {storage: {size: 5Gi}}, nodes: {peer0: {couchdb: {user: \
+         me}, extraContainers: [{name: a}]}}}}",
+        "defaults: {tolerations: [{key: a, operator: Exists, tolerationSeconds: 5}], \
+         nodeSelector: {a: b}}",
         "couchdb: {logLevel: }",
-        "{peer: , orderer: {rollout: }, addressing: ~, kafka: {replicas: ~}, orgs: {org1.example.com: }}",
-        "orgs: {org1.example.com: {gateway: {expose: {externalTrafficPolicy: }}, nodes: {peer0: {couchdb: {logLevel: ''}}}}}",
+        "{peer: , orderer: {rollout: }, addressing: ~, kafka: {replicas: ~}, orgs: \
+         {org1.example.com: }}",
+        "orgs: {org1.example.com: {gateway: {expose: {externalTrafficPolicy: }}, nodes: {peer0: \
+         {couchdb: {logLevel: ''}}}}}",
     ] {
         assert_eq!(objections(&value(values)), Vec::<String>::new(), "{values}");
         let problems = problems(values);
@@ -257,7 +262,8 @@ fn defaults_and_descriptions_come_from_the_embedded_file() {
         (
             "peer.storage.size",
             "10Gi",
-            "The size of the ledger's volume, as a Kubernetes quantity (`10Gi`). `fabkube apply` can enlarge it, if its class allows that.",
+            "The size of the ledger's volume, as a Kubernetes quantity (`10Gi`). `fabkube apply` \
+             can enlarge it, if its class allows that.",
         ),
         (
             "clusterDomain",
@@ -267,7 +273,8 @@ fn defaults_and_descriptions_come_from_the_embedded_file() {
         (
             "namespaces.mode",
             "single",
-            "`single`: all objects are in one namespace. `per-org`: each org has its own. After a change, all nodes start with empty volumes.",
+            "`single`: all objects are in one namespace. `per-org`: each org has its own. After a \
+             change, all nodes start with empty volumes.",
         ),
     ] {
         assert_eq!(

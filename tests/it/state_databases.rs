@@ -57,7 +57,8 @@ const EXTERNAL: &str = "
         couchdb: {external: {existingSecret: couchdb-admin}}
         nodes:
           peer0: {couchdb: {external: {address: 'couchdb0.example.com:5984'}}}
-          peer1: {couchdb: {external: {address: 'couchdb1.example.com:5984', existingSecret: other}}}
+          peer1: {couchdb: {external: {address: 'couchdb1.example.com:5984', existingSecret: \
+                        other}}}
 ";
 
 #[test]
@@ -90,7 +91,8 @@ fn external_couchdb_uses_an_existing_secret() {
 #[test]
 fn node_can_override_the_state_database() {
     let all = with_values(
-        "{peer: {stateDatabase: leveldb}, orgs: {org1.example.com: {nodes: {peer0: {stateDatabase: couchdb}}}}}",
+        "{peer: {stateDatabase: leveldb}, orgs: {org1.example.com: {nodes: {peer0: \
+         {stateDatabase: couchdb}}}}}",
     );
     assert!(
         all.contains("org1-peer1") && !all.contains("org1-peer0"),

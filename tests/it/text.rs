@@ -41,7 +41,8 @@ fn rendered(project: &Project) -> Cluster {
 fn chaincode_arguments_are_preserved() {
     let project = Project::sample_with_stores();
     let chaincode = format!(
-        "  chaincodes: [{{name: a, image: 'a:1', initRequired: true, initArguments: [{}], channels: [{{name: mychannel}}]}}]\n",
+        "  chaincodes: [{{name: a, image: 'a:1', initRequired: true, initArguments: [{}], \
+         channels: [{{name: mychannel}}]}}]\n",
         quoted()
     );
     project.write("network.yaml", &(project.read("network.yaml") + &chaincode));

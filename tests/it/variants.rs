@@ -129,7 +129,8 @@ fn storage_size_resolves_from_component_to_org_to_node() {
             "
             peer: {storage: {size: 6Gi, className: slow}}
             orgs:
-              org1.example.com: {peer: {storage: {size: 7Gi}}, nodes: {peer1: {storage: {className: fast}}}}
+              org1.example.com: {peer: {storage: {size: 7Gi}}, nodes: {peer1: {storage: \
+             {className: fast}}}}
             ",
         ),
         "
@@ -154,10 +155,12 @@ fn node_selectors_merge_and_tolerations_replace() {
     expect(
         &with_values(
             "
-            defaults: {nodeSelector: {os: linux, disk: any}, tolerations: [{key: all, operator: Exists}]}
+            defaults: {nodeSelector: {os: linux, disk: any}, tolerations: [{key: all, operator: \
+             Exists}]}
             orderer: {nodeSelector: {disk: ssd}}
             orgs:
-              org1.example.com: {peer: {tolerations: [{key: org1, operator: Exists}]}, nodes: {peer1: {nodeSelector: {zone: b}}}}
+              org1.example.com: {peer: {tolerations: [{key: org1, operator: Exists}]}, nodes: \
+             {peer1: {nodeSelector: {zone: b}}}}
             ",
         ),
         "
@@ -201,7 +204,8 @@ fn resources_are_overridden_key_by_key() {
             "
             couchdb: {resources: {limits: {memory: 1Gi}}}
             orgs:
-              org2.example.com: {couchdb: {resources: {requests: {cpu: 1}}}, nodes: {peer0: {couchdb: {storage: {size: 50Gi}}}}}
+              org2.example.com: {couchdb: {resources: {requests: {cpu: 1}}}, nodes: {peer0: \
+             {couchdb: {storage: {size: 50Gi}}}}}
               example.com: {nodes: {orderer2: {resources: {requests: {memory: 2Gi}}}}}
             ",
         ),
@@ -233,11 +237,14 @@ fn image_registry_tag_digest_and_pull_secrets_are_applied() {
     expect(
         &with_values(
             "
-            image: {registry: registry.example.com/mirror, pullPolicy: Always, pullSecrets: [regcred, other]}
+            image: {registry: registry.example.com/mirror, pullPolicy: Always, pullSecrets: \
+             [regcred, other]}
             peer: {image: {tag: 2.5.15}}
-            orderer: {image: {registry: ghcr.io, tag: 'sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef'}}
+            orderer: {image: {registry: ghcr.io, tag: \
+             'sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef'}}
             couchdb:
-              image: {registry: '', repository: mycouch, digest: 'sha256:abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcd'}
+              image: {registry: '', repository: mycouch, digest: \
+             'sha256:abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcd'}
             ",
         ),
         "
@@ -247,7 +254,9 @@ fn image_registry_tag_digest_and_pull_secrets_are_applied() {
         + - name: other
         - image: docker.io/hyperledger/fabric-orderer:2.5.16
         - imagePullPolicy: IfNotPresent
-        + image: ghcr.io/hyperledger/fabric-orderer@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
+        + image: \
+         ghcr.io/hyperledger/fabric-orderer@sha256:\
+         0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
         + imagePullPolicy: Always
         StatefulSet/org1-peer0 StatefulSet/org1-peer1 StatefulSet/org2-peer0 StatefulSet/org2-peer1
         + imagePullSecrets:
@@ -255,7 +264,9 @@ fn image_registry_tag_digest_and_pull_secrets_are_applied() {
         + - name: other
         - image: docker.io/library/couchdb:3.4.2
         - imagePullPolicy: IfNotPresent
-        + image: registry.example.com/mirror/mycouch@sha256:abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcd
+        + image: \
+         registry.example.com/mirror/mycouch@sha256:\
+         abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcd
         + imagePullPolicy: Always
         - image: docker.io/hyperledger/fabric-peer:2.5.16
         - imagePullPolicy: IfNotPresent

@@ -79,8 +79,9 @@ impl Grpc {
             let endpoint = endpoint.clone();
             async move {
                 let mut stream = BufReader::new(endpoint.connect("h2").await?);
-                // With TLS 1.3, a node rejects a client's certificate after the handshake, and hyper
-                // would lose the reason. A node that accepts it sends its HTTP/2 settings at once.
+                // With TLS 1.3, a node rejects a client's certificate after the handshake, and
+                // hyper would lose the reason. A node that accepts it sends its
+                // HTTP/2 settings at once.
                 if endpoint.tls.is_some() {
                     stream
                         .fill_buf()

@@ -2,8 +2,8 @@
 //!
 //! An [`Endpoint`] says how to reach one port of a node, and a [`Signer`] who is calling. [`Peer`],
 //! [`Orderer`], [`Participation`] and [`Operations`] connect at their first call, and again after a
-//! failure. Every call ends within the endpoint's timeout, and is never repeated. Calls need a Tokio
-//! runtime.
+//! failure. Every call ends within the endpoint's timeout, and is never repeated. Calls need a
+//! Tokio runtime.
 
 pub mod proto;
 

@@ -87,7 +87,9 @@ impl Participation {
         // A block cannot contain its own digest.
         let boundary = hex::encode(Sha256::digest(block));
         let head = format!(
-            "--{boundary}\r\nContent-Disposition: form-data; name=\"config-block\"; filename=\"config.block\"\r\n\r\n"
+            "--{boundary}\r\n\
+             Content-Disposition: form-data; name=\"config-block\"; filename=\"config.block\"\r\n\
+             \r\n"
         );
         let tail = format!("\r\n--{boundary}--\r\n");
         let request = Request::post(CHANNELS).header(

@@ -18,8 +18,8 @@ const METADATA: &str = "META-INF";
 /// The files to pack from a folder of sources.
 #[derive(Debug)]
 pub struct Source {
-    /// The `path` in the package: the import path of a Go module. Empty for other languages: Fabric ignores it there, and the ID would
-    /// depend on where the files are.
+    /// The `path` in the package: the import path of a Go module. Empty for other languages:
+    /// Fabric ignores it there, and the ID would depend on where the files are.
     pub path: String,
     pub files: Vec<File>,
 }
@@ -112,7 +112,8 @@ pub fn read(
             named.display()
         );
         problems.push(Problem::new(Code::FK0806, message).at(place).help(format!(
-            "{why}; if the file exists elsewhere or the chaincode is in another language, correct `path` or `language` in network.yaml"
+            "{why}; if the file exists elsewhere or the chaincode is in another language, correct \
+             `path` or `language` in network.yaml"
         )));
         return Ok(None);
     }
@@ -152,12 +153,19 @@ pub fn read(
     };
     if let Some(excess) = excess {
         let message = format!("the chaincode's package would contain {excess}");
-        problems.push(Problem::new(Code::FK0822, message).at(place).help(match language {
-            Language::Golang => {
-                "run `go mod init NAME` and `go mod tidy` in the chaincode's own folder: without a `go.mod` there, fabkube packs the parent folder that has one"
-            }
-            Language::Node | Language::Java => "move the chaincode into its own folder, and set `path` to it",
-        }));
+        problems.push(
+            Problem::new(Code::FK0822, message)
+                .at(place)
+                .help(match language {
+                    Language::Golang => {
+                        "run `go mod init NAME` and `go mod tidy` in the chaincode's own folder: \
+                         without a `go.mod` there, fabkube packs the parent folder that has one"
+                    }
+                    Language::Node | Language::Java => {
+                        "move the chaincode into its own folder, and set `path` to it"
+                    }
+                }),
+        );
         return Ok(None);
     }
     for path in packed {
@@ -209,7 +217,8 @@ fn has_any(dir: &Dir, names: &[&str]) -> Result<bool, Stop> {
     Ok(false)
 }
 
-/// The files below a folder, sorted, without excluded folders. Links to folders are not followed, because they could form a loop.
+/// The files below a folder, sorted, without excluded folders. Links to folders are not followed,
+/// because they could form a loop.
 fn walk(
     root: &Dir,
     start: &Path,
@@ -233,7 +242,10 @@ fn walk(
                         format!("`{}` is a link to a folder", path.display()),
                     )
                     .at(&place);
-                    problems.push(problem.help("replace the link with a copy of the folder, because packages cannot contain links"));
+                    problems.push(problem.help(
+                        "replace the link with a copy of the folder, because packages cannot \
+                         contain links",
+                    ));
                 }
                 (true, false) => pending.push(path),
                 (false, _) => found.push(path),

@@ -1,4 +1,5 @@
-//! Extracts node addresses from a channel configuration. `network` finds out which node an address means.
+//! Extracts node addresses from a channel configuration. `network` finds out which node an address
+//! means.
 
 use super::consensus::consenters;
 use crate::network::HostPort;
@@ -16,8 +17,9 @@ pub fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
     found
 }
 
-/// Addresses at which nodes look for orderers: consenters use the consenters' hosts, peers the endpoints of orgs, or those of the
-/// whole channel if no org has any (fabric `internal/pkg/peer/orderers`).
+/// Addresses at which nodes look for orderers: consenters use the consenters' hosts, peers the
+/// endpoints of orgs, or those of the whole channel if no org has any (fabric
+/// `internal/pkg/peer/orderers`).
 pub fn of_orderers(group: &ConfigGroup) -> Vec<HostPort> {
     let orgs = group.groups.get("Orderer").into_iter();
     let mut found: Vec<HostPort> = orgs

@@ -1,5 +1,5 @@
-//! Creates and reads genesis blocks: envelope, hashes, nonce and time (fabric `common/genesis`). `encode` creates the
-//! configuration inside.
+//! Creates and reads genesis blocks: envelope, hashes, nonce and time (fabric `common/genesis`).
+//! `encode` creates the configuration inside.
 
 use crate::diag::Stop;
 use crate::network::FabricVersion;
@@ -14,7 +14,8 @@ use rand_core::{OsRng, RngCore};
 use sha2::{Digest, Sha256};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// `common.BlockMetadataIndex` has five entries; each is written, empty or not (3.x refuses a block without metadata).
+/// `common.BlockMetadataIndex` has five entries; each is written, empty or not (3.x refuses a block
+/// without metadata).
 const METADATA_ENTRIES: usize = 5;
 
 /// What makes every block unique.
@@ -47,8 +48,8 @@ pub fn now() -> Timestamp {
     }
 }
 
-/// An unsigned config update transaction (fabric `protoutil/txutils.go`, `CreateSignedEnvelope` without a signer). configtxgen
-/// 1.4 omits the time in transactions for anchor peers.
+/// An unsigned config update transaction (fabric `protoutil/txutils.go`, `CreateSignedEnvelope`
+/// without a signer). configtxgen 1.4 omits the time in transactions for anchor peers.
 pub fn transaction(
     channel_id: &str,
     update: &ConfigUpdateEnvelope,
@@ -85,7 +86,8 @@ pub fn payload(
     .encode_to_vec()
 }
 
-/// The block file. Its first metadata entry is empty up to Fabric 1.4; from 2.0 on it has the number of the last config block.
+/// The block file. Its first metadata entry is empty up to Fabric 1.4; from 2.0 on it has the
+/// number of the last config block.
 pub fn genesis(
     channel_id: &str,
     channel_group: ConfigGroup,

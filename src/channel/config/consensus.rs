@@ -75,8 +75,8 @@ fn raft_metadata(consensus: &ConsensusType) -> Option<RaftMetadata> {
         .then(|| RaftMetadata::decode(consensus.metadata.as_slice()).ok())?
 }
 
-/// Sets BFT's policy for blocks: the signatures of a quorum of consenters. Orderers accept only this policy, byte for byte
-/// (fabric 3 `orderer/consensus/smartbft/configverifier.go`).
+/// Sets BFT's policy for blocks: the signatures of a quorum of consenters. Orderers accept only
+/// this policy, byte for byte (fabric 3 `orderer/consensus/smartbft/configverifier.go`).
 pub fn validate_by_consenters(orderer: &mut ConfigGroup) {
     if let Some(orderers) = orderer.value::<Orderers>("Orderers")
         && let Some(validation) = orderer.policies.get_mut("BlockValidation")

@@ -1,11 +1,11 @@
-//! Computes the config update from one configuration tree to another (fabric `internal/configtxlator/update/update.go`): its read
-//! set, its write set and their versions.
+//! Computes the config update from one configuration tree to another (fabric
+//! `internal/configtxlator/update/update.go`): its read set, its write set and their versions.
 
 use fabric_client::proto::configtx::{ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigValue};
 use std::collections::BTreeMap;
 
-/// The update of `channel_id` from `original` to `updated`, or `None` if nothing differs. Versions come from `original`: changed
-/// elements get the next version, new ones start at 0.
+/// The update of `channel_id` from `original` to `updated`, or `None` if nothing differs. Versions
+/// come from `original`: changed elements get the next version, new ones start at 0.
 pub fn config_update(
     channel_id: &str,
     original: &ConfigGroup,
@@ -20,8 +20,8 @@ pub fn config_update(
     })
 }
 
-/// The configuration of a channel after the update from `original` to `updated`: the content of `updated` with the versions that
-/// orderers assign. The next update starts from it.
+/// The configuration of a channel after the update from `original` to `updated`: the content of
+/// `updated` with the versions that orderers assign. The next update starts from it.
 pub fn after(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
     // Adding or removing members changes the group itself.
     let is_changed = original.mod_policy != updated.mod_policy
@@ -101,7 +101,8 @@ struct Sets {
     write: ConfigGroup,
 }
 
-/// The two sets for a group that already has its new versions. `None` if nothing in the group changes.
+/// The two sets for a group that already has its new versions. `None` if nothing in the group
+/// changes.
 fn sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Sets> {
     let of_version = |version| ConfigGroup {
         version,
@@ -119,7 +120,8 @@ fn sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Sets> {
             None => drop(write.groups.insert(key.clone(), new.clone())),
         }
     }
-    // Changed values and policies are only in the write set: the version there implies the previous one.
+    // Changed values and policies are only in the write set: the version there implies the previous
+    // one.
     (same.values, write.values) = partition(&original.values, &updated.values);
     (same.policies, write.policies) = partition(&original.policies, &updated.policies);
     if original.version != updated.version {

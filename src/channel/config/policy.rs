@@ -1,5 +1,5 @@
-//! Encodes and decodes policies (fabric `common/policydsl`, `common/policies`). `network` parses and prints the policies of
-//! configtx.yaml.
+//! Encodes and decodes policies (fabric `common/policydsl`, `common/policies`). `network` parses
+//! and prints the policies of configtx.yaml.
 
 use crate::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
 use fabric_client::proto::configtx::ConfigGroup;
@@ -37,8 +37,8 @@ fn of_signatures(policy: &SignaturePolicyEnvelope) -> Policy {
     }
 }
 
-/// The endorsement policy in a chaincode's definition. By default, peers use the channel's own policy (fabric
-/// `core/chaincode/lifecycle/lifecycle.go`, SetChaincodeDefinitionDefaults).
+/// The endorsement policy in a chaincode's definition. By default, peers use the channel's own
+/// policy (fabric `core/chaincode/lifecycle/lifecycle.go`, SetChaincodeDefinitionDefaults).
 pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
     application_policy(endorsement).encode_to_vec()
 }
@@ -70,7 +70,8 @@ pub fn accept_all() -> Policy {
     })
 }
 
-/// The signatures of a quorum of BFT's consenters, by their identities (fabric `common/policies/bft.go`).
+/// The signatures of a quorum of BFT's consenters, by their identities (fabric
+/// `common/policies/bft.go`).
 pub fn bft_block_validation(consenters: &[Consenter]) -> Policy {
     let total = consenters.len();
     let faulty = total.saturating_sub(1) / 3;
@@ -117,8 +118,8 @@ fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
     }
 }
 
-/// Numbers identities in the same order as Fabric's expression library: first those of inner gates, then those of the gate
-/// itself. An identity that is named twice gets two numbers.
+/// Numbers identities in the same order as Fabric's expression library: first those of inner gates,
+/// then those of the gate itself. An identity that is named twice gets two numbers.
 fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy {
     match rule {
         Rule::SignedBy(Principal { msp_id, role }) => {
@@ -146,7 +147,8 @@ fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy 
     }
 }
 
-/// Decodes a policy. `None` if configtx.yaml has no notation for its type or for one of its principals.
+/// Decodes a policy. `None` if configtx.yaml has no notation for its type or for one of its
+/// principals.
 pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
     match policy.r#type {
         POLICY_IMPLICIT_META => {
@@ -286,7 +288,8 @@ mod tests {
         );
         assert_eq!(
             encoded(
-                "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), 'E.member', OR('F.member'))"
+                "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), 'E.member', \
+                 OR('F.member'))"
             ),
             ("2(4,2(2,1(0,1)),5,1(3))".into(), "C2 D4 B0 F0 A0 E0".into())
         );
@@ -294,7 +297,8 @@ mod tests {
 
     #[test]
     fn a_decoded_policy_equals_the_original() {
-        let signature = "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), 'E.member', OR('F.member'))";
+        let signature = "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), \
+                         'E.member', OR('F.member'))";
         for (kind, rule) in [
             ("ImplicitMeta", "MAJORITY Admins"),
             ("Signature", signature),

@@ -1,5 +1,5 @@
-//! Checks whether a configuration works in a running channel: whether its capabilities support the MSPs, and whether external
-//! consenters can be reached. `network` checks policies and numbers.
+//! Checks whether a configuration works in a running channel: whether its capabilities support the
+//! MSPs, and whether external consenters can be reached. `network` checks policies and numbers.
 
 use crate::crypto::{Certificate, MspFolder, OuConfig};
 use crate::diag::{Code, Problem, Problems, Stop};
@@ -63,7 +63,8 @@ fn msp_version(channel: &Channel) -> MspVersion {
     MspVersion::of(capabilities.map(String::as_str))
 }
 
-/// Checks an MSP from another folder. If it could not be read, it is empty, and the error has been reported.
+/// Checks an MSP from another folder. If it could not be read, it is empty, and the error has been
+/// reported.
 pub(super) fn check_msp_config(
     channel: &Channel,
     member: &MemberOrg,
@@ -92,25 +93,29 @@ fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Proble
         makes_orderers,
     } = roles;
     let name = &org.name;
-    let newer = "set the `Capabilities` of the channel itself, not those of `Orderer` or `Application`, to `{V2_0: true}`, or with Fabric 1.4 to `{V1_4_3: true}`";
+    let newer = "set the `Capabilities` of the channel itself, not those of `Orderer` or \
+                 `Application`, to `{V2_0: true}`, or with Fabric 1.4 to `{V1_4_3: true}`";
     let (message, help) = match msp_version(channel) {
         MspVersion::V1_4_3 if has_admins || makes_admins => return,
         MspVersion::V1_1 if has_node_ous && (makes_admins || makes_orderers) => (
             format!(
-                "the channel's capabilities are too old for the MSP of `{name}`, which defines administrators and orderers by NodeOUs"
+                "the channel's capabilities are too old for the MSP of `{name}`, which defines \
+                 administrators and orderers by NodeOUs"
             ),
             newer,
         ),
         MspVersion::V1_0 if has_node_ous && !has_admins => (
             format!(
-                "the MSP of `{name}` defines administrators by NodeOUs, which a channel without capabilities ignores"
+                "the MSP of `{name}` defines administrators by NodeOUs, which a channel without \
+                 capabilities ignores"
             ),
             newer,
         ),
         _ if has_admins => return,
         _ => (
             format!(
-                "the MSP of `{name}` has no administrators: `admincerts` is empty, and no NodeOUs define them"
+                "the MSP of `{name}` has no administrators: `admincerts` is empty, and no NodeOUs \
+                 define them"
             ),
             "put an administrator's certificate into the folder `admincerts` of the MSP",
         ),
@@ -122,7 +127,8 @@ fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Proble
     );
 }
 
-/// Nobody satisfies a policy that requires a role if certificates have no roles. Orderers would answer peers FORBIDDEN.
+/// Nobody satisfies a policy that requires a role if certificates have no roles. Orderers would
+/// answer peers FORBIDDEN.
 pub(super) fn check_policies(
     network: &Network,
     channel: &Channel,
@@ -151,7 +157,8 @@ pub(super) fn check_policies(
     };
     let names: Vec<&str> = dead.iter().map(|member| member.name.as_str()).collect();
     let message = format!(
-        "no peer or client can satisfy the policies of `{}`: they require roles such as `peer`, but {}",
+        "no peer or client can satisfy the policies of `{}`: they require roles such as `peer`, \
+         but {}",
         names.join("`, `"),
         if reads_roles {
             "the certificates contain no roles"
@@ -163,7 +170,9 @@ pub(super) fn check_policies(
         .org()
         .is_some_and(|id| network.org(id).node_ous == NodeOus::On);
     let help = if !reads_roles {
-        "add `Capabilities: {V2_0: true}` to the profile and to its Orderer and Application sections; for Fabric 1.4, write `V1_4_2`".to_owned()
+        "add `Capabilities: {V2_0: true}` to the profile and to its Orderer and Application \
+         sections; for Fabric 1.4, write `V1_4_2`"
+            .to_owned()
     } else if !have_keys {
         let whose = if dead.len() == 1 {
             "this org"
@@ -210,8 +219,8 @@ fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
     })
 }
 
-/// The certificate of an external consenter must contain its host. Consenters of this network are checked together with their
-/// keys.
+/// The certificate of an external consenter must contain its host. Consenters of this network are
+/// checked together with their keys.
 pub(super) fn check_names(
     consenter: &Consenter,
     path: &Path,

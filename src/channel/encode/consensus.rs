@@ -13,8 +13,8 @@ use fabric_client::proto::smartbft::{self, Orderers};
 use prost::Message;
 use std::path::Path;
 
-/// The `ConsensusType` value. It contains whole certificate files, unchanged (fabric `common/channelconfig`,
-/// `MarshalEtcdRaftMetadata`).
+/// The `ConsensusType` value. It contains whole certificate files, unchanged (fabric
+/// `common/channelconfig`, `MarshalEtcdRaftMetadata`).
 pub(super) fn consensus_type(
     consensus: &Consensus,
     encoding: Encoding<'_>,
@@ -151,7 +151,11 @@ pub(super) fn certificate_file(
         Some(_) => return Ok(bytes.and_then(only_certificates)),
     };
     problems.push(Problem::new(Code::FK0409, message).at(place).help(
-        "the path is relative to the folder of configtx.yaml. If your network runs the consenter, add it to crypto-config.yaml, and end the path with `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. If another company runs it, import the file that it exported: `fabkube import FILE`",
+        "the path is relative to the folder of configtx.yaml. If your network runs the consenter, \
+         add it to crypto-config.yaml, and end the path with \
+         `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \
+         `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. If \
+         another company runs it, import the file that it exported: `fabkube import FILE`",
     ));
     Ok(None)
 }

@@ -1,5 +1,5 @@
-//! Transactions for channels that are created through a system channel: one creates the channel, others set the anchor peers of
-//! an org. They contain no MSPs, so they need no keys.
+//! Transactions for channels that are created through a system channel: one creates the channel,
+//! others set the anchor peers of an org. They contain no MSPs, so they need no keys.
 
 use super::groups;
 use super::input::Hosts;
@@ -18,8 +18,9 @@ use std::collections::BTreeMap;
 
 const APPLICATION: &str = "Application";
 
-/// The transaction that creates a channel through a system channel (fabric `internal/configtxgen/encoder`,
-/// `MakeChannelCreationTransaction`). It contains the time, so every call returns other bytes.
+/// The transaction that creates a channel through a system channel (fabric
+/// `internal/configtxgen/encoder`, `MakeChannelCreationTransaction`). It contains the time, so
+/// every call returns other bytes.
 pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
     let (channel_id, config) = (&channel.name, &channel.config);
     let (Some(consortium), Some(application)) = (&config.consortium, &config.application) else {
@@ -56,8 +57,9 @@ pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
     Ok(wrapped(channel_id, &update, Some(now())))
 }
 
-/// An unsigned transaction without its time, for manifests, which must be the same in every run. `peer` replaces the header when it
-/// signs (fabric `internal/peer/channel/create.go`, `sanityCheckAndSignConfigTx`). Fails if the bytes are not a transaction.
+/// An unsigned transaction without its time, for manifests, which must be the same in every run.
+/// `peer` replaces the header when it signs (fabric `internal/peer/channel/create.go`,
+/// `sanityCheckAndSignConfigTx`). Fails if the bytes are not a transaction.
 pub fn without_time(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
     let damaged = |error: prost::DecodeError| Stop::Internal(error.to_string());
     let mut envelope = Envelope::decode(transaction).map_err(damaged)?;
@@ -89,8 +91,9 @@ pub struct AnchorsOf<'a> {
     pub was_created: bool,
 }
 
-/// The transaction that sets the anchor peers of an org, in the format of the version's configtxgen. The channel must have been
-/// created by a transaction and not changed since. Problems: FK0279, FK0281, FK0601, and an org without anchor peers.
+/// The transaction that sets the anchor peers of an org, in the format of the version's
+/// configtxgen. The channel must have been created by a transaction and not changed since.
+/// Problems: FK0279, FK0281, FK0601, and an org without anchor peers.
 pub fn anchor_peers(
     channel: &Channel,
     of: &AnchorsOf<'_>,
@@ -107,18 +110,23 @@ pub fn anchor_peers(
     if version.is_from(3, 0) {
         let message = format!("Fabric {version} has no transactions for anchor peers");
         problems.push(Problem::new(Code::FK0281, message).at(&channel.place).help(
-            "nothing to do: the genesis block of the channel already has the anchor peers of configtx.yaml",
+            "nothing to do: the genesis block of the channel already has the anchor peers of \
+             configtx.yaml",
         ));
     }
     if !was_created {
         let message = format!(
-            "the genesis block of `{}` already has the anchor peers, so orderers would refuse a transaction for them",
+            "the genesis block of `{}` already has the anchor peers, so orderers would refuse a \
+             transaction for them",
             channel.name
         );
-        let mut problem = Problem::new(Code::FK0279, message).at(&channel.place).help(format!(
-            "nothing to do: only a channel that is created from `{}.tx` needs such a transaction",
-            channel.name
-        ));
+        let mut problem = Problem::new(Code::FK0279, message)
+            .at(&channel.place)
+            .help(format!(
+                "nothing to do: only a channel that is created from `{}.tx` needs such a \
+                 transaction",
+                channel.name
+            ));
         if hosts == Hosts::AsWritten {
             // configtxgen creates it anyway.
             problem.severity = Severity::Warning;
@@ -147,7 +155,8 @@ pub fn anchor_peers(
     };
     if let Some(foreign) = &member.foreign {
         let message = format!(
-            "`{}` is marked `SkipAsForeign`, so its policies are unknown, but the transaction must contain them",
+            "`{}` is marked `SkipAsForeign`, so its policies are unknown, but the transaction \
+             must contain them",
             member.name
         );
         problems.push(
@@ -200,8 +209,8 @@ pub fn anchor_peers(
 /// The policies that configtxgen 1.4 assumes for every org.
 const OF_EVERY_ORG: [&str; 3] = ["Readers", "Writers", "Admins"];
 
-/// As configtxgen 2.x: the difference between the org without and with its anchor peers, in a channel of version 1
-/// (`cmd/configtxgen/main.go`, `doOutputAnchorPeersUpdate`).
+/// As configtxgen 2.x: the difference between the org without and with its anchor peers, in a
+/// channel of version 1 (`cmd/configtxgen/main.go`, `doOutputAnchorPeersUpdate`).
 fn computed(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> Option<ConfigUpdate> {
     let with = groups::new_application_org_with(org, &MspConfig::default(), hosts);
     let mut without = with.clone();
@@ -213,7 +222,8 @@ fn computed(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> Option<ConfigUpd
     )
 }
 
-/// As configtxgen 1.4: built by hand, with exactly three policies for every org (fabric 1.4 `common/tools/configtxgen/main.go`).
+/// As configtxgen 1.4: built by hand, with exactly three policies for every org (fabric 1.4
+/// `common/tools/configtxgen/main.go`).
 fn by_hand(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> ConfigUpdate {
     let policies = OF_EVERY_ORG.map(|name| (name.to_owned(), ConfigPolicy::default()));
     let read = ConfigGroup {

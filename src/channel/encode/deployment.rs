@@ -1,5 +1,5 @@
-//! The install package of Fabric 1.4: the sources of a chaincode and their description in one message (fabric
-//! `protos/peer/chaincode.proto`). `chaincode` collects the sources.
+//! The install package of Fabric 1.4: the sources of a chaincode and their description in one
+//! message (fabric `protos/peer/chaincode.proto`). `chaincode` collects the sources.
 
 use crate::network::{Chaincode, Language};
 use fabric_client::proto::peer::{

@@ -1,5 +1,6 @@
-//! Builds the configuration tree of a channel, group by group, with the order and names of Fabric's own encoder
-//! (`internal/configtxgen/encoder/encoder.go`). `consensus`, `msp` and `policy` encode the longer values.
+//! Builds the configuration tree of a channel, group by group, with the order and names of Fabric's
+//! own encoder (`internal/configtxgen/encoder/encoder.go`). `consensus`, `msp` and `policy` encode
+//! the longer values.
 
 use super::input::{Encoding, Hosts};
 use super::{consensus, msp};
@@ -213,7 +214,8 @@ pub(super) fn new_application_org_with(
     group
 }
 
-/// `/Channel/Consortiums`. Its Admins policy only counts within the channel's Admins policy, and always agrees.
+/// `/Channel/Consortiums`. Its Admins policy only counts within the channel's Admins policy, and
+/// always agrees.
 pub(super) fn new_consortiums_group(
     consortiums: &[network::Consortium],
     encoding: Encoding<'_>,
@@ -261,7 +263,8 @@ pub(super) fn new_consortium_group(
     Ok(group)
 }
 
-/// The content that an org's group has in every section. `/Channel/Consortiums/<consortium>/<org>` has nothing else.
+/// The content that an org's group has in every section. `/Channel/Consortiums/<consortium>/<org>`
+/// has nothing else.
 fn new_org_group(org: &MemberOrg, msp: &MspConfig) -> ConfigGroup {
     let mut group = new_group(&org.policies);
     group.add_value(MSP, msp, ADMINS);

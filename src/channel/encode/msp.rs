@@ -37,8 +37,8 @@ pub(super) fn new_msp_config(
     }
 }
 
-/// The public keys of an Idemix issuer (fabric `msp/configbuilder.go`, `GetIdemixMspConfig`). configtxgen would also publish a
-/// signer's secret from this folder; fabkube leaves it out.
+/// The public keys of an Idemix issuer (fabric `msp/configbuilder.go`, `GetIdemixMspConfig`).
+/// configtxgen would also publish a signer's secret from this folder; fabkube leaves it out.
 pub(super) fn idemix_msp_config(
     org: &MemberOrg,
     dir: &Path,
@@ -56,7 +56,8 @@ pub(super) fn idemix_msp_config(
                 org.name
             );
             problems.push(Problem::new(Code::FK0408, message).at(&org.place).help(
-                "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and RevocationPublicKey, as created by idemixgen",
+                "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
+                 RevocationPublicKey, as created by idemixgen",
             ));
         }
         Ok(bytes.unwrap_or_default())
@@ -94,7 +95,10 @@ pub(super) fn msp_config(
     let opened = Dir::anywhere(dir)?;
     if !opened.is_dir(Path::new(""))? {
         problems.push(no_msp_folder(org, dir).help(
-            "`MSPDir` is relative to the folder of configtx.yaml. If another company runs the org, import the file that it exported: `fabkube import FILE`. If the org is in crypto-config.yaml, end the path with `peerOrganizations/<Domain>/msp` or `ordererOrganizations/<Domain>/msp`, and fabkube generates the folder",
+            "`MSPDir` is relative to the folder of configtx.yaml. If another company runs the \
+             org, import the file that it exported: `fabkube import FILE`. If the org is in \
+             crypto-config.yaml, end the path with `peerOrganizations/<Domain>/msp` or \
+             `ordererOrganizations/<Domain>/msp`, and fabkube generates the folder",
         ));
         return Ok(MspConfig::default());
     }
@@ -138,7 +142,10 @@ impl Verifying<'_> {
                     ),
                 )
                 .at(&self.org.place)
-                .help("set `MSPDir` to an `msp` folder that has the organization's CA certificate in `cacerts`"),
+                .help(
+                    "set `MSPDir` to an `msp` folder that has the organization's CA certificate \
+                     in `cacerts`",
+                ),
                 problems,
             );
         }
@@ -220,7 +227,8 @@ impl Verifying<'_> {
         })
     }
 
-    /// Returns `None` without a name. If the certificate is missing, leaves it out, and Fabric accepts any CA of the MSP.
+    /// Returns `None` without a name. If the certificate is missing, leaves it out, and Fabric
+    /// accepts any CA of the MSP.
     fn node_ou(
         &self,
         identifier: OuIdentifier,
@@ -251,7 +259,10 @@ impl Verifying<'_> {
         let problem = Problem::new(code, message)
             .at(&Place::file(&self.dir.join("config.yaml")))
             .at(&self.org.place)
-            .help("set `Certificate` to a file that exists in the MSP folder, such as `cacerts/FILE.pem`");
+            .help(
+                "set `Certificate` to a file that exists in the MSP folder, such as \
+                 `cacerts/FILE.pem`",
+            );
         self.report(problem, problems);
     }
 

@@ -1,4 +1,5 @@
-//! Prints the configuration group of an organization, like configtxgen's `-printOrg`. It can be added to a running channel.
+//! Prints the configuration group of an organization, like configtxgen's `-printOrg`. It can be
+//! added to a running channel.
 
 use super::groups;
 use super::input::{Encoding, Hosts};
@@ -13,8 +14,8 @@ use fabric_client::proto::schema::Major;
 use prost::Message;
 use std::path::Path;
 
-/// The group as JSON, in the form of the network's Fabric version. Reads only the MSP folder of the org; for an org of the
-/// network, this is below `keys`. Generates nothing.
+/// The group as JSON, in the form of the network's Fabric version. Reads only the MSP folder of the
+/// org; for an org of the network, this is below `keys`. Generates nothing.
 pub fn organization(
     network: &Network,
     keys: &Path,

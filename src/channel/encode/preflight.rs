@@ -12,8 +12,9 @@ use crate::network::{CertificateSource, Channel, Consensus, MemberOrg, MspSource
 use crate::store::Store;
 use rayon::prelude::*;
 
-/// Checks the MSPs and certificates of channels before anything is generated, so that encoding does not fail later. `keys` is the
-/// store of keys: existing keys are checked, missing ones will be generated as the files say.
+/// Checks the MSPs and certificates of channels before anything is generated, so that encoding does
+/// not fail later. `keys` is the store of keys: existing keys are checked, missing ones will be
+/// generated as the files say.
 pub fn preflight(
     network: &Network,
     keys: &Store,
@@ -109,12 +110,15 @@ fn warn_of_another_folder(
         return Ok(());
     }
     let message = format!(
-        "`MSPDir` is `{}`, but fabkube uses the keys of `{}` in `crypto-config`, which have other CAs",
+        "`MSPDir` is `{}`, but fabkube uses the keys of `{}` in `crypto-config`, which have other \
+         CAs",
         dir.display(),
         org.domain
     );
     problems.push(Problem::new(Code::FK0413, message).at(&member.place).help(
-        "to use the CAs in `MSPDir`, add `--crypto-dir DIR`, where DIR is the part of `MSPDir` before `peerOrganizations` or `ordererOrganizations`; if another company runs the org, remove the org from crypto-config.yaml",
+        "to use the CAs in `MSPDir`, add `--crypto-dir DIR`, where DIR is the part of `MSPDir` \
+         before `peerOrganizations` or `ordererOrganizations`; if another company runs the org, \
+         remove the org from crypto-config.yaml",
     ));
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! Decodes channel files: detects their type and prints the content as JSON. `summary` writes the page for people.
+//! Decodes channel files: detects their type and prints the content as JSON. `summary` writes the
+//! page for people.
 
 use super::json::{self, Decoded, Remark, RemarkKind};
 use super::summary;
@@ -100,7 +101,8 @@ fn unknown_type(name: &str) -> Problem {
 }
 
 fn unrecognized(bytes: &[u8]) -> Problem {
-    let give = "use a block, a transaction, a config update or a configuration, in the binary form that Fabric's tools write";
+    let give = "use a block, a transaction, a config update or a configuration, in the binary \
+                form that Fabric's tools write";
     let (what, help) = match bytes.iter().find(|byte| !byte.is_ascii_whitespace()) {
         None => ("the file is empty", give),
         Some(b'{') if std::str::from_utf8(bytes).is_ok() => {
@@ -111,8 +113,10 @@ fn unrecognized(bytes: &[u8]) -> Problem {
             give,
         ),
         Some(_) => (
-            "the file is damaged, or it is not a block, transaction, config update or configuration",
-            "if you know its type, add `--type`, such as `--type common.Block`, to see what is wrong",
+            "the file is damaged, or it is not a block, transaction, config update or \
+             configuration",
+            "if you know its type, add `--type`, such as `--type common.Block`, to see what is \
+             wrong",
         ),
     };
     Problem::new(Code::FK0420, what).help(help)
@@ -131,14 +135,29 @@ fn report(remarks: &[Remark], place: &Place, problems: &mut Problems) {
     for Remark { path, kind } in remarks.iter().take(NAMED) {
         problems.push(match kind {
             RemarkKind::UnknownField { message, number } => {
-                let path = if path.is_empty() { String::new() } else { format!(" at `{path}`") };
-                Problem::new(Code::FK0422, format!("unknown field {number} of `{message}`{path} is omitted"))
-                    .at(place)
-                    .help("the file comes from a newer version of Fabric, or has another type; configtxlator omits the field, too")
-            }
-            RemarkKind::Refused(reason) => Problem::new(Code::FK0421, format!("`{path}` is not decoded: {reason}"))
+                let path = if path.is_empty() {
+                    String::new()
+                } else {
+                    format!(" at `{path}`")
+                };
+                Problem::new(
+                    Code::FK0422,
+                    format!("unknown field {number} of `{message}`{path} is omitted"),
+                )
                 .at(place)
-                .help("the JSON contains this part in base64; configtxlator would refuse the whole file"),
+                .help(
+                    "the file comes from a newer version of Fabric, or has another type; \
+                     configtxlator omits the field, too",
+                )
+            }
+            RemarkKind::Refused(reason) => {
+                Problem::new(Code::FK0421, format!("`{path}` is not decoded: {reason}"))
+                    .at(place)
+                    .help(
+                        "the JSON contains this part in base64; configtxlator would refuse the \
+                         whole file",
+                    )
+            }
         });
     }
     if remarks.len() > NAMED {

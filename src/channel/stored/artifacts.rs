@@ -128,15 +128,21 @@ pub fn encode(
     Ok(Artifacts { blocks, made })
 }
 
-/// Orderers may have created the channel through a system channel. A second genesis block would split it.
+/// Orderers may have created the channel through a system channel. A second genesis block would
+/// split it.
 fn may_run(channel: &Channel, system: &str) -> Problem {
     let (name, file) = (&channel.name, channel.file());
     let message = format!(
-        "the genesis block of channel `{name}` was not found, but the channel may already be running, because this network had the system channel `{system}`"
+        "the genesis block of channel `{name}` was not found, but the channel may already be \
+         running, because this network had the system channel `{system}`"
     );
-    Problem::new(Code::FK0418, message).at(&channel.place).help(format!(
-        "if the channel is running, fetch its genesis block with `fabkube channel fetch 0 --channel {name} -o {file}`, and move it to `channel-artifacts`; if the channel is new, run `fabkube channel genesis --replace --channel {name}`"
-    ))
+    Problem::new(Code::FK0418, message)
+        .at(&channel.place)
+        .help(format!(
+            "if the channel is running, fetch its genesis block with `fabkube channel fetch 0 \
+             --channel {name} -o {file}`, and move it to `channel-artifacts`; if the channel is \
+             new, run `fabkube channel genesis --replace --channel {name}`"
+        ))
 }
 
 /// The genesis blocks in the store. Channels without one are skipped.

@@ -1,7 +1,9 @@
-//! Checks that the Kafka brokers in a stored block are those that the network runs. `network` checks the brokers in the files.
+//! Checks that the Kafka brokers in a stored block are those that the network runs. `network`
+//! checks the brokers in the files.
 //!
-//! Brokers store a channel's messages, and a new orderer reads the whole channel, starting with the genesis block. So the names
-//! in this block must keep working, even if a config update changes the brokers.
+//! Brokers store a channel's messages, and a new orderer reads the whole channel, starting with the
+//! genesis block. So the names in this block must keep working, even if a config update changes the
+//! brokers.
 
 use super::genesis::Stored;
 use crate::channel::config::consensus::{KAFKA, of_channel};
@@ -10,8 +12,8 @@ use crate::network::{Channel, Consensus, Kafka, Network, Org, OrgKind, addresses
 use fabric_client::proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
 
-/// Reports brokers in a block that the network's Kafka does not have (FK0414). If the network runs no Kafka, the brokers are
-/// external.
+/// Reports brokers in a block that the network's Kafka does not have (FK0414). If the network runs
+/// no Kafka, the brokers are external.
 pub(super) fn check(
     stored: &Stored,
     channel: &Channel,
@@ -35,7 +37,10 @@ pub(super) fn check(
         .at(&Place::file(&stored.path))
         .at(now(channel));
     problems.push(problem.help(format!(
-        "if no node has joined `{0}` yet, replace the block with `fabkube channel genesis --replace --channel {0}`; if the channel is running, add these brokers to configtx.yaml again, because they store its messages; if others run them, set `kafka: {{create: false}}` in values.yaml",
+        "if no node has joined `{0}` yet, replace the block with `fabkube channel genesis \
+         --replace --channel {0}`; if the channel is running, add these brokers to configtx.yaml \
+         again, because they store its messages; if others run them, set `kafka: {{create: \
+         false}}` in values.yaml",
         channel.name
     )));
 }

@@ -1,5 +1,5 @@
-//! Checks that nodes can work with a stored block. It may differ from the files: updates lead from one
-//! to the other, and stored blocks are never changed.
+//! Checks that nodes can work with a stored block. It may differ from the files: updates lead from
+//! one to the other, and stored blocks are never changed.
 
 use super::genesis::Stored;
 use crate::channel::config::addresses::of_orderers;
@@ -37,11 +37,13 @@ fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: 
     }
     let name = &channel.name;
     let message = format!(
-        "the genesis block of channel `{name}` names hosts that do not resolve in the cluster: `{}`",
+        "the genesis block of channel `{name}` names hosts that do not resolve in the cluster: \
+         `{}`",
         lost.iter().copied().collect::<Vec<_>>().join("`, `")
     );
     let replace = format!(
-        "if no node has joined `{name}` yet, create a new block: `fabkube channel genesis --replace --channel {name}`"
+        "if no node has joined `{name}` yet, create a new block: `fabkube channel genesis \
+         --replace --channel {name}`"
     );
     let help = if lost
         .iter()
@@ -60,7 +62,8 @@ fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: 
     );
 }
 
-/// A channel recognizes the nodes and users of an org by the root certificates in its block. The store must have the same ones.
+/// A channel recognizes the nodes and users of an org by the root certificates in its block. The
+/// store must have the same ones.
 fn check_roots(
     stored: &Stored,
     channel: &Channel,
@@ -82,9 +85,16 @@ fn check_roots(
                 org.name,
                 encoding.network.org(id).dir().join("msp").display()
             );
-            problems.push(Problem::new(Code::FK0407, message).at(&Place::file(&stored.path)).at(&org.place).help(
-                "the keys and the block come from different networks: restore the keys of this channel, or its original block; to start a new network, move `channel-artifacts` away and run `fabkube render --new-network`",
-            ));
+            problems.push(
+                Problem::new(Code::FK0407, message)
+                    .at(&Place::file(&stored.path))
+                    .at(&org.place)
+                    .help(
+                        "the keys and the block come from different networks: restore the keys of \
+                         this channel, or its original block; to start a new network, move \
+                         `channel-artifacts` away and run `fabkube render --new-network`",
+                    ),
+            );
         }
     }
 }

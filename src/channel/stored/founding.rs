@@ -1,11 +1,12 @@
-//! Checks whether fabkube may create a channel's genesis block. If other companies are members, only one of them must create it.
+//! Checks whether fabkube may create a channel's genesis block. If other companies are members,
+//! only one of them must create it.
 
 use super::history::History;
 use crate::diag::{Code, Problem, Problems};
 use crate::network::{Channel, MspSource, Network};
 
-/// Reports channels with external members that have no block yet: a block created here could start a second channel beside
-/// theirs.
+/// Reports channels with external members that have no block yet: a block created here could start
+/// a second channel beside theirs.
 pub fn check_founders(network: &Network, history: &History<'_>, problems: &mut Problems) {
     history
         .absent(network)
@@ -15,11 +16,14 @@ pub fn check_founders(network: &Network, history: &History<'_>, problems: &mut P
 pub fn check_founder(channel: &Channel, problems: &mut Problems) {
     if let Some(other) = shared_with(channel) {
         let message = format!(
-            "channel `{}` is shared with `{other}`, so its genesis block is not generated automatically",
+            "channel `{}` is shared with `{other}`, so its genesis block is not generated \
+             automatically",
             channel.name
         );
         problems.push(Problem::new(Code::FK0910, message).at(&channel.place).help(
-            "if another company has created the channel, import its file: `fabkube import FILE`; if nobody has created it yet, run `fabkube apply --found` or `fabkube channel genesis --found`, and send the output of `fabkube export` to the others",
+            "if another company has created the channel, import its file: `fabkube import FILE`; \
+             if nobody has created it yet, run `fabkube apply --found` or `fabkube channel \
+             genesis --found`, and send the output of `fabkube export` to the others",
         ));
     }
 }

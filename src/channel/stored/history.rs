@@ -1,5 +1,5 @@
-//! Reads the stored genesis blocks and checks them against `fabkube.lock` and the channels in the files. `drift` checks whether
-//! their content still matches the files.
+//! Reads the stored genesis blocks and checks them against `fabkube.lock` and the channels in the
+//! files. `drift` checks whether their content still matches the files.
 
 use super::brokers;
 use super::genesis::{Stored, sha256};
@@ -24,8 +24,8 @@ pub struct History<'a> {
 }
 
 impl<'a> History<'a> {
-    /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because the blocks contain their
-    /// certificates.
+    /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
+    /// the blocks contain their certificates.
     pub fn pinned(&self) -> &[Pinned] {
         &self.pinned
     }
@@ -63,8 +63,8 @@ impl<'a> History<'a> {
     }
 }
 
-/// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be unchanged. Errors are only
-/// collected, so that the next stage can add those of the keys.
+/// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be
+/// unchanged. Errors are only collected, so that the next stage can add those of the keys.
 pub fn history<'a>(
     network: &Network,
     store: &'a Store,
@@ -126,21 +126,24 @@ fn missing(
     let (name, path) = (&channel.name, path.display());
     if known.is_some() {
         let message = format!(
-            "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel `{name}`"
+            "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
+             `{name}`"
         );
         return Some(Problem::new(Code::FK0401, message).at(&channel.place).help(
-            "restore this file from git or a backup; if it is in another folder, add `--artifacts-dir DIR`; to start a new network, run `fabkube render --new-network`",
+            "restore this file from git or a backup; if it is in another folder, add \
+             `--artifacts-dir DIR`; to start a new network, run `fabkube render --new-network`",
         ));
     }
     (generate == Generate::Never).then(|| {
         Problem::new(
             Code::FK0402,
-            format!(
-                "the genesis block of channel `{name}` does not exist yet: `{path}`"
-            ),
+            format!("the genesis block of channel `{name}` does not exist yet: `{path}`"),
         )
         .at(&channel.place)
-        .help("run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` to create it, and keep a backup of the file")
+        .help(
+            "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` to create \
+             it, and keep a backup of the file",
+        )
     })
 }
 
@@ -158,16 +161,20 @@ fn stored(
         .filter(|known| **known != hash)
     {
         let message = format!(
-            "the genesis block of channel `{}` has changed: its hash is not the one in `fabkube.lock`",
+            "the genesis block of channel `{}` has changed: its hash is not the one in \
+             `fabkube.lock`",
             channel.name
         );
         problems.push(Problem::new(Code::FK0403, message).at(&at).help(format!(
-            "restore the original block, which has the hash `{known}`; if another company has also created this channel, see `fabkube explain parties`; to start a new network, run `fabkube render --new-network`",
+            "restore the original block, which has the hash `{known}`; if another company has \
+             also created this channel, see `fabkube explain parties`; to start a new network, \
+             run `fabkube render --new-network`",
         )));
         return None;
     }
     let help = format!(
-        "replace this file with the genesis block of channel `{}`; if the channel is new, delete the file, and `fabkube render` creates the block",
+        "replace this file with the genesis block of channel `{}`; if the channel is new, delete \
+         the file, and `fabkube render` creates the block",
         channel.name
     );
     match block::read(&bytes) {
@@ -185,7 +192,8 @@ fn stored(
             // The name is only on configtxgen's command line, not in any file.
             let help = match channel.begins_with {
                 Beginning::SystemBlock => format!(
-                    "if this is the name of your system channel, write `network: {{systemChannelID: {}}}` in network.yaml",
+                    "if this is the name of your system channel, write `network: \
+                     {{systemChannelID: {}}}` in network.yaml",
                     other.channel_id
                 ),
                 Beginning::Block | Beginning::Transaction => help,
@@ -206,8 +214,8 @@ fn stored(
     }
 }
 
-/// The keys of a block's consenters that are nodes of this network. Finds nodes by a consenter's address in the files, else by
-/// their names.
+/// The keys of a block's consenters that are nodes of this network. Finds nodes by a consenter's
+/// address in the files, else by their names.
 fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> {
     let mut found = Vec::new();
     for named in consenters(&stored.group) {

@@ -54,8 +54,9 @@ fn orgs(root: &ConfigGroup) -> impl Iterator<Item = (Vec<String>, &ConfigGroup)>
     })
 }
 
-/// Compares an imported block with the configuration in the files, in all that decides who may do what. A running channel can
-/// have changed since its first block, so only the first run does this, and `import --trust` skips it.
+/// Compares an imported block with the configuration in the files, in all that decides who may do
+/// what. A running channel can have changed since its first block, so only the first run does this,
+/// and `import --trust` skips it.
 pub(super) fn check(
     stored: &Stored,
     channel: &Channel,
@@ -91,7 +92,8 @@ pub(super) fn check(
         channel.name
     );
     let help = format!(
-        "ask the company that created the channel; if you accept these differences from your files, import its file again with `--trust {}`:{lines}",
+        "ask the company that created the channel; if you accept these differences from your \
+         files, import its file again with `--trust {}`:{lines}",
         sha256(&stored.bytes)
     );
     Some(
@@ -129,7 +131,8 @@ fn shifts_control(change: &Change) -> bool {
     }
 }
 
-/// A consenter's key gives rights, but its address does not, and configtxgen writes other addresses than fabkube.
+/// A consenter's key gives rights, but its address does not, and configtxgen writes other addresses
+/// than fabkube.
 fn use_addresses_of_block(block: &ConfigGroup, files: &mut ConfigGroup) {
     let (known, mut list) = (consenters(block), consenters(files));
     for consenter in &mut list {

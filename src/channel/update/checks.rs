@@ -1,5 +1,5 @@
-//! Checks an update before anybody signs it: what orderers refuse, which orgs leave, and which policies nobody can satisfy
-//! afterwards.
+//! Checks an update before anybody signs it: what orderers refuse, which orgs leave, and which
+//! policies nobody can satisfy afterwards.
 
 use super::changes;
 use super::current::{Current, Target};
@@ -30,7 +30,8 @@ pub(super) fn report_refused_structure(from: &Current, to: &Target, problems: &m
             (true, false) => {
                 refused(
                     format!("the update would remove `/Channel/{section}`"),
-                    "add this section to the channel's profile again, because updates cannot remove it",
+                    "add this section to the channel's profile again, because updates cannot \
+                     remove it",
                 );
             }
             (false, true) if section == "Consortiums" => refused(
@@ -49,7 +50,9 @@ pub(super) fn report_refused_structure(from: &Current, to: &Target, problems: &m
         {
             refused(
                 format!("the update would change the MSP ID of `{path}` from `{old}` to `{new}`"),
-                "restore the old `Name` and `ID` of the org in configtx.yaml, because its MSP ID cannot change; to replace the org, remove it, and add the new one with another `Name`",
+                "restore the old `Name` and `ID` of the org in configtx.yaml, because its MSP ID \
+                 cannot change; to replace the org, remove it, and add the new one with another \
+                 `Name`",
             );
         }
     }
@@ -70,7 +73,9 @@ pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problem
                 "the consensus type cannot change from `{}` to `{}` outside of maintenance mode",
                 old.r#type, new.r#type
             ),
-            "make three updates, and fetch the latest config block before each: 1. with `--state maintenance`; 2. with the new type in your files; 3. with `--state normal`, after all orderers have restarted and elected a leader",
+            "make three updates, and fetch the latest config block before each: 1. with `--state \
+             maintenance`; 2. with the new type in your files; 3. with `--state normal`, after \
+             all orderers have restarted and elected a leader",
         );
     } else if old.state != new.state {
         let mut only = current.clone();
@@ -101,7 +106,8 @@ pub(super) fn report_leaving(from: &Current, to: &Target, problems: &mut Problem
             from.channel
         );
         problems.push(Problem::new(Code::FK0433, message).at(&to.place).help(
-            "to keep the org, add it to the channel's profile in configtx.yaml; if another company runs the org, also set `SkipAsForeign: true` for it",
+            "to keep the org, add it to the channel's profile in configtx.yaml; if another \
+             company runs the org, also set `SkipAsForeign: true` for it",
         ));
     }
 }
@@ -136,7 +142,8 @@ pub(super) fn report_unsatisfiable(
             let message =
                 format!("the policy `{path}` names the MSP `{id}`, which leaves the channel");
             problems.push(Problem::new(Code::FK0243, message).at(place).help(
-                "change the policy in the same update, because nobody can sign for this MSP afterwards",
+                "change the policy in the same update, because nobody can sign for this MSP \
+                 afterwards",
             ));
         }
     }

@@ -1,5 +1,5 @@
-//! Computes config updates from a running configuration to another one, in steps that orderers accept. `signing` signs them,
-//! `peer` sends them.
+//! Computes config updates from a running configuration to another one, in steps that orderers
+//! accept. `signing` signs them, `peer` sends them.
 
 use super::changes::{self, Change};
 use super::current::{Current, Target};
@@ -50,7 +50,8 @@ impl Current {
                 let message =
                     format!("this is neither a `Config` message nor a config block: {reason}");
                 problems.push(Problem::new(Code::FK0430, message).at(&place).help(
-                    "use a config block, or convert JSON with `configtxlator proto_encode --type common.Config`",
+                    "use a config block, or convert JSON with `configtxlator proto_encode --type \
+                     common.Config`",
                 ));
                 return Err(Stop::Reported);
             }
@@ -60,7 +61,8 @@ impl Current {
         Ok(Target { group, place })
     }
 
-    /// The updates that lead to the target. Empty if nothing differs. Reports what orderers would refuse as errors.
+    /// The updates that lead to the target. Empty if nothing differs. Reports what orderers would
+    /// refuse as errors.
     pub fn updates_to(
         &self,
         target: Target,

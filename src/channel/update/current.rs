@@ -39,7 +39,8 @@ pub enum ConsensusState {
 }
 
 impl Target {
-    /// Only adds and removes orgs. Everything else stays as the channel has it, including changed settings of orgs that stay.
+    /// Only adds and removes orgs. Everything else stays as the channel has it, including changed
+    /// settings of orgs that stay.
     pub(super) fn with_only_orgs(self, current: &Current) -> Self {
         let mut group = current.group.clone();
         // Ordering orgs are excluded, because their consenters would have to change too.
@@ -89,7 +90,8 @@ impl Current {
             Err(reason) => {
                 let message = format!("this is not a config block: {reason}");
                 problems.push(Problem::new(Code::FK0430, message).at(&place).help(
-                    "fetch the channel's latest config block: `fabkube channel fetch config --channel CHANNEL -o FILE`",
+                    "fetch the channel's latest config block: `fabkube channel fetch config \
+                     --channel CHANNEL -o FILE`",
                 ));
                 Err(Stop::Reported)
             }
@@ -103,9 +105,14 @@ impl Current {
         }
         let own = &self.channel;
         let message = format!("this block belongs to channel `{own}`, not to `{name}`");
-        problems.push(Problem::new(Code::FK0405, message).at(&self.place).help(
-            format!("to update `{name}`, fetch its own config block with `fabkube channel fetch config`; to update `{own}`, remove `--channel`"),
-        ));
+        problems.push(
+            Problem::new(Code::FK0405, message)
+                .at(&self.place)
+                .help(format!(
+                    "to update `{name}`, fetch its own config block with `fabkube channel fetch \
+                     config`; to update `{own}`, remove `--channel`"
+                )),
+        );
         Err(Stop::Reported)
     }
 
@@ -130,8 +137,9 @@ impl Current {
         Err(Stop::Reported)
     }
 
-    /// Changes only the state of the consensus. Orderers accept no other change in the same update, and need the capability
-    /// V1_4_2 or later (fabric `orderer/common/msgprocessor/maintenancefilter.go`).
+    /// Changes only the state of the consensus. Orderers accept no other change in the same update,
+    /// and need the capability V1_4_2 or later (fabric
+    /// `orderer/common/msgprocessor/maintenancefilter.go`).
     pub fn target_of_state(
         &self,
         state: ConsensusState,
@@ -150,7 +158,8 @@ impl Current {
                 self.channel
             );
             problems.push(Problem::new(Code::FK0431, message).at(&self.place).help(
-                "first add the capability V1_4_2 or later to `/Channel/Orderer`, in a separate update",
+                "first add the capability V1_4_2 or later to `/Channel/Orderer`, in a separate \
+                 update",
             ));
             return Err(Stop::Reported);
         }

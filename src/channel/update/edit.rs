@@ -102,7 +102,8 @@ fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> C
             has_new_list = true;
         }
     }
-    // Encoding an unchanged list again could change its bytes, and so need the orderers' signatures.
+    // Encoding an unchanged list again could change its bytes, and so need the orderers'
+    // signatures.
     if has_new_list {
         replace_consenters(&mut edited, list);
     }

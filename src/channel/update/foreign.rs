@@ -1,5 +1,5 @@
-//! Orgs and consenters whose keys and certificates are elsewhere: in a consortium, each org has its own keys and only the names
-//! of the others. An update keeps them as the running channel has them.
+//! Orgs and consenters whose keys and certificates are elsewhere: in a consortium, each org has its
+//! own keys and only the names of the others. An update keeps them as the running channel has them.
 
 use super::current::Current;
 use crate::channel::config::consensus::{consenters, replace_consenters};
@@ -14,7 +14,8 @@ use fabric_client::proto::smartbft;
 use prost::Message;
 use std::path::Path;
 
-/// What an update copies from the running channel, because the files only name it. It is part of `Wanted`.
+/// What an update copies from the running channel, because the files only name it. It is part of
+/// `Wanted`.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Elsewhere {
     #[prost(message, repeated, tag = "1")]
@@ -47,8 +48,9 @@ struct ConsenterElsewhere {
 }
 
 impl Elsewhere {
-    /// Removes orgs and consenters without local definition from a channel, with a note for each. If the running channel is known
-    /// and does not have them either, they stay, and the encoder reports what is missing.
+    /// Removes orgs and consenters without local definition from a channel, with a note for each.
+    /// If the running channel is known and does not have them either, they stay, and the
+    /// encoder reports what is missing.
     pub(super) fn take(
         channel: &mut Channel,
         current: Option<&Current>,
@@ -70,9 +72,14 @@ impl Elsewhere {
                     org.name,
                     section.join("/")
                 );
-                problems.push(Problem::new(Code::FK0432, message).at(&org.place).help(format!(
-                    "if another company runs this org, you need to do nothing: its own administrators update it. If it is your org, {remedy}"
-                )));
+                problems.push(
+                    Problem::new(Code::FK0432, message)
+                        .at(&org.place)
+                        .help(format!(
+                            "if another company runs this org, you need to do nothing: its own \
+                             administrators update it. If it is your org, {remedy}"
+                        )),
+                );
                 taken.orgs.push(OrgElsewhere {
                     section: section.clone(),
                     name: org.name,
@@ -111,7 +118,8 @@ impl Elsewhere {
         self.consenters.clone_from(&other.consenters);
     }
 
-    /// Removes a consenter if one of its certificates is missing and the channel may have it. Returns whether it did.
+    /// Removes a consenter if one of its certificates is missing and the channel may have it.
+    /// Returns whether it did.
     fn take_consenter(
         &mut self,
         consenter: &Consenter,
@@ -137,8 +145,9 @@ impl Elsewhere {
         Ok(true)
     }
 
-    /// Adds the removed orgs and consenters to the encoded configuration, as the channel has them. Returns those that the channel
-    /// does not have. The caller updates BFT's BlockValidation policy afterwards.
+    /// Adds the removed orgs and consenters to the encoded configuration, as the channel has them.
+    /// Returns those that the channel does not have. The caller updates BFT's BlockValidation
+    /// policy afterwards.
     pub(super) fn put_back(self, current: &ConfigGroup, fresh: &mut ConfigGroup) -> Vec<String> {
         let mut unknown = Vec::new();
         for OrgElsewhere {

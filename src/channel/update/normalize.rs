@@ -1,6 +1,7 @@
-//! Adapts a configuration from the files to the running channel. What has the same meaning keeps the channel's bytes, so that an
-//! update only contains real changes. Settings that the files cannot contain also stay: `mod_policy` of existing elements, the
-//! state of the consensus, and the consortium in which the channel was created.
+//! Adapts a configuration from the files to the running channel. What has the same meaning keeps
+//! the channel's bytes, so that an update only contains real changes. Settings that the files
+//! cannot contain also stay: `mod_policy` of existing elements, the state of the consensus, and the
+//! consortium in which the channel was created.
 
 use crate::channel::config::consensus::{
     consenters, of_channel, replace_consenters, validate_by_consenters,
@@ -16,8 +17,8 @@ use fabric_client::proto::smartbft::Consenter;
 use prost::Message;
 use std::collections::BTreeSet;
 
-/// Turns `fresh`, encoded from the files, into a change of `current`. `renewed` has the IDs of MSPs whose renewed certificates are part of
-/// it; other MSPs keep certificates with the same keys.
+/// Turns `fresh`, encoded from the files, into a change of `current`. `renewed` has the IDs of MSPs
+/// whose renewed certificates are part of it; other MSPs keep certificates with the same keys.
 pub fn normalize(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &[String]) {
     // It has no effect after the channel's creation, so members should not need to sign a change.
     if let Some(consortium) = current.values.get("Consortium") {
@@ -129,7 +130,8 @@ fn msp(known: &MspConfig, fresh: MspConfig, renewed: &[String]) -> Option<MspCon
     })
 }
 
-/// Whether a certificate is newer than all known ones with the same key. It may expire on the same day, together with its CA.
+/// Whether a certificate is newer than all known ones with the same key. It may expire on the same
+/// day, together with its CA.
 fn is_renewed(known: &[Vec<u8>], certificate: &[u8]) -> bool {
     let validity = |certificate: &[u8]| {
         let certificate = Certificate::parse(certificate).ok()?;
@@ -150,8 +152,8 @@ fn keep(known: &[impl AsRef<[u8]>], certificate: &mut Vec<u8>) {
     }
 }
 
-/// Remaining consenters keep their certificates and their order; new ones come last. A change to BFT requires this too. The state
-/// stays, because the files do not contain it.
+/// Remaining consenters keep their certificates and their order; new ones come last. A change to
+/// BFT requires this too. The state stays, because the files do not contain it.
 fn consensus(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     let (Some(known), Some(consensus)) = (of_channel(current), of_channel(fresh)) else {
         return;

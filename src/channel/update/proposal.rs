@@ -1,4 +1,5 @@
-//! Finds out what another company's update would do to the running channel, as orderers do (fabric `common/configtx/update.go`).
+//! Finds out what another company's update would do to the running channel, as orderers do (fabric
+//! `common/configtx/update.go`).
 
 use super::changes::{self, Change, ChangeKind, Element};
 use super::checks::named_msp_ids;
@@ -20,7 +21,8 @@ pub enum Standing {
     Open(Review),
     /// The channel has all its changes.
     Done,
-    /// Orderers would refuse it, because it was made for another version of the element with this path.
+    /// Orderers would refuse it, because it was made for another version of the element with this
+    /// path.
     Outdated(String),
 }
 

@@ -238,7 +238,8 @@ impl Current {
                 .is_some_and(|new| new.lacks_revocations_of(old))
             {
                 let message = format!("the update would undo a revocation of `{}`", old.fact("ID"));
-                let help = "get the newest files of its folder `msp/crls`; to undo the revocation, run `fabkube apply`";
+                let help = "get the newest files of its folder `msp/crls`; to undo the \
+                            revocation, run `fabkube apply`";
                 problems.push(
                     Problem::new(Code::FK0437, message)
                         .at(&self.place)

@@ -1,5 +1,5 @@
-//! Signs config updates and wraps them in envelopes (fabric `internal/peer/channel/create.go`, `sanityCheckAndSignConfigTx`).
-//! `crypto` provides the keys.
+//! Signs config updates and wraps them in envelopes (fabric `internal/peer/channel/create.go`,
+//! `sanityCheckAndSignConfigTx`). `crypto` provides the keys.
 
 use super::checks::named_msp_ids;
 use crate::channel::config::block::{Stamp, now, payload, transaction};
@@ -28,7 +28,8 @@ pub struct Signable {
 }
 
 impl Signable {
-    /// Reads an update with its signatures: a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an `Envelope`.
+    /// Reads an update with its signatures: a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an
+    /// `Envelope`.
     pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
         Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
     }
@@ -38,7 +39,8 @@ impl Signable {
         let Some(found) = update_file::read(bytes) else {
             let problem = Problem::new(Code::FK0434, "this is not a config update").at(&place);
             problems.push(problem.help(
-                "create one with `fabkube channel update -o update.pb`, or use a binary file from configtxlator or `peer`",
+                "create one with `fabkube channel update -o update.pb`, or use a binary file from \
+                 configtxlator or `peer`",
             ));
             return Err(Stop::Reported);
         };
@@ -144,7 +146,8 @@ impl Signable {
             .any(is_its)
     }
 
-    /// Refuses to give NodeOUs to an org whose administrator has no role yet. Its nodes have none either, and would stop.
+    /// Refuses to give NodeOUs to an org whose administrator has no role yet. Its nodes have none
+    /// either, and would stop.
     pub fn check_roles(
         &self,
         identities: &[SigningIdentity],
@@ -172,14 +175,16 @@ impl Signable {
                     "the update requires roles in certificates, but `{common_name}` has none"
                 );
                 problems.push(Problem::new(Code::FK0335, message).at(&self.place).help(
-                    "first deploy the renewed certificates: `fabkube render --populate | kubectl apply -f -`",
+                    "first deploy the renewed certificates: `fabkube render --populate | kubectl \
+                     apply -f -`",
                 ));
             }
         }
         problems.stop_on_errors()
     }
 
-    /// Adds the signature of an identity. Signing twice is an error: it counts once, and usually the wrong folder was named.
+    /// Adds the signature of an identity. Signing twice is an error: it counts once, and usually
+    /// the wrong folder was named.
     pub fn sign(
         &mut self,
         identity: &SigningIdentity,
@@ -192,7 +197,8 @@ impl Signable {
                 identity.msp_id()
             );
             problems.push(Problem::new(Code::FK0435, message).at(&self.place).help(
-                "sign with another identity: `--msp-dir DIR --msp-id ID`; orderers count each identity only once",
+                "sign with another identity: `--msp-dir DIR --msp-id ID`; orderers count each \
+                 identity only once",
             ));
             return Err(Stop::Reported);
         }
@@ -217,7 +223,8 @@ impl Signable {
         transaction(&self.channel, &self.update, Some(now()))
     }
 
-    /// The content of the file, in its original format or as an envelope. The identity signs the envelope as its sender.
+    /// The content of the file, in its original format or as an envelope. The identity signs the
+    /// envelope as its sender.
     pub fn into_bytes(
         self,
         wrapping: Wrapping,
@@ -233,7 +240,8 @@ impl Signable {
     }
 }
 
-/// The MSP ID of a signer, if the signature of the update is right and `accepts` accepts the signer.
+/// The MSP ID of a signer, if the signature of the update is right and `accepts` accepts the
+/// signer.
 pub(super) fn valid_signer(
     update: &[u8],
     signature: &ConfigSignature,

@@ -1,16 +1,18 @@
-//! Splits a change into steps that orderers accept. Raft only accepts one consenter at a time ("update of more than one consenter
-//! at a time is not supported", fabric `orderer/consensus/etcdraft/membership.go`). BFT accepts any number, but a channel stops
+//! Splits a change into steps that orderers accept. Raft only accepts one consenter at a time
+//! ("update of more than one consenter at a time is not supported", fabric
+//! `orderer/consensus/etcdraft/membership.go`). BFT accepts any number, but a channel stops
 //! if too many of them do not run yet, so they are also added one by one.
 
 use crate::channel::config::consensus::{consenters, of_channel, replace_consenters};
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::smartbft::Consenter;
 
-/// The configurations from `current` to `target`, which is the last. The first step contains all changes that do not concern
-/// consenters. Only the removal of ordering orgs comes later, because their consenters must leave first.
+/// The configurations from `current` to `target`, which is the last. The first step contains all
+/// changes that do not concern consenters. Only the removal of ordering orgs comes later, because
+/// their consenters must leave first.
 ///
-/// Consenters are added before others are removed, so that there is always a majority. A consenter with a new certificate at its
-/// old address takes one step, as Fabric rotates certificates.
+/// Consenters are added before others are removed, so that there is always a majority. A consenter
+/// with a new certificate at its old address takes one step, as Fabric rotates certificates.
 pub(super) fn steps(current: &ConfigGroup, target: ConfigGroup) -> Vec<ConfigGroup> {
     let consensus = |group| of_channel(group).map(|consensus| consensus.r#type);
     let mut steps = Vec::new();

@@ -1,6 +1,6 @@
-//! A channel's configuration from the files, before it is compared with the running channel. The comparison runs where the
-//! running channel is available: on the machine with the files, or in a pod that only has this configuration as a file. It
-//! contains no secrets.
+//! A channel's configuration from the files, before it is compared with the running channel. The
+//! comparison runs where the running channel is available: on the machine with the files, or in a
+//! pod that only has this configuration as a file. It contains no secrets.
 
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
@@ -41,10 +41,12 @@ struct Content {
     /// [`Extent::Orgs`].
     #[prost(bool, tag = "6")]
     is_only_orgs: bool,
-    /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates themselves.
+    /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates
+    /// themselves.
     #[prost(string, repeated, tag = "7")]
     own: Vec<String>,
-    /// The TLS keys of consenters that replace the channel's entry, whichever org's CA has issued that.
+    /// The TLS keys of consenters that replace the channel's entry, whichever org's CA has issued
+    /// that.
     #[prost(bytes = "vec", repeated, tag = "8")]
     consenter_keys: Vec<Vec<u8>>,
 }
@@ -62,7 +64,8 @@ pub enum Extent {
 #[derive(Clone, Debug)]
 pub struct Foreign(Vec<Elsewhere>);
 
-/// Removes orgs and consenters that are defined elsewhere. If the running channel is known, removes only those that it has.
+/// Removes orgs and consenters that are defined elsewhere. If the running channel is known, removes
+/// only those that it has.
 pub fn without_foreign(
     network: &mut Network,
     current: Option<&Current>,
@@ -168,8 +171,9 @@ impl Wanted {
         }
     }
 
-    /// Uses the files for other companies' consenters that get a new key in `proposed`. An older certificate does not count: with an old
-    /// export, a proposal that brings back a leaked key would match the files.
+    /// Uses the files for other companies' consenters that get a new key in `proposed`. An older
+    /// certificate does not count: with an old export, a proposal that brings back a leaked key
+    /// would match the files.
     pub(super) fn with_new_keys(mut self, current: &ConfigGroup, proposed: &ConfigGroup) -> Self {
         let start = |pem: &[u8]| {
             Certificate::parse(pem)
@@ -192,7 +196,8 @@ impl Wanted {
         self
     }
 
-    /// The configuration that the running channel should get. Unchanged parts keep the channel's encoding.
+    /// The configuration that the running channel should get. Unchanged parts keep the channel's
+    /// encoding.
     pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
         let Self { content, place } = self;
         let Content {
@@ -208,10 +213,12 @@ impl Wanted {
         use_names_of_channel(&current.group, &mut group);
         for unknown in elsewhere.put_back(&current.group, &mut group) {
             let message = format!(
-                "the update cannot add {unknown} to channel `{channel}`: your files do not contain its certificates"
+                "the update cannot add {unknown} to channel `{channel}`: your files do not \
+                 contain its certificates"
             );
             problems.push(Problem::new(Code::FK0409, message).at(&place).help(
-                "correct their path in configtx.yaml, or import the organization's file with `fabkube import FILE`, and remove `SkipAsForeign` if it is set",
+                "correct their path in configtx.yaml, or import the organization's file with \
+                 `fabkube import FILE`, and remove `SkipAsForeign` if it is set",
             ));
         }
         problems.stop_on_errors()?;
@@ -231,7 +238,8 @@ impl Wanted {
     }
 }
 
-/// Other companies update their organizations and consenters themselves, and their exports may be old.
+/// Other companies update their organizations and consenters themselves, and their exports may be
+/// old.
 fn keep_other_companies(
     current: &ConfigGroup,
     fresh: &mut ConfigGroup,

@@ -71,7 +71,8 @@ impl Args {
                 return refuse(
                     format!("the {what} has {}", count(hazards, step)),
                     format!(
-                        "{first}; or, to accept what is marked above, add `--allow-destructive{yes}`{once}"
+                        "{first}; or, to accept what is marked above, add \
+                         `--allow-destructive{yes}`{once}"
                     ),
                 );
             }

@@ -58,7 +58,8 @@ impl Args {
         }
         if volumes == Volumes::Delete {
             let question = format!(
-                "This deletes {objects} and {claims}, with all ledgers. Type `{name}` to continue: "
+                "This deletes {objects} and {claims}, with all ledgers. Type `{name}` to \
+                 continue: "
             );
             if ask(&question)? != *name {
                 return Err(cancelled());
@@ -106,13 +107,16 @@ impl Args {
         let selector = format!("app.kubernetes.io/instance={name}");
         for namespace in &teardown.former_namespaces {
             report::error(format!(
-                "warning: the network may have objects in the namespace `{namespace}`, which stay because your files do not name it\n  help: list them with {}",
+                "warning: the network may have objects in the namespace `{namespace}`, which \
+                 stay because your files do not name it\n  help: list them with {}",
                 commands.kubectl(namespace, &format!("get all,secrets,pvc -l {selector}"))
             ));
         }
         if !teardown.hidden_kinds.is_empty() {
             report::error(format!(
-                "warning: you may not list these kinds, so any such objects stay: {}\n  help: if somebody else has created them, ask that person to delete those with the label `{selector}`",
+                "warning: you may not list these kinds, so any such objects stay: {}\n  \
+                 help: if somebody else has created them, ask that person to delete those with \
+                 the label `{selector}`",
                 first(usize::MAX, teardown.hidden_kinds.iter())
             ));
         }
@@ -122,7 +126,8 @@ impl Args {
             .filter(|_| self.delete_volumes)
         {
             report::error(format!(
-                "warning: the volume `{}` stays, because nothing proves that it belongs to this network\n  help: if it is that of a former node, delete it with {}",
+                "warning: the volume `{}` stays, because nothing proves that it belongs to this \
+                 network\n  help: if it is that of a former node, delete it with {}",
                 claim.qualified(),
                 commands.kubectl(&claim.namespace, &format!("delete pvc {claim}"))
             ));

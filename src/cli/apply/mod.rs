@@ -55,10 +55,12 @@ pub struct Scope {
     /// Generate nothing, and fail if a key, a block or a node port is missing; for CI
     #[arg(long)]
     frozen: bool,
-    /// Create the genesis blocks of channels that you share with other companies; only one of you may do this
+    /// Create the genesis blocks of channels that you share with other companies; only one of you
+    /// may do this
     #[arg(long, conflicts_with = "frozen")]
     found: bool,
-    /// First review an update from another company, which `apply` signs; repeat it to join the signatures of several copies
+    /// First review an update from another company, which `apply` signs; repeat it to join the
+    /// signatures of several copies
     #[arg(long, value_name = "FILE")]
     proposal: Vec<PathBuf>,
     #[command(flatten)]
@@ -85,7 +87,8 @@ pub struct Args {
     scope: Scope,
 }
 
-/// Everything that was read from the files. They are not read again, so what was shown is what runs.
+/// Everything that was read from the files. They are not read again, so what was shown is what
+/// runs.
 struct Files {
     templates: Templates,
     /// With missing keys and blocks only in memory.
@@ -291,7 +294,8 @@ impl Args {
         Ok(ending?)
     }
 
-    /// Shows the proposals of others, and signs them with consent. Returns those that still lack signatures.
+    /// Shows the proposals of others, and signs them with consent. Returns those that still lack
+    /// signatures.
     async fn sign(
         &self,
         target: &Target,
@@ -389,10 +393,9 @@ fn wait_for_others(plan: &Plan, waiting: &[Waiting]) -> anyhow::Error {
         .chain(waiting.iter().flat_map(|proposal| &proposal.missing))
         .collect();
     let help = match waiting {
-        [] if steps.iter().any(is_update) => {
-            "`fabkube apply` writes a proposal for them to sign (`fabkube explain parties`)"
-                .to_owned()
-        }
+        [] if steps.iter().any(is_update) => "`fabkube apply` writes a proposal for them to sign \
+                                              (`fabkube explain parties`)"
+            .to_owned(),
         [] => "apply again when they have applied their files".to_owned(),
         _ => proposals::help(waiting),
     };
@@ -429,7 +432,8 @@ pub(super) fn explain(
             Stop::Reported.into()
         }
         Ending::Failed { .. } | Ending::Ineffective(_) => anyhow!(
-            "a step keeps failing: {}\n  help: {} shows what works; correct the cause, and apply again",
+            "a step keeps failing: {}\n  \
+             help: {} shows what works; correct the cause, and apply again",
             one_line(&live::summary(&ending).1.unwrap_or_default()),
             commands.status()
         ),
@@ -448,7 +452,8 @@ pub(super) fn explain(
                 })
                 .collect();
             anyhow!(
-                "the network does not equal your files after {:?}{}\n  help: apply again to continue, or raise `--timeout`",
+                "the network does not equal your files after {:?}{}\n  \
+                 help: apply again to continue, or raise `--timeout`",
                 timeout,
                 waits.into_iter().take(10).collect::<String>()
             )

@@ -59,7 +59,8 @@ impl Args {
             let is_waiting = plan.steps.iter().any(|step| step.effect == Effect::Wait);
             anyhow::ensure!(
                 !(self.check && is_waiting),
-                "not everything could be checked\n  help: try again when the nodes work; `fabkube status` shows their problems"
+                "not everything could be checked\n  \
+                 help: try again when the nodes work; `fabkube status` shows their problems"
             );
             printed
         })

@@ -1,4 +1,5 @@
-//! Updates that several companies must sign: `apply` writes them to files, and signs those of others.
+//! Updates that several companies must sign: `apply` writes them to files, and signs those of
+//! others.
 
 use super::progress::locked;
 use super::{Target, refuse};
@@ -65,7 +66,8 @@ fn open(
                 "this proposal is outdated: `{}` of `{channel}` has changed since it was written",
                 one_line(&path)
             );
-            let help = "ask the company that has sent it to run `fabkube apply` again, which writes a new one";
+            let help = "ask the company that has sent it to run `fabkube apply` again, which \
+                        writes a new one";
             Err(refuse(
                 args,
                 &[Problem::new(Code::FK0436, message)
@@ -152,7 +154,8 @@ pub(super) async fn sign(
     }))
 }
 
-/// Adds a proposal for each channel whose next update waits for others, unless there is one with the same changes.
+/// Adds a proposal for each channel whose next update waits for others, unless there is one with
+/// the same changes.
 pub(super) async fn write(
     target: &Target,
     plan: &Plan,

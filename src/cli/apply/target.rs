@@ -92,7 +92,8 @@ impl Target {
         })
     }
 
-    /// Builds the images of these servers. That happens on another thread, so that Ctrl-C is noticed.
+    /// Builds the images of these servers. That happens on another thread, so that Ctrl-C is
+    /// noticed.
     pub async fn build(&self, servers: &BTreeSet<Key>, output: Output) -> anyhow::Result<()> {
         let all = build::built_servers(&self.network);
         let wanted: Vec<_> = all

@@ -22,7 +22,8 @@ pub struct Call {
     /// Its arguments; put `--` before those that begin with `-`
     #[arg(value_name = "ARG", allow_negative_numbers = true)]
     arguments: Vec<String>,
-    /// Private input that is not stored in the ledger; `KEY=@FILE` reads it from a file; repeatable
+    /// Private input that is not stored in the ledger; `KEY=@FILE` reads it from a file;
+    /// repeatable
     #[arg(long, value_name = "KEY=VALUE")]
     transient: Vec<Transient>,
     /// How long to wait for the chaincode, and then for the commit
@@ -52,7 +53,8 @@ impl Transient {
     fn read(&self) -> Result<(String, Vec<u8>), Stop> {
         let wrong = |reason: &str| {
             report::error(format!(
-                "error: invalid `--transient`: {reason}\n  help: write `KEY=VALUE` without base64, or `KEY=@FILE`"
+                "error: invalid `--transient`: {reason}\n  \
+                 help: write `KEY=VALUE` without base64, or `KEY=@FILE`"
             ));
             Stop::Reported
         };
@@ -84,19 +86,29 @@ impl Call {
     pub(super) fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
             let note = |text: &str| report::line(one_line(text));
-            let Outcome { transaction, commit } = caller.invoke(invocation, self.timeout, note).await?;
+            let Outcome {
+                transaction,
+                commit,
+            } = caller.invoke(invocation, self.timeout, note).await?;
             let id = &transaction.id;
             let Commit { block, code } = commit.map_err(|failure| {
                 anyhow!(
-                    "transaction {id} was sent, but its commit was not seen: {}\n  help: it may still be committed, so look for it with `fabkube channel blocks` before you repeat the call; `fabkube status` shows the cause",
+                    "transaction {id} was sent, but its commit was not seen: {}\n  \
+                     help: it may still be committed, so look for it with `fabkube channel \
+                     blocks` before you repeat the call; `fabkube status` shows the cause",
                     one_line(&failure.to_string())
                 )
             })?;
 
             let sender = &caller.user.certificate.common_name;
-            let outcome = format!("transaction {id} by {sender} is in block {block} of `{}`: {code}", caller.channel);
+            let outcome = format!(
+                "transaction {id} by {sender} is in block {block} of `{}`: {code}",
+                caller.channel
+            );
             if code != ValidationCode::VALID {
-                return Err(anyhow!("{outcome}\n  help: it has changed nothing, so you can repeat the call"));
+                return Err(anyhow!(
+                    "{outcome}\n  help: it has changed nothing, so you can repeat the call"
+                ));
             }
             report::line(&outcome);
             print_answer(&transaction.result)
@@ -135,7 +147,8 @@ impl Call {
                 Error::NotFound(_) | Error::NoEndorsers(_) => {
                     project.reported(|problems| self.check_name(&caller, problems))?;
                 }
-                // `status` sees neither a function that hangs, nor a chaincode that a peer cannot start.
+                // `status` sees neither a function that hangs, nor a chaincode that a peer cannot
+                // start.
                 Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_)
                     if caller
                         .live

@@ -16,7 +16,9 @@ pub enum Command {
     ///
     /// The transaction is sent only once. Exits with 0 only if it is committed and valid.
     #[command(
-        after_help = "Examples:\n  fabkube chaincode invoke assets Create car Ada\n  fabkube chaincode invoke assets SetPrice car --org Org2 --transient price=100"
+        after_help = "Examples:\n  fabkube chaincode invoke assets Create car Ada\n  \
+                      fabkube chaincode invoke assets SetPrice car --org Org2 --transient \
+                      price=100"
     )]
     Invoke(call::Call),
     /// Print a chaincode's answer, without changing the ledger
@@ -27,23 +29,25 @@ pub enum Command {
     Events(events::Events),
     /// Build the images of chaincodes from their `path`, and print their names
     ///
-    /// Pushes them to `chaincode.registry`, or loads them into kind, k3d or minikube. You need this with `render`; `apply` builds them
-    /// automatically.
+    /// Pushes them to `chaincode.registry`, or loads them into kind, k3d or minikube. You need this
+    /// with `render`; `apply` builds them automatically.
     #[command(after_help = "Examples:\n  fabkube chaincode build")]
     Build(build::Args),
     /// Create the package of a chaincode, for `peer lifecycle chaincode install`
     ///
-    /// The same input always gives the same package. For Fabric 1.4, creates a package for `peer chaincode install`.
-    #[command(
-        after_help = "Examples:\n  fabkube chaincode package basic\n  fabkube chaincode package basic --org Org1 -o basic.tgz"
-    )]
+    /// The same input always gives the same package. For Fabric 1.4, creates a package for `peer
+    /// chaincode install`.
+    #[command(after_help = "Examples:\n  \
+                            fabkube chaincode package basic\n  \
+                            fabkube chaincode package basic --org Org1 -o basic.tgz")]
     Package(package::Package),
     /// Print the package ID of a chaincode, like `peer lifecycle chaincode calculatepackageid`
     ///
-    /// If organizations have different packages, each line starts with the name of the organization.
-    #[command(
-        after_help = "Examples:\n  fabkube chaincode id basic\n  fabkube chaincode id basic --org Org1"
-    )]
+    /// If organizations have different packages, each line starts with the name of the
+    /// organization.
+    #[command(after_help = "Examples:\n  \
+                            fabkube chaincode id basic\n  \
+                            fabkube chaincode id basic --org Org1")]
     Id(id::Id),
 }
 

@@ -61,7 +61,8 @@ impl Package {
     }
 }
 
-/// Adds packages to the artifacts folder. A different package is never overwritten, because orgs may have approved it.
+/// Adds packages to the artifacts folder. A different package is never overwritten, because orgs
+/// may have approved it.
 fn stored(
     project: &Project,
     packages: Vec<OrgPackage>,
@@ -82,7 +83,8 @@ fn stored(
                     "`{}` differs from the package of the current files",
                     path.display()
                 );
-                let help = "change the chaincode's `version` in network.yaml; if no organization has approved the old package, you can move the file away instead";
+                let help = "change the chaincode's `version` in network.yaml; if no organization \
+                            has approved the old package, you can move the file away instead";
                 problems.push(Problem::new(Code::FK0602, message).help(help));
             }
         }

@@ -16,7 +16,8 @@ pub struct Anchors {
     /// The organization, by name or MSP ID
     #[arg(long, value_name = "ORG")]
     org: String,
-    /// Use the hosts exactly as in configtx.yaml, like configtxgen (default: the addresses of the deployed nodes)
+    /// Use the hosts exactly as in configtx.yaml, like configtxgen (default: the addresses of the
+    /// deployed nodes)
     #[arg(long, requires = "output")]
     as_written: bool,
     #[command(flatten)]

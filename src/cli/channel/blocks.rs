@@ -83,6 +83,7 @@ fn line(cells: [&str; 7]) -> String {
     let [block, time, id, sender, validity, chaincode, function] =
         cells.map(|cell| one_line(if cell.is_empty() { "-" } else { cell }));
     format!(
-        "{block:5}  {time:20}  {id:12.12}  {sender:31}  {validity:8}  {chaincode:10}  {function:.80}\n"
+        "{block:5}  {time:20}  {id:12.12}  {sender:31}  {validity:8}  {chaincode:10}  \
+         {function:.80}\n"
     )
 }

@@ -28,7 +28,9 @@ fn position(text: &str) -> Result<Position, &'static str> {
         "config" => Ok(Position::Config),
         "newest" => Ok(Position::Newest),
         "oldest" => Ok(Position::Number(0)),
-        _ => text.parse().map(Position::Number).map_err(|_| "expected `config`, `newest`, `oldest` or a number; select the channel with `--channel`"),
+        _ => text.parse().map(Position::Number).map_err(|_| {
+            "expected `config`, `newest`, `oldest` or a number; select the channel with `--channel`"
+        }),
     }
 }
 

@@ -15,10 +15,12 @@ use std::path::{Path, PathBuf};
 pub struct Genesis {
     #[command(flatten)]
     choice: Choice,
-    /// Use the hosts exactly as in configtx.yaml, like configtxgen; needs `-o` (default: the addresses of the deployed nodes)
+    /// Use the hosts exactly as in configtx.yaml, like configtxgen; needs `-o` (default: the
+    /// addresses of the deployed nodes)
     #[arg(long, requires = "output")]
     as_written: bool,
-    /// As the founder, also generate the blocks of channels that you share with other companies; only one company may do this
+    /// As the founder, also generate the blocks of channels that you share with other companies;
+    /// only one company may do this
     #[arg(long)]
     found: bool,
     /// Replace the block of a channel that no node has joined; the old block is kept
@@ -36,12 +38,14 @@ impl Genesis {
         report::made(Path::new(""), &blocks);
         if blocks.is_empty() {
             report::line(
-                "all channels have their genesis blocks already; if no node has joined a channel, `--replace` generates a new one",
+                "all channels have their genesis blocks already; if no node has joined a channel, \
+                 `--replace` generates a new one",
             );
         } else if self.found {
             let again = project.repeated();
             report::next(&[format!(
-                "send the output of `fabkube export{again}` to the other members, who must not create this channel again"
+                "send the output of `fabkube export{again}` to the other members, who must not \
+                 create this channel again"
             )]);
         }
         Ok(())

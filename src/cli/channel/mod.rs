@@ -22,19 +22,19 @@ use std::path::Path;
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// List the recent transactions of a running channel
-    #[command(
-        after_help = "Examples:\n  fabkube channel blocks\n  fabkube channel blocks --channel mychannel --follow"
-    )]
+    #[command(after_help = "Examples:\n  \
+                            fabkube channel blocks\n  \
+                            fabkube channel blocks --channel mychannel --follow")]
     Blocks(blocks::Blocks),
     /// Fetch the configuration or another block of a running channel
-    #[command(
-        after_help = "Examples:\n  fabkube channel fetch config -o fetched.block\n  fabkube channel fetch 5"
-    )]
+    #[command(after_help = "Examples:\n  \
+                      fabkube channel fetch config -o fetched.block\n  \
+                      fabkube channel fetch 5")]
     Fetch(fetch::Fetch),
     /// Generate missing genesis blocks of channels
-    #[command(
-        after_help = "Examples:\n  fabkube channel genesis\n  fabkube channel genesis --channel mychannel --replace"
-    )]
+    #[command(after_help = "Examples:\n  \
+                            fabkube channel genesis\n  \
+                            fabkube channel genesis --channel mychannel --replace")]
     Genesis(genesis::Genesis),
     /// Generate the transactions that create channels, for networks with a system channel
     #[command(after_help = "Examples:\n  fabkube channel tx")]
@@ -43,27 +43,29 @@ pub enum Command {
     #[command(after_help = "Examples:\n  fabkube channel anchors --channel mychannel --org Org1")]
     Anchors(anchors::Anchors),
     /// Print a block, a transaction or an update as JSON, like configtxlator
-    #[command(
-        after_help = "Examples:\n  fabkube channel inspect channel-artifacts/mychannel.block\n  fabkube channel inspect channel-artifacts/mychannel.block --summary"
-    )]
+    #[command(after_help = "Examples:\n  \
+                            fabkube channel inspect channel-artifacts/mychannel.block\n  \
+                            fabkube channel inspect channel-artifacts/mychannel.block --summary")]
     Inspect(inspect::Inspect),
     /// Print the channel configuration of an organization, like `configtxgen -printOrg`
     #[command(after_help = "Examples:\n  fabkube channel org Org1 > org1.json")]
     Org(org::Org),
     /// Generate the config update that changes a running channel to match your files
     ///
-    /// Prints the differences between the channel and your files. To write the update to a file, add `-o`.
-    #[command(
-        after_help = "Examples:\n  fabkube channel update --from current.block\n  fabkube channel update --from current.block -o update.pb"
-    )]
+    /// Prints the differences between the channel and your files. To write the update to a file,
+    /// add `-o`.
+    #[command(after_help = "Examples:\n  \
+                      fabkube channel update --from current.block\n  \
+                      fabkube channel update --from current.block -o update.pb")]
     Update(update::Update),
     /// Sign a config update as an administrator
     ///
-    /// Signs with the keys of all administrators in the project, or only with the identity in `--msp-dir`. It needs no cluster. With
-    /// one, use `fabkube apply --proposal`, which first shows what the update does to the running channel.
-    #[command(
-        after_help = "Examples:\n  fabkube channel sign update.pb\n  fabkube channel sign update.pb --msp-dir msp --msp-id Org1MSP"
-    )]
+    /// Signs with the keys of all administrators in the project, or only with the identity in
+    /// `--msp-dir`. It needs no cluster. With one, use `fabkube apply --proposal`, which first
+    /// shows what the update does to the running channel.
+    #[command(after_help = "Examples:\n  \
+                            fabkube channel sign update.pb\n  \
+                            fabkube channel sign update.pb --msp-dir msp --msp-id Org1MSP")]
     Sign(sign::Sign),
 }
 
@@ -92,7 +94,8 @@ fn hosts(as_written: bool) -> Hosts {
     }
 }
 
-/// Whether to check that certificates contain the hosts. The hosts in configtx.yaml are not checked.
+/// Whether to check that certificates contain the hosts. The hosts in configtx.yaml are not
+/// checked.
 fn names(hosts: Hosts) -> Names {
     match hosts {
         Hosts::AsWritten => Names::Unchecked,

@@ -9,10 +9,12 @@ pub struct Org {
     /// The organization, by name, Domain or MSP ID
     #[arg(value_name = "ORG")]
     org: String,
-    /// Read the organization from this profile in configtx.yaml (default: from the section `Organizations`)
+    /// Read the organization from this profile in configtx.yaml (default: from the section
+    /// `Organizations`)
     #[arg(long, value_name = "PROFILE")]
     profile: Option<String>,
-    /// Use the hosts exactly as in configtx.yaml, like configtxgen (default: the addresses of the deployed nodes)
+    /// Use the hosts exactly as in configtx.yaml, like configtxgen (default: the addresses of the
+    /// deployed nodes)
     #[arg(long)]
     as_written: bool,
 }

@@ -67,7 +67,8 @@ impl Sign {
             identities.retain(|identity| !update.is_signed_by(identity));
         }
         let Some(last) = identities.last() else {
-            let message = "found no administrator who can sign: their keys are missing, or they have already signed";
+            let message = "found no administrator who can sign: their keys are missing, or they \
+                           have already signed";
             let problem = Problem::new(Code::FK0435, message).at(&Place::file(&self.file));
             problems.push(problem.help("sign with another identity: `--msp-dir DIR --msp-id ID`"));
             return Err(Stop::Reported);
@@ -92,7 +93,8 @@ impl Sign {
             update.signers().join(", "),
         );
         let said = format!(
-            "{summary}\nsigned the update of channel `{channel}` as {names}; all signers: {signers}"
+            "{summary}\n\
+             signed the update of channel `{channel}` as {names}; all signers: {signers}"
         );
         let wrapping = if self.envelope {
             Wrapping::Envelope

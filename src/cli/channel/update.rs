@@ -39,7 +39,8 @@ pub struct Update {
     /// Only add and remove organizations, and keep everything else
     #[arg(long, value_name = "WHAT", conflicts_with_all = ["to", "state"])]
     only: Option<Only>,
-    /// Use the hosts exactly as in configtx.yaml, like configtxgen (default: the addresses of the deployed nodes)
+    /// Use the hosts exactly as in configtx.yaml, like configtxgen (default: the addresses of the
+    /// deployed nodes)
     #[arg(long)]
     as_written: bool,
 }
@@ -110,7 +111,8 @@ impl Update {
             );
             if updates.len() > 1 {
                 report::next(&[
-                    "send the updates in this order; before each one, wait until the orderer that the previous update added has joined the channel and has all blocks"
+                    "send the updates in this order; before each one, wait until the orderer that \
+                     the previous update added has joined the channel and has all blocks"
                         .to_owned(),
                 ]);
             }

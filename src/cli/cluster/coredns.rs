@@ -33,7 +33,8 @@ impl Coredns {
         notes(&hosts);
         if !lines.is_empty() {
             report::next(&[
-                "add these lines to the `.:53` block of the CoreDNS Corefile (`fabkube explain addresses`)"
+                "add these lines to the `.:53` block of the CoreDNS Corefile (`fabkube explain \
+                 addresses`)"
                     .to_owned(),
             ]);
         }

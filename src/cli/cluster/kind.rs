@@ -69,7 +69,8 @@ impl Kind {
         print(&project.reported(|problems| self.text(project, problems))?)?;
         if self.proxy_mode == Mode::Ipvs {
             report::line(
-                "note: ipvs is deprecated since Kubernetes 1.35 and off by default from 1.40 on; its successor `--proxy-mode nftables` chooses random pods",
+                "note: ipvs is deprecated since Kubernetes 1.35 and off by default from 1.40 on; \
+                 its successor `--proxy-mode nftables` chooses random pods",
             );
         }
         report::next(&[

@@ -56,7 +56,9 @@ impl<'a> Debugged<'a> {
         let (message, help) = match servers[..] {
             [first, ..] if first.tls.is_some() => (
                 "chaincodes with TLS cannot be debugged".to_owned(),
-                "write `chaincode: {tls: {enabled: false}}` in values.yaml, and run `fabkube apply`".to_owned(),
+                "write `chaincode: {tls: {enabled: false}}` in values.yaml, and run `fabkube \
+                 apply`"
+                    .to_owned(),
             ),
             [first, ..] if servers.iter().all(|server| server.version == first.version) => {
                 let relays = servers.iter().map(|server| Relay {
@@ -77,8 +79,15 @@ impl<'a> Debugged<'a> {
                 known.dedup();
                 let known: Vec<_> = known.iter().map(String::as_str).collect();
                 (
-                    format!("`{name}` does not select one chaincode server of `{}`", org.short_name),
-                    names_or("use `--debug` with one of", &known, "select an organization that runs it with `--org`"),
+                    format!(
+                        "`{name}` does not select one chaincode server of `{}`",
+                        org.short_name
+                    ),
+                    names_or(
+                        "use `--debug` with one of",
+                        &known,
+                        "select an organization that runs it with `--org`",
+                    ),
                 )
             }
         };
@@ -122,8 +131,7 @@ impl<'a> Debugged<'a> {
     ) -> anyhow::Result<()> {
         let (name, port) = (&self.first.chaincode, self.port);
         let org = &self.local.network.org(self.local.org).short_name;
-        let report = |event| {
-            match event {
+        let report = |event| match event {
             RelayEvent::Ready => report::line(format!(
                 "the peers of {org} now call `{name}` at {LOCALHOST}:{port}"
             )),
@@ -131,9 +139,10 @@ impl<'a> Debugged<'a> {
                 messages.say(format!("warning: the relay does not start: {reason}"))
             }
             RelayEvent::Refused => messages.say(format!(
-                "warning: a peer calls `{name}`, but nothing listens at {LOCALHOST}:{port}, so another organization may answer; start the chaincode, or type `continue` in your debugger"
+                "warning: a peer calls `{name}`, but nothing listens at {LOCALHOST}:{port}, so \
+                 another organization may answer; start the chaincode, or type `continue` in your \
+                 debugger"
             )),
-        }
         };
         // From here on, a signal must not end the program before the pods are restored.
         interrupted().now_or_never();

@@ -27,13 +27,16 @@ const SILENCE: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Print the variables of this organization, by name, Domain or MSP ID (default: the first with peers)
+    /// Print the variables of this organization, by name, Domain or MSP ID (default: the first
+    /// with peers)
     #[arg(long, value_name = "ORG")]
     org: Option<String>,
-    /// Print the variables of this user, such as `User1` or `Admin` (default: the organization's first user)
+    /// Print the variables of this user, such as `User1` or `Admin` (default: the organization's
+    /// first user)
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Send the calls of the organization's peers to this chaincode on your machine (default port: 9999)
+    /// Send the calls of the organization's peers to this chaincode on your machine (default port:
+    /// 9999)
     #[arg(long, value_name = "CHAINCODE[=PORT]", value_parser = debug::parse)]
     debug: Option<Wanted>,
     /// Run this program with the variables, and end when it ends

@@ -69,7 +69,8 @@ impl Args {
         if let (Some(span), true) = (self.expiring, ending) {
             report::line(format!("{} expire within {span}", shown.len()));
             report::next(&[format!(
-                "renew the certificates of nodes and users, with the same keys: `fabkube crypto renew --expiring {span}{again}`"
+                "renew the certificates of nodes and users, with the same keys: `fabkube crypto \
+                 renew --expiring {span}{again}`"
             )]);
         }
         // A missing certificate may have expired, too.

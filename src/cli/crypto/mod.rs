@@ -36,9 +36,10 @@ pub enum Command {
     /// Renew certificates, with their existing keys or with new ones
     ///
     /// The old certificates are kept in folders named `renewed-<date>`.
-    #[command(
-        after_help = "Examples:\n  fabkube crypto renew --expiring 90d\n  fabkube crypto renew --ca ca.org1.example.com\n  fabkube crypto renew --new-key --node org1-peer0"
-    )]
+    #[command(after_help = "Examples:\n  \
+                            fabkube crypto renew --expiring 90d\n  \
+                            fabkube crypto renew --ca ca.org1.example.com\n  \
+                            fabkube crypto renew --new-key --node org1-peer0")]
     Renew(renew::Args),
     /// Revoke all certificates of a user, or of a node that you have removed
     ///
@@ -96,7 +97,8 @@ impl GenerateArgs {
             .sum();
         let (made, orgs) = (material.made().len(), network.orgs.len());
         report::line(format!(
-            "`{}` is complete for {}, {} nodes and users: generated {made}, kept {} (including CAs)",
+            "`{}` is complete for {}, {} nodes and users: generated {made}, kept {} (including \
+             CAs)",
             dir.display(),
             count(orgs, "org"),
             all - 2 * orgs,

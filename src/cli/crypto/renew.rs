@@ -30,7 +30,8 @@ struct Chosen {
     /// Renew TLS certificates that lack a host name of their node, and add it
     #[arg(long)]
     missing_sans: bool,
-    /// Add roles to the identity certificates of organizations for which you have set `EnableNodeOUs: true` later
+    /// Add roles to the identity certificates of organizations for which you have set
+    /// `EnableNodeOUs: true` later
     #[arg(long)]
     node_ous: bool,
     /// Renew the identity and TLS certificates of this node or user; repeatable

@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Ignore missing private keys (default: report them if an organization has only some of its keys)
+    /// Ignore missing private keys (default: report them if an organization has only some of its
+    /// keys)
     #[arg(long)]
     without_keys: bool,
     /// The output format

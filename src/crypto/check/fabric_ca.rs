@@ -35,9 +35,12 @@ impl Check<'_> {
                 .at(&self.place(pair))
                 .at(&Place::file(&encrypted))
                 .help(found::decryption_help(&encrypted)),
-            None => Problem::new(Code::FK0720, message("was not found")).at(&self.place(pair)).help(
-                "put the key next to the CA's certificate; if another Fabric CA uses the key, turn this one off in values.yaml: `orgs: {<Domain>: {ca: {enabled: false}}}`",
-            ),
+            None => Problem::new(Code::FK0720, message("was not found"))
+                .at(&self.place(pair))
+                .help(
+                    "put the key next to the CA's certificate; if another Fabric CA uses the key, \
+                     turn this one off in values.yaml: `orgs: {<Domain>: {ca: {enabled: false}}}`",
+                ),
         };
         (self.keys == Keys::Needed).then_some(problem)
     }
@@ -53,19 +56,29 @@ impl Check<'_> {
             self.org.domain, certificate.common_name, certificate.key_kind
         );
         let problem = Problem::new(Code::FK0721, message).at(&self.place(pair));
-        Some(problem.help("Fabric CA supports only ECDSA keys: turn it off in values.yaml with `orgs: {<Domain>: {ca: {enabled: false}}}`, or use an intermediate CA with an ECDSA key"))
+        Some(problem.help(
+            "Fabric CA supports only ECDSA keys: turn it off in values.yaml with `orgs: \
+             {<Domain>: {ca: {enabled: false}}}`, or use an intermediate CA with an ECDSA key",
+        ))
     }
 
-    /// Fabric CA rejects a second CA with the same subject and issuer (fabric-ca `lib/server.go`, addCA).
+    /// Fabric CA rejects a second CA with the same subject and issuer (fabric-ca `lib/server.go`,
+    /// addCA).
     fn one_subject(&self, [ca, tlsca]: [&FoundPair; 2]) -> Option<Problem> {
         let (one, other) = (ca.certificate()?, tlsca.certificate()?);
         (one.subject == other.subject && one.issuer == other.issuer).then(|| {
             let message = format!(
-                "the CA and the TLS CA of `{}` have the same subject (`{}`), so a Fabric CA cannot serve both",
+                "the CA and the TLS CA of `{}` have the same subject (`{}`), so a Fabric CA \
+                 cannot serve both",
                 self.org.domain, one.common_name
             );
-            let problem = Problem::new(Code::FK0721, message).at(&self.place(ca)).at(&self.place(tlsca));
-            problem.help("turn the Fabric CA off in values.yaml with `orgs: {<Domain>: {ca: {enabled: false}}}`, or give the org a separate TLS CA with another subject")
+            let problem = Problem::new(Code::FK0721, message)
+                .at(&self.place(ca))
+                .at(&self.place(tlsca));
+            problem.help(
+                "turn the Fabric CA off in values.yaml with `orgs: {<Domain>: {ca: {enabled: \
+                 false}}}`, or give the org a separate TLS CA with another subject",
+            )
         })
     }
 }

@@ -12,7 +12,8 @@ use crate::network::FabricVersion;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// A problem with a file of an MSP folder. It does not contain the folder's path, so that copies have equal findings.
+/// A problem with a file of an MSP folder. It does not contain the folder's path, so that copies
+/// have equal findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Finding {
     pub code: Code,
@@ -92,7 +93,8 @@ impl Folder<'_> {
             code,
             message: format!("the revocation list `{}` {what}", file.name),
             file: Path::new("crls").join(&file.name),
-            help: "move it out of the folder, and revoke its certificates with `fabkube crypto revoke` or with your Fabric CA",
+            help: "move it out of the folder, and revoke its certificates with `fabkube crypto \
+                   revoke` or with your Fabric CA",
         })
     }
 
@@ -114,18 +116,22 @@ impl Folder<'_> {
             (
                 Code::FK0331,
                 format!(
-                    "`{name}` is used as a CA, but has a key of type {kind}, which Fabric {} does not support",
+                    "`{name}` is used as a CA, but has a key of type {kind}, which Fabric {} does \
+                     not support",
                     self.fabric_version
                 ),
-                "issue the certificates with a CA that has an ECDSA P-256 key, and put that CA's certificate there",
+                "issue the certificates with a CA that has an ECDSA P-256 key, and put that CA's \
+                 certificate there",
             )
         } else if !is_ca {
             (
                 Code::FK0332,
                 format!(
-                    "`{name}` is used as a CA, but its certificate lacks `CA:TRUE`, `keyCertSign` or a subject key identifier"
+                    "`{name}` is used as a CA, but its certificate lacks `CA:TRUE`, `keyCertSign` \
+                     or a subject key identifier"
                 ),
-                "if it is not a CA, move the file out of the folder; otherwise have its certificate reissued for the same key, with all three",
+                "if it is not a CA, move the file out of the folder; otherwise have its \
+                 certificate reissued for the same key, with all three",
             )
         } else if certificate
             .extended_usage
@@ -134,9 +140,11 @@ impl Folder<'_> {
             (
                 Code::FK0333,
                 format!(
-                    "`{name}` is used as a CA, but its extended key usages lack `serverAuth`, which Fabric requires in the whole chain"
+                    "`{name}` is used as a CA, but its extended key usages lack `serverAuth`, \
+                     which Fabric requires in the whole chain"
                 ),
-                "have the CA's certificate reissued for the same key, with `serverAuth` or without extended key usages",
+                "have the CA's certificate reissued for the same key, with `serverAuth` or \
+                 without extended key usages",
             )
         } else if is_root && usage == Usage::Identity && !self.takes_root(certificate) {
             (
@@ -144,8 +152,9 @@ impl Folder<'_> {
                 format!(
                     "`{name}` is used as a root CA, but is not self-signed, which Fabric requires"
                 ),
-                "move this certificate from `cacerts` to `intermediatecerts`, and put its root CA's certificate into `cacerts`; \
-                if the org's `ca` folder contains this CA, add the certificates of all CAs above it to that folder",
+                "move this certificate from `cacerts` to `intermediatecerts`, and put its root \
+                 CA's certificate into `cacerts`; if the org's `ca` folder contains this CA, add \
+                 the certificates of all CAs above it to that folder",
             )
         } else {
             let fault = known.chain(certificate).err()?;
@@ -163,20 +172,23 @@ impl Folder<'_> {
         })
     }
 
-    /// Whether Fabric reads an MSP with such a CA key (`bccsp/sw/keyimport.go`). For TLS, only Go has to support it.
+    /// Whether Fabric reads an MSP with such a CA key (`bccsp/sw/keyimport.go`). For TLS, only Go
+    /// has to support it.
     fn takes_key(&self, kind: &KeyKind, usage: Usage) -> bool {
         kind.is_known_to_go()
             && (*kind != KeyKind::Ed25519 || usage == Usage::Tls || self.fabric_version.major >= 3)
     }
 
-    /// Since 2.0, Fabric rewrites high-S signatures, and therefore requires ECDSA-signed roots to be self-signed (`sanitizeCert`).
+    /// Since 2.0, Fabric rewrites high-S signatures, and therefore requires ECDSA-signed roots to
+    /// be self-signed (`sanitizeCert`).
     fn takes_root(&self, root: &Certificate) -> bool {
         self.fabric_version.major < 2
             || !root.signature.is_ecdsa()
             || root.signed_by(root) != Signed::No
     }
 
-    /// Checks the certificates that node OUs name, grouped by path because usually all OUs name the same one.
+    /// Checks the certificates that node OUs name, grouped by path because usually all OUs name the
+    /// same one.
     fn ou_certificates(&self) -> Vec<Finding> {
         let authorities = authorities(self.msp, Usage::Identity);
         let mut units: BTreeMap<&str, Vec<String>> = BTreeMap::new();
@@ -204,7 +216,8 @@ impl Folder<'_> {
                     names.join(", ")
                 ),
                 file: PathBuf::from("config.yaml"),
-                help: "set `Certificate` to the certificate of the CA that issues the org's identities: `cacerts/FILE` or `intermediatecerts/FILE`",
+                help: "set `Certificate` to the certificate of the CA that issues the org's \
+                       identities: `cacerts/FILE` or `intermediatecerts/FILE`",
             })
         };
         units.into_iter().filter_map(finding).collect()
@@ -217,11 +230,12 @@ impl Folder<'_> {
         if self.msp.admincerts.is_empty() && !by_unit && !self.admins_to_come {
             return vec![Finding {
                 code: Code::FK0337,
-                message:
-                    "the MSP has no administrators: `admincerts` is empty, and no node OU defines them"
-                        .to_owned(),
+                message: "the MSP has no administrators: `admincerts` is empty, and no node OU \
+                          defines them"
+                    .to_owned(),
                 file: PathBuf::from("admincerts"),
-                help: "put an administrator's certificate into `admincerts`, or add a `config.yaml` with `AdminOUIdentifier` to the MSP folder",
+                help: "put an administrator's certificate into `admincerts`, or add a \
+                       `config.yaml` with `AdminOUIdentifier` to the MSP folder",
             }];
         }
         let known = authorities(self.msp, Usage::Identity);
@@ -237,7 +251,8 @@ impl Folder<'_> {
                 _ if !roles.is_empty() && !certificate.units.iter().any(may_administer) => (
                     Code::FK0335,
                     format!(
-                        "`{}` has neither the client OU nor the administrator OU, but NodeOUs are enabled",
+                        "`{}` has neither the client OU nor the administrator OU, but NodeOUs are \
+                         enabled",
                         certificate.common_name
                     ),
                 ),
@@ -247,7 +262,8 @@ impl Folder<'_> {
                 code,
                 message: format!("the certificate of the administrator {what}"),
                 file: Path::new("admincerts").join(name),
-                help: "have a CA of the MSP reissue the certificate with `OU=admin`, or move it out of `admincerts`",
+                help: "have a CA of the MSP reissue the certificate with `OU=admin`, or move it \
+                       out of `admincerts`",
             })
         };
         read(&self.msp.admincerts)

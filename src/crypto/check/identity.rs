@@ -1,5 +1,5 @@
-//! Checks what Fabric and Go require of members' certificates besides issuer and dates, including what Fabric checks only when an
-//! identity is used (`fabric/msp/mspimplvalidate.go`).
+//! Checks what Fabric and Go require of members' certificates besides issuer and dates, including
+//! what Fabric checks only when an identity is used (`fabric/msp/mspimplvalidate.go`).
 
 use super::{Check, reissue_help, with_severity_for};
 use crate::crypto::certificate::{Certificate, KeyKind};
@@ -45,7 +45,8 @@ impl Check<'_> {
         );
         let problem = self.of_member(member, pair, Code::FK0331, message);
         Some(problem.help(
-            "have the CA issue a certificate for a new ECDSA P-256 key; only TLS certificates may use other types",
+            "have the CA issue a certificate for a new ECDSA P-256 key; only TLS certificates may \
+             use other types",
         ))
     }
 
@@ -65,7 +66,8 @@ impl Check<'_> {
                 "lacks the extended key usage `serverAuth`, so nobody can connect to it"
             }
             (Usage::Tls, Member::Node(node)) if node.role == Role::Orderer && !usages.client => {
-                "lacks the extended key usage `clientAuth`, which orderers need to connect to each other"
+                "lacks the extended key usage `clientAuth`, which orderers need to connect to each \
+                 other"
             }
             (Usage::Tls, Member::User(_)) if !usages.client => {
                 "lacks the extended key usage `clientAuth`"
@@ -84,7 +86,8 @@ impl Check<'_> {
         )
     }
 
-    /// Checks an identity as the org's MSP does: it needs exactly one chain to a root, and one role by its OUs.
+    /// Checks an identity as the org's MSP does: it needs exactly one chain to a root, and one role
+    /// by its OUs.
     pub(super) fn identity(&self, member: Member<'_>, pair: &FoundPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let name = &certificate.common_name;
@@ -146,7 +149,8 @@ impl Check<'_> {
             .filter(|certifier| self.authorities.all().any(|ca| ca.is_same_as(certifier)));
         if certifier.is_some_and(|certifier| !issuer.is_same_as(certifier)) {
             let message = format!(
-                "the OU `{}` of `{name}` is valid only if `{}` issued the certificate, but another CA did",
+                "the OU `{}` of `{name}` is valid only if `{}` issued the certificate, but \
+                 another CA did",
                 identifier.name(),
                 identifier.path()
             );
@@ -184,7 +188,8 @@ impl Check<'_> {
             wanted.as_str()
         );
         let help = format!(
-            "have the certificate reissued for the same key, with the OU `{0}`; until then, policies that require the role `{0}` do not accept it",
+            "have the certificate reissued for the same key, with the OU `{0}`; until then, \
+             policies that require the role `{0}` do not accept it",
             wanted.as_str()
         );
         Some(

@@ -106,7 +106,8 @@ impl<'a> Check<'a> {
             };
             let name = authority.ca_name(self.org);
             let help = format!(
-                "if it is self-signed, renew it with `fabkube crypto renew --ca {name}`; otherwise have it reissued by the CA that issued it"
+                "if it is self-signed, renew it with `fabkube crypto renew --ca {name}`; \
+                 otherwise have it reissued by the CA that issued it"
             );
             problems.extend(self.validity(pair, code, &help));
             problems.extend(self.other_key(pair, Severity::Warning));
@@ -135,7 +136,8 @@ impl<'a> Check<'a> {
             (NodeOus::On, false) if !msp.admincerts.is_empty() => (
                 "true",
                 "without NodeOUs",
-                "to add them, run `fabkube crypto renew --node-ous` (`fabkube explain keys`); otherwise set `EnableNodeOUs: false`",
+                "to add them, run `fabkube crypto renew --node-ous` (`fabkube explain keys`); \
+                 otherwise set `EnableNodeOUs: false`",
             ),
             (NodeOus::Off, true) => (
                 "false",
@@ -201,12 +203,16 @@ impl<'a> Check<'a> {
             };
             let others = more(strangers.len(), 1);
             let message = format!(
-                "`msp/{folder}` does not contain the CA that issued the certificate of `{}`{others}",
+                "`msp/{folder}` does not contain the CA that issued the certificate of \
+                 `{}`{others}",
                 first.common_name
             );
             let problem =
                 Problem::new(Code::FK0338, message).at(&Place::file(&self.store.path(&below)));
-            problems.push(problem.help("save the certificate of that CA in this folder, because channels trust only the CAs in the org's `msp` folder"));
+            problems.push(problem.help(
+                "save the certificate of that CA in this folder, because channels trust only the \
+                 CAs in the org's `msp` folder",
+            ));
         }
     }
 

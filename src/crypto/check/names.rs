@@ -1,4 +1,5 @@
-//! Checks that the TLS certificates of members contain the names that others use to connect to them.
+//! Checks that the TLS certificates of members contain the names that others use to connect to
+//! them.
 
 use super::{Check, reissue_help};
 use crate::crypto::certificate::Certificate;
@@ -36,14 +37,16 @@ impl Check<'_> {
     pub(super) fn names_of(&self, member: Member<'_>, pair: &FoundPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let mut missing = missing_names(member, certificate);
-        // Nodes that are dialled by the hosts in the user's files need no Service names: clients dial each peer separately.
+        // Nodes that are dialled by the hosts in the user's files need no Service names: clients
+        // dial each peer separately.
         if matches!(member, Member::Node(node) if !is_service(&node.host)) {
             missing.retain(|name| !is_service(name));
         }
         if missing.is_empty() {
             return None;
         }
-        let reissue = "run `fabkube crypto renew --missing-sans` to add the missing names to the certificate (its key stays the same)";
+        let reissue = "run `fabkube crypto renew --missing-sans` to add the missing names to the \
+                       certificate (its key stays the same)";
         let (code, help) = match member {
             Member::Node(node) => {
                 let nodes_can_dial = node.dialled.iter().all(|name| certificate.names(name));
@@ -60,7 +63,8 @@ impl Check<'_> {
                     format!("{reissue}; or let clients connect to `{}`", node.host)
                 } else if outside.is_none_or(|host| certificate.names(host)) {
                     format!(
-                        "{reissue}; or set `addressing: domain` in values.yaml to use the hosts that the certificate contains"
+                        "{reissue}; or set `addressing: domain` in values.yaml to use the hosts \
+                         that the certificate contains"
                     )
                 } else {
                     format!(

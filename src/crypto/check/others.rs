@@ -11,8 +11,9 @@ use crate::network::FabricVersion;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Checks that public files, given by their paths in the org's folder, are a valid MSP of one organization; returns the reason if
-/// not. The rules are Fabric's, because no orderer accepts a channel with an MSP that Fabric rejects.
+/// Checks that public files, given by their paths in the org's folder, are a valid MSP of one
+/// organization; returns the reason if not. The rules are Fabric's, because no orderer accepts a
+/// channel with an MSP that Fabric rejects.
 pub fn check_of_others(
     files: &BTreeMap<String, String>,
     fabric_version: FabricVersion,

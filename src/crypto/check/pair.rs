@@ -16,12 +16,17 @@ impl Check<'_> {
             Usage::Tls => "TLS CA",
         };
         (!self.issued_by(certificate, usage)).then(|| {
-            let message =
-                format!("the certificate of `{}` was not issued by the {what} of `{}`", certificate.common_name, self.org.domain);
-            Problem::new(Code::FK0309, message).at(&self.place(pair)).help(
-                "restore the CA that issued it; or, if this is not the certificate of a consenter, move it and its key out of the \
-                `crypto-config` folder, and fabkube generates new ones",
-            )
+            let message = format!(
+                "the certificate of `{}` was not issued by the {what} of `{}`",
+                certificate.common_name, self.org.domain
+            );
+            Problem::new(Code::FK0309, message)
+                .at(&self.place(pair))
+                .help(
+                    "restore the CA that issued it; or, if this is not the certificate of a \
+                     consenter, move it and its key out of the `crypto-config` folder, and \
+                     fabkube generates new ones",
+                )
         })
     }
 
@@ -54,7 +59,10 @@ impl Check<'_> {
                 format!("`{name}` has its key in an HSM, but no certificate for it"),
             )
             .at(&self.place(pair))
-            .help("have the org's CA issue a certificate for the key in the HSM, and save it as this file (`fabkube explain keys`)")
+            .help(
+                "have the org's CA issue a certificate for the key in the HSM, and save it as \
+                 this file (`fabkube explain keys`)",
+            )
         })
     }
 
@@ -75,18 +83,30 @@ impl Check<'_> {
             return None;
         }
         let name = &certificate.common_name;
-        Some(match pair.encrypted.as_ref().map(|path| self.store.path(path)) {
-            Some(encrypted) => {
-                let message = format!("the private key of `{name}` is encrypted, but Fabric cannot read encrypted keys");
-                Problem::new(Code::FK0307, message)
-                    .at(&self.place(pair))
-                    .at(&Place::file(&encrypted))
-                    .help(found::decryption_help(&encrypted))
-            }
-            None => Problem::new(Code::FK0307, format!("no private key was found for the certificate of `{name}`"))
+        Some(
+            match pair.encrypted.as_ref().map(|path| self.store.path(path)) {
+                Some(encrypted) => {
+                    let message = format!(
+                        "the private key of `{name}` is encrypted, but Fabric cannot read \
+                         encrypted keys"
+                    );
+                    Problem::new(Code::FK0307, message)
+                        .at(&self.place(pair))
+                        .at(&Place::file(&encrypted))
+                        .help(found::decryption_help(&encrypted))
+                }
+                None => Problem::new(
+                    Code::FK0307,
+                    format!("no private key was found for the certificate of `{name}`"),
+                )
                 .at(&self.place(pair))
-                .help("restore the key from a backup or the node's Secret (`fabkube explain keys`); if the key file exists, check that you have permission to read it; if the output needs no keys, add `--secrets omit`"),
-        })
+                .help(
+                    "restore the key from a backup or the node's Secret (`fabkube explain keys`); \
+                     if the key file exists, check that you have permission to read it; if the \
+                     output needs no keys, add `--secrets omit`",
+                ),
+            },
+        )
     }
 
     pub(super) fn other_key(&self, pair: &FoundPair, severity: Severity) -> Option<Problem> {
@@ -114,7 +134,8 @@ impl Check<'_> {
 /// The remedy for a wrong certificate whose key is right.
 pub(super) fn reissue_help(member: Member<'_>) -> String {
     format!(
-        "run `fabkube crypto renew --node {}` on the machine that has the CA's key, to reissue the certificate without changing its key",
+        "run `fabkube crypto renew --node {}` on the machine that has the CA's key, to reissue \
+         the certificate without changing its key",
         member.common_name()
     )
 }

@@ -1,4 +1,5 @@
-//! Checks that the network uses no revoked certificate, and that named users have the rights that the files give them.
+//! Checks that the network uses no revoked certificate, and that named users have the rights that
+//! the files give them.
 
 use super::Check;
 use crate::crypto::found::{FoundMember, FoundPair};
@@ -11,19 +12,31 @@ fn new_key(name: &str) -> String {
 }
 
 impl Check<'_> {
-    /// All problems of a member, if it is revoked. An ordinary user has none: that is what was wanted.
+    /// All problems of a member, if it is revoked. An ordinary user has none: that is what was
+    /// wanted.
     pub(super) fn revoked(&self, member: Member<'_>, found: &FoundMember) -> Option<Vec<Problem>> {
         let (certificate, name) = (found.identity.certificate()?, member.common_name());
         if !self.revocations.has(certificate) {
             // One checkout has revoked the key, and another has renewed its certificate.
-            return self.found.revoked.has_key(&certificate.key_fingerprint).then(|| {
-                let message = format!("the key of `{name}` is revoked, but has another certificate that is still valid");
-                let help = match member.is_essential() {
-                    true => new_key(name),
-                    false => format!("run `fabkube crypto revoke {name}`"),
-                };
-                vec![Problem::new(Code::FK0370, message).at(&self.place(&found.identity)).help(help)]
-            });
+            return self
+                .found
+                .revoked
+                .has_key(&certificate.key_fingerprint)
+                .then(|| {
+                    let message = format!(
+                        "the key of `{name}` is revoked, but has another certificate that is \
+                         still valid"
+                    );
+                    let help = match member.is_essential() {
+                        true => new_key(name),
+                        false => format!("run `fabkube crypto revoke {name}`"),
+                    };
+                    vec![
+                        Problem::new(Code::FK0370, message)
+                            .at(&self.place(&found.identity))
+                            .help(help),
+                    ]
+                });
         }
         let mut problem = Problem::new(
             Code::FK0370,
@@ -43,7 +56,8 @@ impl Check<'_> {
         )
     }
 
-    /// Fabric refuses an MSP that lists a revoked administrator (`fabric/msp/mspimplsetup.go`, `postSetupV142`).
+    /// Fabric refuses an MSP that lists a revoked administrator (`fabric/msp/mspimplsetup.go`,
+    /// `postSetupV142`).
     pub(super) fn revoked_administrators(&self) -> Option<Problem> {
         if self.found.msp.crls.is_empty() {
             return None;

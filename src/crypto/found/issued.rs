@@ -46,7 +46,8 @@ impl Issued {
             .any(|(_, certificate)| certificate.key_fingerprint == key)
     }
 
-    /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not name it any more.
+    /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not
+    /// name it any more.
     pub fn of_holder(&self, name: &str) -> Vec<Certificate> {
         let is_in_folder = |path: &Path| {
             path.iter().nth(1).is_some_and(|holder| holder == name)

@@ -1,4 +1,5 @@
-//! Reads the `crypto-config` folder, including the file names and formats of other tools. Does not check the content.
+//! Reads the `crypto-config` folder, including the file names and formats of other tools. Does not
+//! check the content.
 
 mod issued;
 mod pair;
@@ -73,7 +74,8 @@ impl FoundOrg {
         }
     }
 
-    /// All signing CAs or all TLS CAs of the org: the one that issues, the others in its folder, and those in the org's MSP.
+    /// All signing CAs or all TLS CAs of the org: the one that issues, the others in its folder,
+    /// and those in the org's MSP.
     pub fn authorities(&self, authority: Usage) -> Vec<Certificate> {
         let FoundAuthority { pair, above } = self.with_above(authority);
         let above = above.iter().filter_map(|file| file.certificate().ok());
@@ -262,7 +264,8 @@ impl Reader<'_> {
         Ok(bytes)
     }
 
-    /// The certificate may be only in the org's MSP, because the key of a Fabric CA stays on its server.
+    /// The certificate may be only in the org's MSP, because the key of a Fabric CA stays on its
+    /// server.
     fn authority(
         &mut self,
         org: &Org,

@@ -158,7 +158,8 @@ impl Parts {
     }
 }
 
-/// Finds a certificate's key among these files. If there is none, the paths of other certificates' keys go into `others`.
+/// Finds a certificate's key among these files. If there is none, the paths of other certificates'
+/// keys go into `others`.
 fn with_key(certificate: Certificate, files: Vec<KeyFile>, others: &mut Vec<PathBuf>) -> Pair {
     let mut unknown = None;
     let mut of_others = Vec::new();
@@ -179,7 +180,8 @@ fn with_key(certificate: Certificate, files: Vec<KeyFile>, others: &mut Vec<Path
     }
 }
 
-/// Handles keys without a certificate: a key that can sign gets a new one; any other means that the certificate was lost.
+/// Handles keys without a certificate: a key that can sign gets a new one; any other means that the
+/// certificate was lost.
 fn key_without_certificate(files: Vec<KeyFile>, expected: &Path, reader: &mut Reader<'_>) -> Pair {
     let is_key = |file: &KeyFile| file.key.is_some() || file.is_encrypted || file.path == expected;
     let mut files: Vec<KeyFile> = files.into_iter().filter(is_key).collect();
@@ -199,7 +201,8 @@ fn key_without_certificate(files: Vec<KeyFile>, expected: &Path, reader: &mut Re
         expected,
         "the certificate is missing, and fabkube cannot issue a new one for this private key"
             .to_owned(),
-        "restore the certificate and its key from a backup; if you do not need them, move the key out of the folder",
+        "restore the certificate and its key from a backup; if you do not need them, move the key \
+         out of the folder",
     );
     Pair::Broken
 }
@@ -214,6 +217,7 @@ pub fn decryption_help(path: &Path) -> String {
     };
     let (path, plain) = (path.display(), plain.display());
     format!(
-        "decrypt it with `openssl pkey -in {path} -out {plain}`, and move the encrypted file out of the `crypto-config` folder"
+        "decrypt it with `openssl pkey -in {path} -out {plain}`, and move the encrypted file out \
+         of the `crypto-config` folder"
     )
 }

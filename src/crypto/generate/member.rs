@@ -11,7 +11,8 @@ use crate::fs::Mode;
 use crate::store::Added;
 
 impl Maker<'_> {
-    /// Writes the folder of a member, or what it lacks. Returns its public part if the whole folder is new.
+    /// Writes the folder of a member, or what it lacks. Returns its public part if the whole folder
+    /// is new.
     pub(super) fn member(
         &self,
         made: &NewPairs<'_>,

@@ -1,5 +1,6 @@
-//! Generates what is missing, for all orgs in parallel: first the CAs, then the folders of members, each as a whole or not at all. In
-//! an existing folder, a key is written before its certificate, so that the next run can complete what a killed run left.
+//! Generates what is missing, for all orgs in parallel: first the CAs, then the folders of members,
+//! each as a whole or not at all. In an existing folder, a key is written before its certificate,
+//! so that the next run can complete what a killed run left.
 
 mod member;
 
@@ -204,7 +205,8 @@ impl Maker<'_> {
         };
         let files = self.public_files(&self.missing.files, sources)?;
         self.add(&dir, &files)?;
-        // Members contain copies of each other's certificates, so all are written before any is moved.
+        // Members contain copies of each other's certificates, so all are written before any is
+        // moved.
         let folders = made
             .par_iter()
             .map(|member| self.member(member, sources))

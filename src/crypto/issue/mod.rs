@@ -25,7 +25,8 @@ pub(super) fn now() -> OffsetDateTime {
     OffsetDateTime::now_utc()
 }
 
-/// The start date of a certificate that is issued at `now`: the nearest minute, minus five minutes for clocks that are behind.
+/// The start date of a certificate that is issued at `now`: the nearest minute, minus five minutes
+/// for clocks that are behind.
 fn begin(now: OffsetDateTime) -> OffsetDateTime {
     let seconds = (now.unix_timestamp() + 30).div_euclid(60) * 60 - 5 * 60;
     OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(now)
@@ -88,7 +89,8 @@ impl Issuer {
         // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
         let mut params =
             params(profile, key, begin(now).max(ca.not_before)).map_err(Stop::Internal)?;
-        // A certificate is useless when its CA has expired, and lists should show that. An expired CA is reported elsewhere.
+        // A certificate is useless when its CA has expired, and lists should show that. An expired
+        // CA is reported elsewhere.
         if ca.not_after > now {
             params.not_after = params.not_after.min(ca.not_after);
         }
@@ -132,8 +134,9 @@ impl Issuer {
     }
 }
 
-/// Leaves the signature empty while rcgen writes a certificate. The real one follows later, because rcgen cannot copy every issuer's
-/// name: it keeps one value per attribute type, and one attribute per RDN.
+/// Leaves the signature empty while rcgen writes a certificate. The real one follows later, because
+/// rcgen cannot copy every issuer's name: it keeps one value per attribute type, and one attribute
+/// per RDN.
 impl rcgen::SigningKey for PublicKey {
     fn sign(&self, _: &[u8]) -> Result<Vec<u8>, rcgen::Error> {
         Ok(Vec::new())
@@ -214,7 +217,8 @@ fn params(
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     } else {
         params.use_authority_key_identifier_extension = true;
-        // rcgen's own way to say CA:FALSE adds a subject key identifier, which cryptogen's leaves do not have.
+        // rcgen's own way to say CA:FALSE adds a subject key identifier, which cryptogen's leaves
+        // do not have.
         let mut no_ca = CustomExtension::from_oid_content(BASIC_CONSTRAINTS, vec![0x30, 0x00]);
         no_ca.set_criticality(true);
         params.custom_extensions.push(no_ca);

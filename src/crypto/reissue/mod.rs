@@ -10,7 +10,8 @@ use super::signer::Signer;
 use crate::diag::Stop;
 use time::OffsetDateTime;
 
-/// Indexes of the fields in a TBSCertificate with a version, which every certificate with extensions has.
+/// Indexes of the fields in a TBSCertificate with a version, which every certificate with
+/// extensions has.
 const SERIAL: usize = 1;
 const ALGORITHM: usize = 2;
 const VALIDITY: usize = 4;
@@ -21,8 +22,8 @@ const UNIT: [u8; 3] = [0x55, 0x04, 11];
 const VERSION: u8 = 0xa0;
 const EXTENSIONS: u8 = 0xa3;
 
-/// The OIDs of extensions that the profile defines: subject key identifier, key usage, basic constraints, authority key identifier,
-/// extended key usage.
+/// The OIDs of extensions that the profile defines: subject key identifier, key usage, basic
+/// constraints, authority key identifier, extended key usage.
 const DECIDED: [[u8; 3]; 5] = [
     [0x55, 0x1d, 14],
     [0x55, 0x1d, 15],
@@ -43,7 +44,8 @@ pub enum OldNames {
 }
 
 impl Issuer {
-    /// A new certificate to replace `old`, without its private key. A `role` is added to the subject.
+    /// A new certificate to replace `old`, without its private key. A `role` is added to the
+    /// subject.
     pub fn reissue(
         &self,
         old: &Certificate,
@@ -58,7 +60,8 @@ impl Issuer {
                 old.common_name
             ))
         };
-        // Issued for the CA's own key, which is then replaced by that of the old certificate, because that can be of any type.
+        // Issued for the CA's own key, which is then replaced by that of the old certificate,
+        // because that can be of any type.
         let fresh = self.issue(profile, self.inner.key(), now)?;
         let fresh = Certificate::parse(fresh.as_bytes()).map_err(Stop::Internal)?;
         let (mut fields, algorithm) = parts(&fresh).ok_or_else(damaged)?;
@@ -101,9 +104,10 @@ impl Issuer {
     }
 }
 
-/// Renews a CA's self-signed certificate, or returns the reason why it cannot. Only the serial number, the expiry date and the signature
-/// change. The start date stays: Fabric verifies the chain of an identity as of the identity's start date
-/// (`fabric/msp/mspimplvalidate.go`, `getValidityOptsForCert`), so a later one would invalidate everything that the CA issued.
+/// Renews a CA's self-signed certificate, or returns the reason why it cannot. Only the serial
+/// number, the expiry date and the signature change. The start date stays: Fabric verifies the
+/// chain of an identity as of the identity's start date (`fabric/msp/mspimplvalidate.go`,
+/// `getValidityOptsForCert`), so a later one would invalidate everything that the CA issued.
 pub(super) fn authority(
     old: &Certificate,
     key: &PrivateKey,
@@ -140,13 +144,15 @@ pub(super) fn authority(
     if same { Ok(made) } else { Err(damaged()) }
 }
 
-/// A certificate with the public key of another one. Its signature no longer fits, so it is only an input for [`Issuer::reissue`].
+/// A certificate with the public key of another one. Its signature no longer fits, so it is only an
+/// input for [`Issuer::reissue`].
 pub(super) fn with_key_of(old: &Certificate, other: &Certificate) -> Option<Certificate> {
     let key = *parts(other)?.0.get(PUBLIC_KEY)?;
     with_field(old, PUBLIC_KEY, key)
 }
 
-/// A certificate with the name of its issuer as its subject, and a signature that no longer fits. It verifies nothing.
+/// A certificate with the name of its issuer as its subject, and a signature that no longer fits.
+/// It verifies nothing.
 pub(super) fn with_name_of_issuer(certificate: &Certificate) -> Option<Certificate> {
     with_field(certificate, SUBJECT, &certificate.issuer)
 }
@@ -190,7 +196,8 @@ fn signed(fields: &[&[u8]], algorithm: &[u8], signer: &Signer) -> Result<Certifi
     Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)
 }
 
-/// The extension with the names of the old certificate, followed by additional names of the fresh one.
+/// The extension with the names of the old certificate, followed by additional names of the fresh
+/// one.
 fn merged(old: &[u8], fresh: &[u8], old_names: OldNames) -> Option<Vec<u8>> {
     let names = |extension| {
         let octets = *der::children(extension)?.last()?;

@@ -77,7 +77,8 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     );
 }
 
-/// A certificate of Fabric CA: two OUs in one RDN, an attribute extension, a name for the host, a P-384 key.
+/// A certificate of Fabric CA: two OUs in one RDN, an attribute extension, a name for the host, a
+/// P-384 key.
 const OF_FABRIC_CA: &str = include_str!("of_fabric_ca.pem");
 
 #[test]

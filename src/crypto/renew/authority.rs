@@ -40,10 +40,13 @@ impl Renewal<'_> {
             let place = Place::file(&self.request.store.path(&pair.path));
             let renewed = match &pair.pair {
                 Pair::Whole(old, key) => {
-                    reissue::authority(old, key, &Profile::of_authority(org, authority), self.now).map(|new| (old, new))
+                    reissue::authority(old, key, &Profile::of_authority(org, authority), self.now)
+                        .map(|new| (old, new))
                 }
                 Pair::Missing | Pair::Key(_) => Err("its certificate was not found".to_owned()),
-                Pair::Certificate(_) | Pair::Broken => Err("its private key was not found".to_owned()),
+                Pair::Certificate(_) | Pair::Broken => {
+                    Err("its private key was not found".to_owned())
+                }
             };
             match renewed {
                 Ok((old, new)) => {
@@ -51,10 +54,15 @@ impl Renewal<'_> {
                     Some(new)
                 }
                 Err(reason) => {
-                    let problem = Problem::new(Code::FK0308, format!("the CA `{name}` cannot be renewed here: {reason}"));
+                    let problem = Problem::new(
+                        Code::FK0308,
+                        format!("the CA `{name}` cannot be renewed here: {reason}"),
+                    );
                     problems.push(problem.at(&place).help(
-                        "run this command on the machine that has the CA's key; if it is an intermediate CA, have its parent CA reissue the \
-                        certificate for the same key, with the same subject and start date, and replace all copies of the old one in the `crypto-config` folder",
+                        "run this command on the machine that has the CA's key; if it is an \
+                         intermediate CA, have its parent CA reissue the certificate for the same \
+                         key, with the same subject and start date, and replace all copies of the \
+                         old one in the `crypto-config` folder",
                     ));
                     None
                 }
@@ -84,9 +92,14 @@ impl Renewal<'_> {
             org.domain,
             certificate.not_after.date()
         );
-        problems.push(Problem::new(Code::FK0345, message).at(&Place::file(&self.request.store.path(&pair.path))).help(format!(
-            "renew it with `fabkube crypto renew --ca {name}`, then update the channels (`fabkube explain keys`)"
-        )));
+        problems.push(
+            Problem::new(Code::FK0345, message)
+                .at(&Place::file(&self.request.store.path(&pair.path)))
+                .help(format!(
+                    "renew it with `fabkube crypto renew --ca {name}`, then update the channels \
+                     (`fabkube explain keys`)"
+                )),
+        );
     }
 
     /// Explains how to update the channels.
@@ -139,7 +152,8 @@ impl Renewal<'_> {
     }
 }
 
-/// The files of an org that can contain a CA's certificate, including chains after TLS certificates.
+/// The files of an org that can contain a CA's certificate, including chains after TLS
+/// certificates.
 fn files<'f>(org: &'f Org, found: &'f FoundOrg) -> Vec<(PathBuf, &'f [u8])> {
     let mut files: Vec<(PathBuf, &[u8])> = Vec::new();
     for authority in Usage::BOTH {

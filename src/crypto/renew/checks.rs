@@ -11,8 +11,10 @@ use crate::network::{NodeOus, Org};
 
 /// The problem of a name on the command line.
 pub(super) fn unknown(name: &str) -> Problem {
-    Problem::new(Code::FK0601, format!("unknown node or user `{name}`"))
-        .help("use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name of a node, such as `org1-peer0`; `fabkube crypto list` prints the common names")
+    Problem::new(Code::FK0601, format!("unknown node or user `{name}`")).help(
+        "use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name of \
+         a node, such as `org1-peer0`; `fabkube crypto list` prints the common names",
+    )
 }
 
 impl Renewal<'_> {
@@ -33,9 +35,12 @@ impl Renewal<'_> {
             .filter(|name| authority_called(name).is_none())
         {
             problems.push(
-                Problem::new(Code::FK0601, format!("unknown CA `{name}`")).at(&Place::option(&format!("--ca {name}"))).help(
-                    "use a common name that `fabkube crypto list` prints, such as `ca.org1.example.com` or `tlsca.org1.example.com`",
-                ),
+                Problem::new(Code::FK0601, format!("unknown CA `{name}`"))
+                    .at(&Place::option(&format!("--ca {name}")))
+                    .help(
+                        "use a common name that `fabkube crypto list` prints, such as \
+                         `ca.org1.example.com` or `tlsca.org1.example.com`",
+                    ),
             );
         }
         for name in self.choice.names {
@@ -70,12 +75,14 @@ impl Renewal<'_> {
         }
     }
 
-    /// Checks that an org can get NodeOUs, and that no administrator loses its rights: only the org's own administrator gets a role here.
+    /// Checks that an org can get NodeOUs, and that no administrator loses its rights: only the
+    /// org's own administrator gets a role here.
     pub(super) fn check_roles(&self, org: &Org, found: &FoundOrg, problems: &mut Problems) {
         if org.node_ous == NodeOus::Early {
             let message = format!("the channels of `{}` are too old for NodeOUs", org.domain);
             problems.push(Problem::new(Code::FK0411, message).at(&org.place).help(
-                "first raise their capabilities to `V2_0` (`fabkube explain upgrade`), then run this command again",
+                "first raise their capabilities to `V2_0` (`fabkube explain upgrade`), then run \
+                 this command again",
             ));
         }
         let own = Member::all(org)
@@ -90,14 +97,21 @@ impl Renewal<'_> {
             let role = own.map_or(listed.role(), |own| own.role().or(Some("admin")));
             if role != Some("admin") {
                 let message = format!(
-                    "the administrator `{}` would lose its rights, because its certificate lacks `OU=admin`",
+                    "the administrator `{}` would lose its rights, because its certificate lacks \
+                     `OU=admin`",
                     listed.common_name
                 );
                 let path = layout::org_msp(org).join("admincerts").join(&file.name);
-                problems.push(Problem::new(Code::FK0335, message).at(&Place::file(&self.request.store.path(&path))).help(
-                    "have the org's CA reissue the certificate for the same key, with `OU=admin` as its only role, and replace it here and in \
-                    `signcerts`; if this person is no longer an administrator, move the file out of `admincerts`",
-                ));
+                problems.push(
+                    Problem::new(Code::FK0335, message)
+                        .at(&Place::file(&self.request.store.path(&path)))
+                        .help(
+                            "have the org's CA reissue the certificate for the same key, with \
+                             `OU=admin` as its only role, and replace it here and in `signcerts`; \
+                             if this person is no longer an administrator, move the file out of \
+                             `admincerts`",
+                        ),
+                );
             }
         }
     }
@@ -114,12 +128,14 @@ impl Renewal<'_> {
         if self.is_known_by_certificate(job) {
             let version = self.request.network.fabric_version;
             let message = format!(
-                "orderers of Fabric {version} identify the consenter `{}` by its old certificate, not only by its key",
+                "orderers of Fabric {version} identify the consenter `{}` by its old certificate, \
+                 not only by its key",
                 job.member.common_name()
             );
             problems.push(Problem::new(Code::FK0347, message).at(&place).help(
-                "upgrade Fabric first (Raft: 1.4.9, 2.2.1 or later; BFT: 3.1.2 or later); or renew one consenter at a time: put its new \
-                certificate into every channel with a config update, then restart it",
+                "upgrade Fabric first (Raft: 1.4.9, 2.2.1 or later; BFT: 3.1.2 or later); or \
+                 renew one consenter at a time: put its new certificate into every channel with a \
+                 config update, then restart it",
             ));
         }
         if let Member::Node(node) = job.member
@@ -127,7 +143,8 @@ impl Renewal<'_> {
             && self.request.network.is_signing_consenter(node.id)
         {
             let message = format!(
-                "BFT channels would refuse the orderer `{}`, because they contain its certificate without a role",
+                "BFT channels would refuse the orderer `{}`, because they contain its certificate \
+                 without a role",
                 node.common_name
             );
             problems.push(Problem::new(Code::FK0335, message).at(&place).help(
@@ -136,7 +153,8 @@ impl Renewal<'_> {
         }
     }
 
-    /// Whether channels contain a consenter's certificate, and orderers compare all of it instead of only its key.
+    /// Whether channels contain a consenter's certificate, and orderers compare all of it instead
+    /// of only its key.
     pub(super) fn is_known_by_certificate(&self, job: &Job<'_>) -> bool {
         let features = self.request.network.fabric_version.features();
         let Some(known) = self.request.lock.orgs.get(&lock::key(&job.org.dir())) else {

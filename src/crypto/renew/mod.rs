@@ -1,4 +1,5 @@
-//! Renews certificates for existing keys; `new_keys` replaces keys, and `revoke` revokes them. Only these replace files of the store.
+//! Renews certificates for existing keys; `new_keys` replaces keys, and `revoke` revokes them. Only
+//! these replace files of the store.
 
 mod authority;
 mod checks;
@@ -166,7 +167,8 @@ struct Job<'a> {
 }
 
 impl<'a> Renewal<'a> {
-    /// The certificates of an org's members to renew. A CA that is renewed in the same run issues with its new certificate.
+    /// The certificates of an org's members to renew. A CA that is renewed in the same run issues
+    /// with its new certificate.
     fn jobs(
         &self,
         org: &'a Org,
@@ -231,8 +233,10 @@ impl<'a> Renewal<'a> {
                 continue;
             };
             let others = more(chosen.len(), 1);
-            let remedy = "run this command on the machine that has the CA's key; or have the CA reissue the certificate without changing its key \
-            (`fabric-ca-client reenroll --csr.keyrequest.reusekey`), and copy it into the `crypto-config` folder";
+            let remedy = "run this command on the machine that has the CA's key; or have the CA \
+                          reissue the certificate without changing its key (`fabric-ca-client \
+                          reenroll --csr.keyrequest.reusekey`), and copy it into the \
+                          `crypto-config` folder";
             match issuer(org, found, authority, renewed.as_ref(), remedy) {
                 Ok(issuer) => {
                     let issuer = Arc::new(issuer);
@@ -272,7 +276,8 @@ impl<'a> Renewal<'a> {
         jobs
     }
 
-    /// Whether to switch an org to NodeOUs. Its MSP changes last, so that a killed run can be repeated.
+    /// Whether to switch an org to NodeOUs. Its MSP changes last, so that a killed run can be
+    /// repeated.
     fn gets_roles(&self, org: &Org, found: &FoundOrg) -> bool {
         self.choice.missing_roles
             && org.node_ous != NodeOus::Off
@@ -338,7 +343,8 @@ fn admincerts(org: &Org, found: &FoundOrg, old: &Certificate) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Only the CA that issued a certificate may renew it, because the MSP may not contain another CA's chain.
+/// Only the CA that issued a certificate may renew it, because the MSP may not contain another CA's
+/// chain.
 fn issued_by_another(old: &Certificate, path: &Path) -> Problem {
     let message = format!(
         "`{}` cannot be renewed here: it was issued by another CA, whose key is not here",
@@ -346,11 +352,15 @@ fn issued_by_another(old: &Certificate, path: &Path) -> Problem {
     );
     Problem::new(Code::FK0308, message)
         .at(&Place::file(path))
-        .help("put the certificate and the key of the CA that issued it into the org's `ca` or `tlsca`; or have that CA reissue it for the same key, \
-        for NodeOUs with the OU of its role: `admin`, `client`, `orderer` or `peer`")
+        .help(
+            "put the certificate and the key of the CA that issued it into the org's `ca` or \
+             `tlsca`; or have that CA reissue it for the same key, for NodeOUs with the OU of its \
+             role: `admin`, `client`, `orderer` or `peer`",
+        )
 }
 
-/// Opens a CA of an org, with its `renewed` certificate if this run gives it one. `remedy` is for a CA whose key is elsewhere.
+/// Opens a CA of an org, with its `renewed` certificate if this run gives it one. `remedy` is for a
+/// CA whose key is elsewhere.
 fn issuer(
     org: &Org,
     found: &FoundOrg,

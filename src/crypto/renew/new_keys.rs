@@ -1,5 +1,5 @@
-//! Replaces the keys of nodes and users, and revokes the old ones. After an interruption, the old certificate is still in place and
-//! revoked, so checks ask for the same command again.
+//! Replaces the keys of nodes and users, and revokes the old ones. After an interruption, the old
+//! certificate is still in place and revoked, so checks ask for the same command again.
 
 use super::checks::unknown;
 use super::replace::keep_in;
@@ -39,7 +39,8 @@ struct Replacement<'a> {
 }
 
 impl NewKeys<'_> {
-    /// Checks and issues everything before it writes the first file. `save` gets the new lock file before that.
+    /// Checks and issues everything before it writes the first file. `save` gets the new lock file
+    /// before that.
     pub fn replace(
         self,
         request: &Request<'_>,
@@ -123,7 +124,8 @@ fn keys_of_fabric_ca(org: &Org) -> Option<Problem> {
     let secret = &org.fabric_ca.as_ref()?.secrets.keys;
     let message = format!("the keys of the CAs of `{}` are not replaced", org.domain);
     let help = format!(
-        "if the Secret `{secret}` has leaked too, replace the organization (`fabkube explain leak`)"
+        "if the Secret `{secret}` has leaked too, replace the organization (`fabkube explain \
+         leak`)"
     );
     Some(
         Problem::new(Code::FK0372, message)
@@ -141,7 +143,10 @@ fn check(network: &Network, member: Member<'_>) -> Option<Problem> {
     if node.hsm {
         let problem =
             Problem::new(Code::FK0374, format!("the key of `{name}` is in an HSM")).at(&node.place);
-        return Some(problem.help("generate a new key there (`fabkube explain keys`), and revoke the old certificate with `fabkube crypto revoke FILE`"));
+        return Some(problem.help(
+            "generate a new key there (`fabkube explain keys`), and revoke the old certificate \
+             with `fabkube crypto revoke FILE`",
+        ));
     }
     let channel = network.channels.iter().find(|channel| {
         let consenters = channel.config.consenters();
@@ -184,7 +189,8 @@ impl<'a> Issuing<'a> {
         let old = self.issued.with_same_keys(self.issued.of_holder(name));
         if old.is_empty() && member.pairs().contains(&Usage::Identity) {
             let message = format!("no old certificate of `{name}` was found, so none is revoked");
-            let help = "if somebody else may have the old key, revoke its certificate: `fabkube crypto revoke FILE`";
+            let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
+                        crypto revoke FILE`";
             problems.push(
                 Problem::new(Code::FK0372, message)
                     .at(&self.org.place)
@@ -226,7 +232,8 @@ impl<'a> Issuing<'a> {
         let profile = Profile::of_member(self.org, member, usage);
         let mut new = Certificate::parse(issuer.issue(&profile, public, now)?.as_bytes())
             .map_err(Stop::Internal)?;
-        // Chaincodes know a client by its subject, and partners dial a node by its old names. But the files define named users.
+        // Chaincodes know a client by its subject, and partners dial a node by its old names. But
+        // the files define named users.
         let old = found
             .pair(usage)
             .certificate()
@@ -287,7 +294,8 @@ impl Replacement<'_> {
         Ok(revoked)
     }
 
-    /// Copies the old certificates and keys. Without NodeOUs, only the old key of an administrator can announce the new one.
+    /// Copies the old certificates and keys. Without NodeOUs, only the old key of an administrator
+    /// can announce the new one.
     fn keep(&self, store: &Store) -> Result<(), Stop> {
         let dir = layout::member_dir(self.org, self.member);
         let below = |path: PathBuf| path.strip_prefix(&dir).map_or(path.clone(), PathBuf::from);

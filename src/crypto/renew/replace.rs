@@ -1,4 +1,5 @@
-//! Replaces files. The old ones are copied first, and a run that is killed leaves each file either old or new.
+//! Replaces files. The old ones are copied first, and a run that is killed leaves each file either
+//! old or new.
 
 use super::{Holder, Renewed};
 use crate::crypto::bundle;
@@ -29,18 +30,20 @@ pub(super) struct Replacement {
     pub new: Certificate,
     /// Other files that contain the old one.
     pub copies: Vec<PathBuf>,
-    /// `admincerts` folders that contain the old one. The new one is added next to it, because channels still contain the old one.
+    /// `admincerts` folders that contain the old one. The new one is added next to it, because
+    /// channels still contain the old one.
     pub admincerts: Vec<PathBuf>,
     pub holder: Holder,
 }
 
-/// Whether one certificate can be a renewal of the other. Its subject may have got a role. Another CA's certificate for the same key is
-/// no renewal.
+/// Whether one certificate can be a renewal of the other. Its subject may have got a role. Another
+/// CA's certificate for the same key is no renewal.
 pub(super) fn is_of_same_line(one: &Certificate, other: &Certificate) -> bool {
     (&one.key_fingerprint, &one.issuer) == (&other.key_fingerprint, &other.issuer)
 }
 
-/// The newer of two files with certificates, or the second if both are equally new; `None` if neither can be a renewal of the other.
+/// The newer of two files with certificates, or the second if both are equally new; `None` if
+/// neither can be a renewal of the other.
 pub fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     let (of_one, of_other) = (Certificate::parse_all(one), Certificate::parse_all(other));
     let are_of_same_line = of_one.len() == of_other.len()
@@ -75,7 +78,8 @@ pub fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     later(one, other).or((of_one.subject == of_other.subject).then_some(newer))
 }
 
-/// Replaces certificates in a folder with those that another party renewed. Returns the folder with the old ones.
+/// Replaces certificates in a folder with those that another party renewed. Returns the folder with
+/// the old ones.
 pub fn take_renewed(
     store: &Store,
     dir: &Path,
@@ -94,8 +98,8 @@ pub fn take_renewed(
     Ok(kept)
 }
 
-/// Copies the old certificates into dated folders. These are outside of `msp`, because Fabric reads every file of
-/// `signcerts`, and tools copy whole `msp` folders. Returns the new paths, in order.
+/// Copies the old certificates into dated folders. These are outside of `msp`, because Fabric reads
+/// every file of `signcerts`, and tools copy whole `msp` folders. Returns the new paths, in order.
 pub(super) fn keep(
     store: &Store,
     replacements: &[Replacement],
@@ -109,7 +113,8 @@ pub(super) fn keep(
     replacements.iter().map(keep).collect()
 }
 
-/// Copies these files to the first dated folder without others of the same names. A killed run may have copied some already.
+/// Copies these files to the first dated folder without others of the same names. A killed run may
+/// have copied some already.
 pub(super) fn keep_in(
     store: &Store,
     dir: &Path,
@@ -155,7 +160,8 @@ pub(super) fn replace(
                 .map(|left| format!("\n  {}", store.path(&left.path).display()))
                 .collect();
             progress.note(&format!(
-                "renewed {done} of {} certificates; fix the error, then run the same command again for the others:{}",
+                "renewed {done} of {} certificates; fix the error, then run the same command \
+                 again for the others:{}",
                 replacements.len(),
                 left.concat()
             ));
@@ -188,7 +194,8 @@ fn put(store: &Store, replacement: &Replacement, today: Date) -> Result<(), fs::
     Ok(())
 }
 
-/// Has NodeOUs define the administrators of an org's MSP. `config.yaml` comes last: until it defines NodeOUs, the next run starts again.
+/// Has NodeOUs define the administrators of an org's MSP. `config.yaml` comes last: until it
+/// defines NodeOUs, the next run starts again.
 pub(super) fn define_by_node_ous(
     store: &Store,
     org: &Org,
@@ -208,8 +215,8 @@ pub(super) fn define_by_node_ous(
     })
 }
 
-/// Moves the administrators of an MSP to a folder with old certificates, and copies `config.yaml` there. An MSP with NodeOUs cannot contain
-/// certificates without a role.
+/// Moves the administrators of an MSP to a folder with old certificates, and copies `config.yaml`
+/// there. An MSP with NodeOUs cannot contain certificates without a role.
 pub fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     let below = Path::new("msp/admincerts");
     let old = MspFolder::read_administration(store, &dir.join("msp"))?;
@@ -225,8 +232,9 @@ pub fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     Ok(kept)
 }
 
-/// The path of the new certificate in an `admincerts` folder: its own file, because Fabric reads only the first certificate of a file. If
-/// the last file of the day is not the certificate in use, a killed run left it, and it may be overwritten.
+/// The path of the new certificate in an `admincerts` folder: its own file, because Fabric reads
+/// only the first certificate of a file. If the last file of the day is not the certificate in use,
+/// a killed run left it, and it may be overwritten.
 fn administrator_file(
     store: &Store,
     dir: &Path,

@@ -1,4 +1,5 @@
-//! Revokes keys. Each revocation is a list of its own, so that those of several people and of a Fabric CA add up without conflicts.
+//! Revokes keys. Each revocation is a list of its own, so that those of several people and of a
+//! Fabric CA add up without conflicts.
 
 use super::checks::unknown;
 use super::issuer;
@@ -63,7 +64,10 @@ impl<'a> Revocation<'a> {
             .iter()
             .any(|certificate| !certificate.is_issued_by(&issuer.certificate))
         {
-            return Err(refusal("another CA has issued it").help("let that CA revoke it, and copy its revocation list into the organization's `msp/crls`"));
+            return Err(refusal("another CA has issued it").help(
+                "let that CA revoke it, and copy its revocation list into the organization's \
+                 `msp/crls`",
+            ));
         }
         let list = (!new.is_empty()).then(|| issuer.revoke(&new, issue::now()));
         let list = list
@@ -78,7 +82,8 @@ impl<'a> Revocation<'a> {
         })
     }
 
-    /// Writes the list, and takes the certificates out of `admincerts`, where `successor` replaces them.
+    /// Writes the list, and takes the certificates out of `admincerts`, where `successor` replaces
+    /// them.
     pub fn write(&self, store: &Store, successor: Option<&Certificate>) -> Result<Revoked, Stop> {
         let mut revoked = Revoked {
             holder: self.holder.clone(),
@@ -159,8 +164,8 @@ pub(super) fn open(
     })
 }
 
-/// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or the path of a certificate. Checks
-/// everything before it writes the first file.
+/// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or
+/// the path of a certificate. Checks everything before it writes the first file.
 pub fn revoke(
     request: &Request<'_>,
     names: &[String],
@@ -205,9 +210,15 @@ pub fn revoke(
         }
         if !is_known {
             problems.push(match given {
-                Some(_) => Problem::new(Code::FK0374, "this is not a signing certificate of one of your organizations")
-                    .at(&Place::file(Path::new(name)))
-                    .help("use a file from a `signcerts` folder; only the company that has issued a certificate can revoke it"),
+                Some(_) => Problem::new(
+                    Code::FK0374,
+                    "this is not a signing certificate of one of your organizations",
+                )
+                .at(&Place::file(Path::new(name)))
+                .help(
+                    "use a file from a `signcerts` folder; only the company that has issued a \
+                     certificate can revoke it",
+                ),
                 None => unknown(name),
             });
         }
@@ -246,7 +257,8 @@ fn check(org: &Org, found: &FoundOrg, certificates: &[Certificate]) -> Result<()
         {
             let name = member.common_name();
             let help = format!(
-                "replace its key, which revokes the old one: `fabkube crypto renew --new-key --node {name}`"
+                "replace its key, which revokes the old one: `fabkube crypto renew --new-key \
+                 --node {name}`"
             );
             return refusal(format!("the network cannot work without `{name}`"), help);
         }

@@ -56,20 +56,20 @@ impl Folder {
 
         let listed = Ignored::new(&self.test_keys.join("\n"));
         // A pull request can give the project other keys, and then call the real ones test keys.
-        let (whose, help) = if is_in_key_tree(dir.sub(file)?.real())
-            || self.is_project_key(&bytes)?
-        {
-            let help = "remove the file: other organizations get the chaincode's files";
-            ("a private key of this network", help.to_owned())
-        } else if listed.is_ok_and(|listed| listed.contains(file)) {
-            return Ok(bytes);
-        } else {
-            let help = format!(
-                "remove the file; if the key is only for tests, add `testKeys: [{:?}]` to the chaincode in network.yaml",
-                glob::Pattern::escape(&fs::slashed(file))
-            );
-            ("a private key", help)
-        };
+        let (whose, help) =
+            if is_in_key_tree(dir.sub(file)?.real()) || self.is_project_key(&bytes)? {
+                let help = "remove the file: other organizations get the chaincode's files";
+                ("a private key of this network", help.to_owned())
+            } else if listed.is_ok_and(|listed| listed.contains(file)) {
+                return Ok(bytes);
+            } else {
+                let help = format!(
+                    "remove the file; if the key is only for tests, add `testKeys: [{:?}]` to the \
+                     chaincode in network.yaml",
+                    glob::Pattern::escape(&fs::slashed(file))
+                );
+                ("a private key", help)
+            };
         let path = dir.path(file);
         let message = format!("the chaincode's file `{}` contains {whose}", path.display());
         let problem = Problem::new(Code::FK0822, message).at(&Place::file(&path));
@@ -100,7 +100,8 @@ pub fn misplaced(error: fs::Error, place: &Place) -> Stop {
     let fs::Error::Refused(refusal) = error else {
         return error.into();
     };
-    let help = "move or copy it into the project's git repository (without git: into the project, or beside it), and correct the path";
+    let help = "move or copy it into the project's git repository (without git: into the project, \
+                or beside it), and correct the path";
     let problem = Problem::new(Code::FK0118, refusal.to_string());
     problem.at(place).help(help).into()
 }

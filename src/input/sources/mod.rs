@@ -21,7 +21,7 @@ const TAG_DIGITS: usize = 12;
 
 /// No build needs these, and some change all the time. The last two contain private keys.
 const ALWAYS_IGNORED: &str = "**/.git\n.idea\n.vscode\n**/.DS_Store\n**/.*.sw?\n**/*~\n\
-    **/__debug_bin*\n**/peerOrganizations\n**/ordererOrganizations";
+                              **/__debug_bin*\n**/peerOrganizations\n**/ordererOrganizations";
 
 /// A folder with one of these has the files of a network.
 const OF_PROJECTS: [&str; 2] = ["fabkube.lock", "crypto-config.yaml"];
@@ -212,7 +212,8 @@ impl Context {
             if let Some(target) = self.dir.link_text(file) {
                 // Builders follow some links. Editors leave broken ones, which do no harm.
                 if let Err(fs::Error::Refused(refusal)) = self.dir.exists(file) {
-                    let help = "replace the link with a copy of its target, or add it to the chaincode's `.dockerignore`";
+                    let help = "replace the link with a copy of its target, or add it to the \
+                                chaincode's `.dockerignore`";
                     return Err(Error::Refused(Problem::from(refusal).help(help).into()));
                 }
                 let mut header = header(0o777, 0);
@@ -244,7 +245,8 @@ impl Sources {
         })
     }
 
-    /// Copies the files and the Dockerfile into an empty folder. Fails if they no longer have the tag.
+    /// Copies the files and the Dockerfile into an empty folder. Fails if they no longer have the
+    /// tag.
     pub fn copy_to(&self, dir: &Path) -> Result<(), Error> {
         let bytes = self.context.archive(Vec::new())?;
         if tag(Sha256::new_with_prefix(&bytes)) != self.tag {

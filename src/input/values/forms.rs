@@ -1,4 +1,5 @@
-//! Examples for settings that users often write in another form, such as that of Helm charts or Kubernetes.
+//! Examples for settings that users often write in another form, such as that of Helm charts or
+//! Kubernetes.
 
 /// The end of the path of a setting, and an example.
 pub const FORMS: &[(&str, &str)] = &[
@@ -22,7 +23,8 @@ pub const FORMS: &[(&str, &str)] = &[
     ),
     (
         ".topologySpreadConstraints",
-        "topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway}]",
+        "topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: \
+         ScheduleAnyway}]",
     ),
     (
         ".hostAliases",

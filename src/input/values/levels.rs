@@ -25,7 +25,8 @@ pub struct Values {
     exposures: Memo<Level, ExposureSettings>,
 }
 
-/// The most specific level that has settings for a node. Nodes with the same level have the same settings, which are merged once.
+/// The most specific level that has settings for a node. Nodes with the same level have the same
+/// settings, which are merged once.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Level {
     component: String,
@@ -34,7 +35,8 @@ struct Level {
 }
 
 impl Values {
-    /// Reads the settings from a tree that contains the defaults and the user's values, which [`check`] has checked.
+    /// Reads the settings from a tree that contains the defaults and the user's values, which
+    /// [`check`] has checked.
     pub fn read(tree: Node) -> Option<Self> {
         let settings = yaml::read_again(&tree.clone().without_nulls(), STRICT)?;
         Some(Self {
@@ -193,8 +195,8 @@ fn written(node: &Node) -> Option<&Place> {
     }
 }
 
-/// Merges levels, from general to specific. A null removes the entry of a more general map. Ignores other keys, because unknown keys are
-/// already reported.
+/// Merges levels, from general to specific. A null removes the entry of a more general map. Ignores
+/// other keys, because unknown keys are already reported.
 fn merged<T: DeserializeOwned + Default, const N: usize>(levels: [Option<&Node>; N]) -> T {
     let mut levels = levels.into_iter().flatten().cloned();
     let Some(mut tree) = levels.next() else {

@@ -1,4 +1,5 @@
-//! values.yaml: the settings of the deployment. The defaults are in the embedded file. `network` interprets them.
+//! values.yaml: the settings of the deployment. The defaults are in the embedded file. `network`
+//! interprets them.
 
 mod agents;
 mod ca;

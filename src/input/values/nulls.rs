@@ -3,9 +3,10 @@
 use super::Settings;
 use crate::yaml::{self, Content, Node, Shape};
 
-/// Removes every null of a setting from the user's merged values, so that the setting has its default or more general value again. Keeps
-/// nulls of map entries, which remove the more general entry, and nulls of unknown keys, which are reported later. An error means a
-/// mistake in the `Settings` struct.
+/// Removes every null of a setting from the user's merged values, so that the setting has its
+/// default or more general value again. Keeps nulls of map entries, which remove the more general
+/// entry, and nulls of unknown keys, which are reported later. An error means a mistake in the
+/// `Settings` struct.
 pub fn take_back(values: &mut Node) -> Result<(), String> {
     if values.has_null() {
         settings(values, &yaml::shape::<Settings>()?);

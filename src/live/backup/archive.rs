@@ -140,8 +140,8 @@ impl Store {
         Ok(())
     }
 
-    /// Deletes the backups whose names begin with `prefix`, except the newest complete ones. Returns
-    /// their names. It needs the Lease, because a running backup is incomplete too.
+    /// Deletes the backups whose names begin with `prefix`, except the newest complete ones.
+    /// Returns their names. It needs the Lease, because a running backup is incomplete too.
     pub async fn prune(&self, prefix: &str, keep: usize) -> Result<Vec<String>, Error> {
         let all = self
             .list()

@@ -1,4 +1,5 @@
-//! Makes a backup. One pod stops at a time, and all of them run again afterwards, also after a failure.
+//! Makes a backup. One pod stops at a time, and all of them run again afterwards, also after a
+//! failure.
 
 use super::archive::PART;
 use super::store::script;

@@ -1,4 +1,5 @@
-//! Copies the volumes of stopped pods to a store, and back. [`crate::reconcile::backup`] decides which.
+//! Copies the volumes of stopped pods to a store, and back. [`crate::reconcile::backup`] decides
+//! which.
 
 mod archive;
 mod create;
@@ -69,14 +70,21 @@ pub struct Run<'a> {
 }
 
 async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error> {
-    cluster.stateful_set(key).await.map_err(|error| match error {
-        cluster::Error::NotFound(_) => {
-            let message = format!("`{key}` is not deployed in the namespace `{}`", key.namespace);
-            let help = "start the nodes first, without joining them to channels: `fabkube render | kubectl apply -f -`";
-            Problem::new(Code::FK0767, message).help(help).into()
-        }
-        error => error.into(),
-    })
+    cluster
+        .stateful_set(key)
+        .await
+        .map_err(|error| match error {
+            cluster::Error::NotFound(_) => {
+                let message = format!(
+                    "`{key}` is not deployed in the namespace `{}`",
+                    key.namespace
+                );
+                let help = "start the nodes first, without joining them to channels: `fabkube \
+                            render | kubectl apply -f -`";
+                Problem::new(Code::FK0767, message).help(help).into()
+            }
+            error => error.into(),
+        })
 }
 
 impl<'a> Run<'a> {
@@ -180,7 +188,8 @@ impl<'a> Run<'a> {
         match now.revision() == set.revision() && now.replicas() == 0 {
             true => Ok(()),
             false => Err(Error::Failed(format!(
-                "somebody else has changed or started `{}` meanwhile; pause Argo CD or Flux, or let them ignore `spec.replicas`",
+                "somebody else has changed or started `{}` meanwhile; pause Argo CD or Flux, or \
+                 let them ignore `spec.replicas`",
                 set.key
             ))),
         }

@@ -107,7 +107,8 @@ impl Store {
             let found = async { cluster.clone()?.secret(&Key::new(namespace, name)).await };
             let reason = |error| {
                 Error::Store(format!(
-                    "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: {error}"
+                    "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: \
+                     {error}"
                 ))
             };
             found.await.map(Some).map_err(reason)
@@ -253,7 +254,8 @@ impl Store {
                 found => {
                     let mut bytes = buffer();
                     match found.map_err(failed)?.payload {
-                        // As a stream, each 8 KB would go through a pool of threads, each with its own heap.
+                        // As a stream, each 8 KB would go through a pool of threads, each with its
+                        // own heap.
                         GetResultPayload::File(mut file, _) => {
                             file.read_to_end(&mut bytes).map_err(failed)?;
                         }

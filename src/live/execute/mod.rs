@@ -212,8 +212,8 @@ impl Executor<'_> {
         found.into_iter().map(|(_, _, node)| node).collect()
     }
 
-    /// Sends a transaction to the first orderer that takes it, and returns that node. If the project
-    /// has no consenter, a gateway sends it. Sending it twice does no harm.
+    /// Sends a transaction to the first orderer that takes it, and returns that node. If the
+    /// project has no consenter, a gateway sends it. Sending it twice does no harm.
     async fn submit(&self, transaction: &Transaction) -> Result<&Node, Error> {
         let channel = &transaction.channel;
         let mut nodes = self.serving(Role::Orderer, channel);

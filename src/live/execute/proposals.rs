@@ -54,7 +54,8 @@ impl<'a> Proposals<'a> {
             .review(proposal, wanted))
     }
 
-    /// Adds the signatures of the project's administrators that still count, and returns the new standing.
+    /// Adds the signatures of the project's administrators that still count, and returns the new
+    /// standing.
     pub async fn sign(&self, proposal: &mut Signable) -> Result<Standing, Error> {
         let current = self.current(&proposal.channel).await?;
         let Executor {

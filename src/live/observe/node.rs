@@ -118,8 +118,8 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// Asks the orderer of a partner for the heights of these channels. An agent needs that to notice
-    /// when all its own peers lag.
+    /// Asks the orderer of a partner for the heights of these channels. An agent needs that to
+    /// notice when all its own peers lag.
     pub async fn of_partner(
         live: &'a Live,
         node: &'a desired::Node,
@@ -224,7 +224,8 @@ impl<'a> Probe<'a> {
                 Client::Orderer(orderer, _) => orderer.blocks(name),
                 Client::Anonymous(_) => continue,
             };
-            // A peer from a snapshot lacks the block, and one that has left the channel may not read it.
+            // A peer from a snapshot lacks the block, and one that has left the channel may not
+            // read it.
             let block = blocks.get(Position::Number(0)).await;
             if !block.as_ref().is_err_and(Error::is_transient) {
                 ledger.genesis = block.ok().map(|block| block.data_hash());

@@ -11,8 +11,9 @@ use std::collections::BTreeMap;
 impl Live {
     /// Observes everything that the status needs.
     ///
-    /// If the API server drops or stalls a port-forward, that looks like a failure of the node. So a
-    /// node has only failed if it does so twice, and if a new port-forward can be opened afterwards.
+    /// If the API server drops or stalls a port-forward, that looks like a failure of the node. So
+    /// a node has only failed if it does so twice, and if a new port-forward can be opened
+    /// afterwards.
     pub async fn examine(&self) -> Result<Observed, cluster::Error> {
         let mut observed = self.observe(&BTreeMap::new()).await?;
         let first = unanswered(&mut observed);

@@ -95,8 +95,9 @@ pub struct Flow {
 /// `what` needs the image, and the command `instead` does not.
 pub fn missing_image(what: &str, instead: &str) -> Problem {
     let help = format!(
-        "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load docker-image fabkube:dev`) or push it, and \
-         write `fabkube: {{image: {{repository: fabkube, tag: dev}}}}` in values.yaml; {instead} works without an image"
+        "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load \
+         docker-image fabkube:dev`) or push it, and write `fabkube: {{image: {{repository: \
+         fabkube, tag: dev}}}}` in values.yaml; {instead} works without an image"
     );
     Problem::new(Code::FK0772, format!("{what} needs an image of fabkube")).help(help)
 }

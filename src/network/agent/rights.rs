@@ -87,7 +87,8 @@ fn observe() -> Vec<Rule> {
     rules.into_iter().chain(lease()).collect()
 }
 
-/// For the operator or a flow, in its own namespace. The Secrets of Fabric CAs are not among its rights.
+/// For the operator or a flow, in its own namespace. The Secrets of Fabric CAs are not among its
+/// rights.
 pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
     let (name, namespace) = (&agent.account, &*agent.workload.namespace);
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);

@@ -1,8 +1,9 @@
 //! The keys of core.yaml and orderer.yaml in each Fabric version.
 //!
-//! The lists are next to this file, with one key per line. If not all releases have a key, ranges of release lines follow it. For
-//! core.yaml, the list has the keys of the file that Fabric ships; for orderer.yaml also the other fields of its `localconfig`,
-//! because orderers refuse unknown keys. A key that came with a patch release counts for its whole release line. `*` matches any
+//! The lists are next to this file, with one key per line. If not all releases have a key, ranges
+//! of release lines follow it. For core.yaml, the list has the keys of the file that Fabric ships;
+//! for orderer.yaml also the other fields of its `localconfig`, because orderers refuse unknown
+//! keys. A key that came with a patch release counts for its whole release line. `*` matches any
 //! name that no line before has.
 
 use super::versions::Span;

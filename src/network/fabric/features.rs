@@ -1,5 +1,5 @@
-//! Differences between the peers and orderers of Fabric's releases: data, each line with its source. `versions` has the
-//! differences in channel configuration.
+//! Differences between the peers and orderers of Fabric's releases: data, each line with its
+//! source. `versions` has the differences in channel configuration.
 
 use crate::network::FabricVersion;
 use serde::Serialize;
@@ -7,9 +7,11 @@ use serde::Serialize;
 /// The features of one release. Templates read them as `network.features`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Features {
-    /// orderer.yaml has `GenesisMethod` and `LedgerType`, as before Fabric 2.0 (`orderer/common/localconfig/config.go`).
+    /// orderer.yaml has `GenesisMethod` and `LedgerType`, as before Fabric 2.0
+    /// (`orderer/common/localconfig/config.go`).
     pub genesis_method: bool,
-    /// Orderers may have a system channel, and start with its genesis block (removed in Fabric 3.0).
+    /// Orderers may have a system channel, and start with its genesis block (removed in Fabric
+    /// 3.0).
     pub system_channel: bool,
     /// Orderers have an admin port for joining channels.
     pub channel_participation: bool,
@@ -19,21 +21,27 @@ pub struct Features {
     pub backoff: bool,
     /// `General.Cluster.SendBufferSize` of Fabric's own orderer.yaml.
     pub cluster_send_buffer: u32,
-    /// Orderers that reach each other at their gRPC port present that port's certificate by default (2.2.2 and 2.3;
-    /// `initializeClusterClientConfig` in `orderer/common/server/main.go`).
+    /// Orderers that reach each other at their gRPC port present that port's certificate by
+    /// default (2.2.2 and 2.3; `initializeClusterClientConfig` in
+    /// `orderer/common/server/main.go`).
     pub cluster_shows_server_certificate: bool,
-    /// Orderers identify Raft consenters by their public key; earlier releases compare every byte of the TLS certificate (1.4.9
-    /// and 2.2.1; `detectSelfID` in `orderer/consensus/etcdraft/consenter.go`).
+    /// Orderers identify Raft consenters by their public key; earlier releases compare every byte
+    /// of the TLS certificate (1.4.9 and 2.2.1; `detectSelfID` in
+    /// `orderer/consensus/etcdraft/consenter.go`).
     pub raft_knows_keys: bool,
-    /// The same for the signing certificates of BFT consenters (3.1.2; `orderer/consensus/smartbft/consenter.go`).
+    /// The same for the signing certificates of BFT consenters (3.1.2;
+    /// `orderer/consensus/smartbft/consenter.go`).
     pub bft_knows_keys: bool,
     /// Peers support the chaincode lifecycle with approvals (`_lifecycle`), and external builders.
     pub lifecycle: bool,
-    /// The peer's image has the builder of chaincode as a service (`images/peer/Dockerfile`, 2.4.1).
+    /// The peer's image has the builder of chaincode as a service (`images/peer/Dockerfile`,
+    /// 2.4.1).
     pub ccaas_builder: bool,
-    /// Every peer fetches blocks from orderers itself; earlier, an elected peer of each org passed them on (`core.yaml`, 2.2.0).
+    /// Every peer fetches blocks from orderers itself; earlier, an elected peer of each org passed
+    /// them on (`core.yaml`, 2.2.0).
     pub own_deliveries: bool,
-    /// Peers limit the requests to each service, and can distribute implicit collections (2.1; in 2.0 only `qscc` has a limit).
+    /// Peers limit the requests to each service, and can distribute implicit collections (2.1; in
+    /// 2.0 only `qscc` has a limit).
     pub limits: bool,
     /// Ledgers have snapshots.
     pub snapshots: bool,
@@ -43,8 +51,8 @@ pub struct Features {
     pub gateway: bool,
     /// Private data can be purged.
     pub purge: bool,
-    /// Peers can choose how they fetch blocks (`peer.deliveryclient.policy`), and check the time of proposals
-    /// (`TimeWindowCheck`).
+    /// Peers can choose how they fetch blocks (`peer.deliveryclient.policy`), and check the time
+    /// of proposals (`TimeWindowCheck`).
     pub delivery_policy: bool,
     /// Chaincodes read and write in batches (`chaincode.runtimeParams`).
     pub runtime_parameters: bool,
@@ -84,14 +92,16 @@ impl FabricVersion {
         }
     }
 
-    /// The tag of fabric-ca's image, which has its own versions: for Fabric 1.4 the last of the same line, for all others the
-    /// newest, which works with every Fabric (fabric-ca `CHANGELOG.md`).
+    /// The tag of fabric-ca's image, which has its own versions: for Fabric 1.4 the last of the
+    /// same line, for all others the newest, which works with every Fabric (fabric-ca
+    /// `CHANGELOG.md`).
     pub fn fabric_ca_tag(self) -> &'static str {
         if self.major < 2 { "1.4.9" } else { "1.5.21" }
     }
 
-    /// Whether the release's peers can run the programs of the k8s builder. These are built on Ubuntu 24.04 and need glibc 2.34;
-    /// peers have it since 2.5.11, which uses Ubuntu 22.04 (`UBUNTU_VER` in the `Makefile`).
+    /// Whether the release's peers can run the programs of the k8s builder. These are built on
+    /// Ubuntu 24.04 and need glibc 2.34; peers have it since 2.5.11, which uses Ubuntu 22.04
+    /// (`UBUNTU_VER` in the `Makefile`).
     pub fn runs_k8s_builder(self) -> bool {
         self >= FabricVersion::new(2, 5, 11)
     }
@@ -106,7 +116,8 @@ impl FabricVersion {
         }
     }
 
-    /// The tag of Docker's image for the release's peers: older than 29, and much older for peers before 2.4.1.
+    /// The tag of Docker's image for the release's peers: older than 29, and much older for peers
+    /// before 2.4.1.
     pub fn docker_tag(self) -> &'static str {
         if self.features().ccaas_builder {
             "28.5.1-dind"

@@ -1,9 +1,10 @@
-//! Reads Fabric's logging specification, such as `info:gossip=debug`, to find out whether passwords are logged. Fabric's programs
-//! report an invalid specification themselves and stop.
+//! Reads Fabric's logging specification, such as `info:gossip=debug`, to find out whether passwords
+//! are logged. Fabric's programs report an invalid specification themselves and stop.
 
 use crate::network::FabricVersion;
 
-/// Whether a logger prints messages of the level `debug`, by its own level or the default one (flogging's `loggerlevels.go`).
+/// Whether a logger prints messages of the level `debug`, by its own level or the default one
+/// (flogging's `loggerlevels.go`).
 pub fn prints_debug(spec: &str, logger: &str) -> bool {
     let (mut level, mut own) = ("info", None);
     for part in spec.split(':') {
@@ -17,9 +18,10 @@ pub fn prints_debug(spec: &str, logger: &str) -> bool {
     level == "debug" || level == "payload"
 }
 
-/// The logger that prints CouchDB's password at the level `debug`: a peer logs its environment when it starts (`serve` in
-/// Fabric's `internal/peer/node/start.go`; in 2.2 since 2.2.11), and in 1.x the headers of every request to CouchDB
-/// (`handleRequest` in `core/ledger/util/couchdb/couchdb.go`). `None` if the version logs neither.
+/// The logger that prints CouchDB's password at the level `debug`: a peer logs its environment when
+/// it starts (`serve` in Fabric's `internal/peer/node/start.go`; in 2.2 since 2.2.11), and in 1.x
+/// the headers of every request to CouchDB (`handleRequest` in
+/// `core/ledger/util/couchdb/couchdb.go`). `None` if the version logs neither.
 pub fn logger_of_password(version: FabricVersion) -> Option<&'static str> {
     match (version.major, version.minor) {
         (0 | 1, _) => Some("couchdb"),

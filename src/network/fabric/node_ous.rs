@@ -9,8 +9,8 @@ use serde::Serialize;
 pub enum NodeOus {
     /// Certificates carry no role; administrators are listed.
     Off,
-    /// For channels before `V1_4_3`, as in cryptogen up to Fabric 1.4.2: clients and peers have roles, administrators are clients
-    /// that are listed, and ordering orgs have no roles.
+    /// For channels before `V1_4_3`, as in cryptogen up to Fabric 1.4.2: clients and peers have
+    /// roles, administrators are clients that are listed, and ordering orgs have no roles.
     Early,
     /// Clients, peers, administrators and orderers have roles.
     On,

@@ -1,7 +1,8 @@
-//! Sizes, numbers and durations as Fabric reads them in configtx.yaml (fabric `common/viperutil/config_util.go`,
-//! Go's `time.ParseDuration`).
+//! Sizes, numbers and durations as Fabric reads them in configtx.yaml (fabric
+//! `common/viperutil/config_util.go`, Go's `time.ParseDuration`).
 
-/// A number, or a size with a unit (`99 MB`, `512KB`): bytes. Units are powers of 1024, and a leading 0 means octal, as in Go.
+/// A number, or a size with a unit (`99 MB`, `512KB`): bytes. Units are powers of 1024, and a
+/// leading 0 means octal, as in Go.
 pub fn size(text: &str) -> Result<u32, String> {
     let reason =
         || format!("invalid value `{text}`: write a whole number; sizes can end with KB, MB or GB");
@@ -58,7 +59,8 @@ const UNITS: &[(&str, f64)] = &[
     ("h", 3600e9),
 ];
 
-/// A duration in nanoseconds: Go's syntax (`2s`, `1m30s`, `0.5s`); a bare number is nanoseconds, as Fabric reads it.
+/// A duration in nanoseconds: Go's syntax (`2s`, `1m30s`, `0.5s`); a bare number is nanoseconds, as
+/// Fabric reads it.
 pub fn duration(text: &str) -> Result<i64, String> {
     let reason = || format!("invalid duration `{text}`: write, for example, `2s` or `500ms`");
     if let Some(nanoseconds) = integer(text) {

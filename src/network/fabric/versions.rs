@@ -1,4 +1,5 @@
-//! The capabilities, keys and defaults of each Fabric version, as data. `resolve` chooses the version of a network.
+//! The capabilities, keys and defaults of each Fabric version, as data. `resolve` chooses the
+//! version of a network.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
@@ -49,7 +50,8 @@ const NEWEST: &[FabricVersion] = &[
     FabricVersion::new(3, 1, 5),
 ];
 
-/// The newest patch releases of lines that messages never recommend, because later lines have the same features.
+/// The newest patch releases of lines that messages never recommend, because later lines have the
+/// same features.
 const SUPERSEDED: &[FabricVersion] = &[
     FabricVersion::new(1, 0, 6),
     FabricVersion::new(1, 1, 1),
@@ -65,7 +67,8 @@ const SUPERSEDED: &[FabricVersion] = &[
 impl FromStr for FabricVersion {
     type Err = String;
 
-    /// `2.5.16`, or a release line such as `2.5`, which means its newest patch release; also `v2.5.16`, as in git tags.
+    /// `2.5.16`, or a release line such as `2.5`, which means its newest patch release; also
+    /// `v2.5.16`, as in git tags.
     fn from_str(text: &str) -> Result<Self, String> {
         let number = |part: &str| {
             part.parse()
@@ -129,7 +132,8 @@ pub enum Level {
     Application,
 }
 
-/// Every capability and the first minor release that has it (fabric `common/capabilities/{channel,orderer,application}.go`).
+/// Every capability and the first minor release that has it (fabric
+/// `common/capabilities/{channel,orderer,application}.go`).
 const CAPABILITIES: &[(Level, &str, (u32, u32))] = &[
     (Level::Channel, "V1_1", (1, 1)),
     (Level::Channel, "V1_3", (1, 3)),
@@ -197,7 +201,8 @@ impl Span {
     }
 }
 
-/// Every `OrdererType` and the releases whose configtxgen knows it (fabric `internal/configtxgen/genesisconfig/config.go`).
+/// Every `OrdererType` and the releases whose configtxgen knows it (fabric
+/// `internal/configtxgen/genesisconfig/config.go`).
 const ORDERER_TYPES: &[(&str, Span)] = &[
     ("solo", Span::since(1, 0)),
     ("kafka", Span::until(2, 5)),
@@ -205,7 +210,8 @@ const ORDERER_TYPES: &[(&str, Span)] = &[
     ("BFT", Span::since(3, 0)),
 ];
 
-/// The keys of configtx.yaml that only some releases know; the others refuse the file (same source).
+/// The keys of configtx.yaml that only some releases know; the others refuse the file (same
+/// source).
 const KEYS: &[(&str, Span)] = &[
     ("Resources", Span::until(2, 1)),
     ("SkipAsForeign", Span::since(2, 0)),
@@ -301,7 +307,8 @@ fn span(table: &[(&str, Span)], name: &str) -> Option<Span> {
         .map(|(_, span)| *span)
 }
 
-/// The release to recommend for some features: the default if possible, else the newest. `None` if no release has them all.
+/// The release to recommend for some features: the default if possible, else the newest. `None` if
+/// no release has them all.
 pub fn with_all(asked: impl Iterator<Item = Span> + Clone) -> Option<FabricVersion> {
     let mut candidates = [DEFAULT].into_iter().chain(NEWEST.iter().rev().copied());
     candidates.find(|version| asked.clone().all(|span| span.has(*version)))
@@ -313,7 +320,8 @@ pub const WITH_BFT: FabricVersion = FabricVersion::new(3, 1, 5);
 /// The release for files that have a system channel and need nothing newer than Fabric 1.4.
 pub const WITH_SYSTEM_CHANNEL: FabricVersion = FabricVersion::new(1, 4, 12);
 
-/// The oldest release that can be deployed: before, orderers refuse keys of 1.4.12, and nodes do not serve `/version`.
+/// The oldest release that can be deployed: before, orderers refuse keys of 1.4.12, and nodes do
+/// not serve `/version`.
 pub const OLDEST_DEPLOYED: FabricVersion = FabricVersion::new(1, 4, 5);
 
 /// The oldest release whose images also run on ARM machines (fabric#3847).

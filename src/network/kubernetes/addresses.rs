@@ -35,7 +35,8 @@ pub fn plain(name: &str) -> String {
     name.trim_end_matches('.').to_ascii_lowercase()
 }
 
-/// An address for messages, which go into logs. It hides the part before an `@`, which may be a password.
+/// An address for messages, which go into logs. It hides the part before an `@`, which may be a
+/// password.
 pub fn without_user(text: &str) -> String {
     text.rsplit_once('@')
         .map_or_else(|| text.to_owned(), |(_, host)| format!("…@{host}"))

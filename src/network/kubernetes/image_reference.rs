@@ -1,7 +1,9 @@
-//! The parts of an image's name, as container runtimes read them (github.com/distribution/reference).
+//! The parts of an image's name, as container runtimes read them
+//! (github.com/distribution/reference).
 
-/// The registry at the beginning of a repository on Docker Hub, and the rest. Such an image cannot be pulled, because Docker Hub
-/// contains no other registries. A private registry may have such paths, as a mirror of others.
+/// The registry at the beginning of a repository on Docker Hub, and the rest. Such an image cannot
+/// be pulled, because Docker Hub contains no other registries. A private registry may have such
+/// paths, as a mirror of others.
 pub fn registry_within<'t>(text: &'t str, registry: &str) -> Option<(&'t str, &'t str)> {
     let is_hub = matches!(
         registry.split('/').next(),
@@ -17,7 +19,8 @@ pub fn has_registry(name: &str) -> bool {
         .is_some_and(|(first, _)| is_domain(first))
 }
 
-/// Whether container runtimes read the beginning of an image's name as a registry (`splitDockerDomain`).
+/// Whether container runtimes read the beginning of an image's name as a registry
+/// (`splitDockerDomain`).
 fn is_domain(first: &str) -> bool {
     first.contains(['.', ':']) || first == "localhost"
 }
@@ -25,8 +28,9 @@ fn is_domain(first: &str) -> bool {
 /// Fabric's own images whose tags are its releases.
 const FABRICS: &[&str] = &["fabric-peer", "fabric-orderer", "fabric-tools"];
 
-/// The release in the tag of an official Fabric image: `3.1.5` in `3.1.5`, `v3.1.5-rc1` and, as tags were up to 1.4,
-/// `amd64-3.1.5`. `None` if the tag has none, and for images with other names, which may have their own versions.
+/// The release in the tag of an official Fabric image: `3.1.5` in `3.1.5`, `v3.1.5-rc1` and, as
+/// tags were up to 1.4, `amd64-3.1.5`. `None` if the tag has none, and for images with other names,
+/// which may have their own versions.
 pub fn release<'t>(repository: &str, tag: &'t str) -> Option<&'t str> {
     const MACHINES: &[&str] = &["amd64-", "arm64-", "x86_64-", "s390x-", "ppc64le-"];
     let name = repository.rsplit('/').next()?;

@@ -1,5 +1,6 @@
-//! The rules of Kubernetes' Pod Security Standards (kubernetes.io/docs/concepts/security/pod-security-standards): finds what each
-//! level does not allow in a pod.
+//! The rules of Kubernetes' Pod Security Standards
+//! (kubernetes.io/docs/concepts/security/pod-security-standards): finds what each level does not
+//! allow in a pod.
 
 use crate::network::PodSecurity;
 use crate::yaml::{Free, FreeMap};
@@ -257,7 +258,8 @@ mod tests {
             ("SYS_ADMIN", Privileged),
         ] {
             let container = map(&format!(
-                "securityContext: {{allowPrivilegeEscalation: false, capabilities: {{drop: [ALL], add: [{capability}]}}}}"
+                "securityContext: {{allowPrivilegeEscalation: false, capabilities: {{drop: [ALL], \
+                 add: [{capability}]}}}}"
             ));
             assert_eq!(of_container(&container).level(), level, "{capability}");
         }
@@ -313,7 +315,8 @@ mod tests {
             ),
         ] {
             let text = format!(
-                "{{securityContext: {{allowPrivilegeEscalation: false, capabilities: {{drop: [ALL]}}, {context}}}, {container}}}"
+                "{{securityContext: {{allowPrivilegeEscalation: false, capabilities: {{drop: \
+                 [ALL]}}, {context}}}, {container}}}"
             );
             assert_eq!(of_container(&map(&text)).level(), level, "{text}");
         }

@@ -1,6 +1,7 @@
 //! Sizes and amounts, such as `10Gi` and `100m`.
 
-/// A Kubernetes quantity as a number (apimachinery `pkg/api/resource/quantity.go`); `None` if it is invalid.
+/// A Kubernetes quantity as a number (apimachinery `pkg/api/resource/quantity.go`); `None` if it is
+/// invalid.
 pub fn quantity(text: &str) -> Option<f64> {
     const SUFFIXES: &[(&str, f64)] = &[
         ("Ki", 1024.0),

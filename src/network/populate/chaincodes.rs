@@ -109,7 +109,8 @@ pub fn collections_file(chaincode: &Chaincode) -> String {
     file_name(&format!("{}.collections.json", label(chaincode)))
 }
 
-/// A valid file name for a ConfigMap: versions may contain `+`, but none differ only in that (`FK0802`).
+/// A valid file name for a ConfigMap: versions may contain `+`, but none differ only in that
+/// (`FK0802`).
 pub fn file_name(name: &str) -> String {
     name.replace('+', "_")
 }
@@ -136,8 +137,9 @@ fn servers(network: &Network, org: &Org) -> String {
         .join("\n")
 }
 
-/// A line of fields separated by `|`; the last one, the policy, may contain spaces. `None` if the org is not in the channel, or
-/// if the channel accepts no definitions. All members of the channel approve, as it requires, even those that install no package.
+/// A line of fields separated by `|`; the last one, the policy, may contain spaces. `None` if the
+/// org is not in the channel, or if the channel accepts no definitions. All members of the channel
+/// approve, as it requires, even those that install no package.
 fn definition(
     network: &Network,
     Defined { chaincode, of }: &Defined<'_>,
@@ -200,7 +202,8 @@ fn can_commit(channel: &Channel, approving: &[&Org]) -> bool {
     application.is_endorsed(&application.commit_endorsement(), &is_ours)
 }
 
-/// Warns about definitions that the peers here cannot commit without others: the steps wait until these have committed.
+/// Warns about definitions that the peers here cannot commit without others: the steps wait until
+/// these have committed.
 fn check_commits(network: &Network, defined: &[Defined<'_>], problems: &mut Problems) {
     for Defined { chaincode, of } in defined
         .iter()
@@ -215,11 +218,14 @@ fn check_commits(network: &Network, defined: &[Defined<'_>], problems: &mut Prob
         ) {
             let (name, channel) = (&chaincode.name, &channel.name);
             let message = format!(
-                "the Jobs cannot commit the chaincode `{name}` alone: peers of other organizations in `{channel}` must endorse the commit"
+                "the Jobs cannot commit the chaincode `{name}` alone: peers of other \
+                 organizations in `{channel}` must endorse the commit"
             );
             let problem = Problem::new(Code::FK0825, message).at(&chaincode.place);
-            problems
-                .push(problem.help("when these organizations have approved the chaincode, commit it with `fabkube apply`"));
+            problems.push(problem.help(
+                "when these organizations have approved the chaincode, commit it with `fabkube \
+                 apply`",
+            ));
         }
     }
 }
@@ -231,7 +237,8 @@ pub struct Defined<'n> {
     pub of: &'n ChaincodeChannel,
 }
 
-/// The definitions of the chosen chaincodes that are installed here. Each channel gets only the last version in the list.
+/// The definitions of the chosen chaincodes that are installed here. Each channel gets only the
+/// last version in the list.
 pub fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defined<'n>> {
     let installed = chosen
         .iter()

@@ -1,5 +1,5 @@
-//! Orderers and peers join the channels of network.yaml. Channels that need a transaction are created
-//! first, and get their anchor peers.
+//! Orderers and peers join the channels of network.yaml. Channels that need a transaction are
+//! created first, and get their anchor peers.
 
 use super::steps::{Action, Step, orderers, orderers_roots, with_peers};
 use crate::network::{
@@ -19,12 +19,14 @@ pub fn steps(network: &Network) -> Vec<Step> {
     network.orgs.iter().filter_map(step).collect()
 }
 
-/// The ConfigMap with a channel's genesis block or transaction. Channels whose names differ only in a dot share one.
+/// The ConfigMap with a channel's genesis block or transaction. Channels whose names differ only in
+/// a dot share one.
 pub fn files_of(network: &Network, channel: &Channel) -> String {
     format!("{}-channel-{}", network.name, names::slug(&channel.name))
 }
 
-/// Orderers join channels with a genesis block. Those of a system channel create the other channels automatically.
+/// Orderers join channels with a genesis block. Those of a system channel create the other channels
+/// automatically.
 fn of_orderers(network: &Network, org: &Org, channels: &[&Channel]) -> Option<Step> {
     let ordering = |channel: &Channel| {
         channel.begins_with == Beginning::Block && channel.config.is_ordered_by(org.id)

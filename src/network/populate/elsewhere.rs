@@ -27,8 +27,8 @@ pub fn root_file(member: &MemberOrg) -> String {
     format!("{}.elsewhere.pem", names::slug(&member.msp_id))
 }
 
-/// External orderers, in the format of [`super::steps::orderers`]: those of other orgs, and of our own while they run outside of the
-/// cluster.
+/// External orderers, in the format of [`super::steps::orderers`]: those of other orgs, and of our
+/// own while they run outside of the cluster.
 pub(super) fn orderers(network: &Network) -> Vec<String> {
     let mut found = Vec::new();
     let channels = network.channels.iter();

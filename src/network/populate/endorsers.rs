@@ -4,7 +4,8 @@ use super::elsewhere;
 use super::steps::with_peers;
 use crate::network::{ChaincodeChannel, MemberOrg, Network};
 
-/// The orgs that endorse transactions: those here that run the chaincode, and external ones if these are too few.
+/// The orgs that endorse transactions: those here that run the chaincode, and external ones if
+/// these are too few.
 pub(super) fn endorsers(network: &Network, of: &ChaincodeChannel) -> String {
     let orgs = with_peers(network, &of.orgs).map(|org| org.name.clone());
     orgs.chain(others_needed(network, of))
@@ -12,7 +13,8 @@ pub(super) fn endorsers(network: &Network, of: &ChaincodeChannel) -> String {
         .join(" ")
 }
 
-/// The external orgs that must endorse too because those here are too few: as many as needed, in the order of the channel.
+/// The external orgs that must endorse too because those here are too few: as many as needed, in
+/// the order of the channel.
 fn others_needed(network: &Network, of: &ChaincodeChannel) -> Vec<String> {
     let application = network
         .channel(&of.name)

@@ -4,7 +4,8 @@ use super::chaincodes::{Defined, given_collections, initialization};
 use super::steps::with_peers;
 use crate::network::{Content, Endorsement, Network, Org};
 
-/// A line of fields separated by `|`. `None` if the org's peers do not run the chaincode in the channel.
+/// A line of fields separated by `|`. `None` if the org's peers do not run the chaincode in the
+/// channel.
 pub(super) fn instantiation(
     network: &Network,
     Defined { chaincode, of }: &Defined<'_>,

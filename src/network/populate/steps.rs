@@ -133,7 +133,8 @@ pub fn orderers_roots(network: &Network) -> String {
     format!("{}-flow-orderers", network.name)
 }
 
-/// Every orderer, external ones last, with the file of its TLS root certificate. Each of them accepts a transaction.
+/// Every orderer, external ones last, with the file of its TLS root certificate. Each of them
+/// accepts a transaction.
 pub fn orderers(network: &Network) -> String {
     let orderers = network.nodes().filter(|node| node.role == Role::Orderer);
     let line = |node: &Node| {

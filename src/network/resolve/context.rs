@@ -1,4 +1,5 @@
-//! The input of every step of `resolve`: the user's files, the lock file, facts about the whole network, and the problems.
+//! The input of every step of `resolve`: the user's files, the lock file, facts about the whole
+//! network, and the problems.
 
 use crate::diag::{Code, Problem, Problems, Severity, Stop};
 use crate::input::Inputs;
@@ -114,7 +115,8 @@ impl<'a> Context<'a> {
         self.problems.borrow().stop_on_errors()
     }
 
-    /// Runs an optional step. Returns its result unless it reports an error, and drops its problems.
+    /// Runs an optional step. Returns its result unless it reports an error, and drops its
+    /// problems.
     pub fn attempt<T>(&self, step: impl FnOnce() -> T) -> Option<T> {
         let before = self.problems.take();
         let result = step();
@@ -161,7 +163,8 @@ fn tls(inputs: &Inputs) -> Tls {
     }
 }
 
-/// `addressing` of values.yaml; else PIVT's `useActualDomains`; else the lock file, which knows what existing keys need.
+/// `addressing` of values.yaml; else PIVT's `useActualDomains`; else the lock file, which knows
+/// what existing keys need.
 fn addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressing {
     let given = &inputs.values.settings.addressing;
     let actual_domains = inputs

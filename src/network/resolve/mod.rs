@@ -1,5 +1,6 @@
-//! Resolves the user's files into a [`Network`], or reports everything that is wrong with them. It reads no files and generates
-//! nothing. Each submodule uses only those above it in this file, and none uses this module.
+//! Resolves the user's files into a [`Network`], or reports everything that is wrong with them. It
+//! reads no files and generates nothing. Each submodule uses only those above it in this file, and
+//! none uses this module.
 
 mod purpose;
 
@@ -49,7 +50,8 @@ use roster::Roster;
 pub use wanted::named_version;
 use workloads::{agents, monitoring, orgs};
 
-/// Resolves the inputs. `previous` is the lock file of the last run, which keeps node ports and bootstrap nodes stable.
+/// Resolves the inputs. `previous` is the lock file of the last run, which keeps node ports and
+/// bootstrap nodes stable.
 pub fn resolve(
     inputs: &Inputs,
     previous: &Lock,
@@ -96,8 +98,8 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     Ok(network)
 }
 
-/// Resolves a single organization of configtx.yaml, by its `Name` or `ID` there, or by its name or domain in crypto-config.yaml.
-/// With `profile`, it is looked up in that profile.
+/// Resolves a single organization of configtx.yaml, by its `Name` or `ID` there, or by its name or
+/// domain in crypto-config.yaml. With `profile`, it is looked up in that profile.
 pub fn organization(
     inputs: &Inputs,
     previous: &Lock,

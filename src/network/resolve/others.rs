@@ -1,4 +1,5 @@
-//! Addresses of external nodes, from the files of other parties. The lock file stores them, and `reach::external_nodes` uses them.
+//! Addresses of external nodes, from the files of other parties. The lock file stores them, and
+//! `reach::external_nodes` uses them.
 
 use crate::lock::{Lock, ToldNode};
 use crate::network::addresses::{self, port};
@@ -43,9 +44,10 @@ impl OtherNodes {
         others
     }
 
-    /// The declared address of the node that an address in configtx.yaml means, so that all parties can use the same file. The
-    /// node is found by its common name, with any port; or by its host with the default port, if only one node of the role is
-    /// there. With another port, it could be an undeclared node.
+    /// The declared address of the node that an address in configtx.yaml means, so that all parties
+    /// can use the same file. The node is found by its common name, with any port; or by its
+    /// host with the default port, if only one node of the role is there. With another port, it
+    /// could be an undeclared node.
     pub fn address(&self, written: &HostPort, role: Role) -> Option<&HostPort> {
         let host = addresses::plain(&written.host);
         let by_name = self.nodes.iter().find(|(_, name, _)| *name == host);
@@ -63,7 +65,8 @@ impl OtherNodes {
         self.begun.contains(channel)
     }
 
-    /// The domain of the organization that a host belongs to by name, if the organization has not declared this node.
+    /// The domain of the organization that a host belongs to by name, if the organization has not
+    /// declared this node.
     pub fn silent(&self, host: &str, role: Role) -> Option<&str> {
         let host = addresses::plain(host);
         let is_declared = self

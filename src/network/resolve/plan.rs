@@ -53,7 +53,8 @@ impl<'a> Plan<'a> {
         let build_chaincodes = || chaincodes::build(cx, &roster.orgs, &runtimes, &channels);
         let chaincodes = match cx.purpose {
             Purpose::Deployment | Purpose::Apply | Purpose::Packages => build_chaincodes(),
-            // Chaincode servers need certificates, but problems with chaincodes must not prevent other keys.
+            // Chaincode servers need certificates, but problems with chaincodes must not prevent
+            // other keys.
             Purpose::Keys => cx.attempt(build_chaincodes).unwrap_or_default(),
             Purpose::Channels | Purpose::ChannelsAsWritten => Chaincodes::default(),
         };

@@ -11,8 +11,8 @@ pub enum Purpose {
     /// Like `Deployment`, for the packages of one chaincode. The caller reports if no org installs
     /// that chaincode.
     Packages,
-    /// Generate keys: only orgs matter, as in cryptogen. Valid channels add the names by which nodes are dialled. Problems with
-    /// channels do not prevent keys.
+    /// Generate keys: only orgs matter, as in cryptogen. Valid channels add the names by which
+    /// nodes are dialled. Problems with channels do not prevent keys.
     Keys,
     /// Configure channels for any Fabric version and consensus, as configtxgen does.
     Channels,

@@ -1,4 +1,5 @@
-//! Tests how names, hosts and ports in the files are read, with small networks. `tests/diagnostics` has tests of wrong files.
+//! Tests how names, hosts and ports in the files are read, with small networks. `tests/diagnostics`
+//! has tests of wrong files.
 
 use super::cluster::namespaces;
 use super::context::Context;
@@ -45,7 +46,8 @@ fn configtx(endpoints: &[&str], consenters: &[(&str, &str)], anchors: &[&str]) -
         .iter()
         .map(|address| format!("{{{}}}", pair(address)))
         .collect();
-    let policies = "Policies: {Admins: &p {Type: ImplicitMeta, Rule: ANY Admins}, Readers: *p, Writers: *p, BlockValidation: *p, Endorsement: *p}";
+    let policies = "Policies: {Admins: &p {Type: ImplicitMeta, Rule: ANY Admins}, Readers: *p, \
+                    Writers: *p, BlockValidation: *p, Endorsement: *p}";
     format!(
         "Profiles:
   channel:
@@ -56,14 +58,16 @@ fn configtx(endpoints: &[&str], consenters: &[(&str, &str)], anchors: &[&str]) -
       OrdererType: etcdraft
       Capabilities: {{V2_0: true}}
       Organizations:
-        - {{Name: O, ID: OrdID, MSPDir: x/ordererOrganizations/ord.test/msp/, {policies}, OrdererEndpoints: ['{}']}}
+        - {{Name: O, ID: OrdID, MSPDir: x/ordererOrganizations/ord.test/msp/, {policies}, \
+         OrdererEndpoints: ['{}']}}
       EtcdRaft:
         Consenters:
 {}    Application:
       {policies}
       Capabilities: {{V2_0: true}}
       Organizations:
-        - {{Name: B, ID: BankID, MSPDir: ../y/peerOrganizations/bank.test/msp, {policies}, AnchorPeers: [{}]}}
+        - {{Name: B, ID: BankID, MSPDir: ../y/peerOrganizations/bank.test/msp, {policies}, \
+         AnchorPeers: [{}]}}
 ",
         endpoints.join("', '"),
         consenters.collect::<String>(),
@@ -317,8 +321,8 @@ fn every_kind_of_pod_refuses_the_same_mistakes() {
         ("affinity: {nodeafinity: {}}", Code::FK0104),
         ("affinity: {podAffinity: all}", Code::FK0103),
     ];
-    const NETWORK: &str = "{network: {channels: [{name: channel}], chaincodes: \
-                           [{name: basic, image: 'example.com/basic:1', channels: [{name: channel}]}]}}";
+    const NETWORK: &str = "{network: {channels: [{name: channel}], chaincodes: [{name: basic, \
+                           image: 'example.com/basic:1', channels: [{name: channel}]}]}}";
     let configtx = configtx(&["one:7050"], CONSENTERS, &[]);
     for (mistake, code) in MISTAKES {
         for (kind, besides) in [

@@ -20,8 +20,8 @@ use std::collections::BTreeMap;
 /// The data of ConfigMaps by name: file names and their content in base64.
 type ConfigMaps = BTreeMap<String, BTreeMap<String, String>>;
 
-/// The objects that populate a network. The names of Jobs contain a hash of their content, because a
-/// Job cannot be changed: applying the same Jobs again does nothing, and changed ones run.
+/// The objects that populate a network. The names of Jobs contain a hash of their content, because
+/// a Job cannot be changed: applying the same Jobs again does nothing, and changed ones run.
 pub fn populate(
     generated: &Generated,
     templates: &Templates,

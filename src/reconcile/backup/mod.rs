@@ -2,8 +2,8 @@
 //!
 //! All orderers have the same data, so only one is saved. It is saved after the peers, so that no
 //! peer has a block that it lacks. A restore starts every orderer with its data. Raft logs from
-//! different times could not be combined: one would have entries as committed that the others decide
-//! again.
+//! different times could not be combined: one would have entries as committed that the others
+//! decide again.
 
 mod index;
 #[cfg(test)]
@@ -95,7 +95,8 @@ pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
         }
         None => return Ok(()),
     };
-    let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from the orderers";
+    let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from \
+                the orderers";
     Err(Problem::new(Code::FK0764, message).help(help))
 }
 
@@ -117,8 +118,8 @@ pub fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
         .filter(|set| !set.is_orderer() && !set.is_broker())
 }
 
-/// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages that
-/// the orderer has read.
+/// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages
+/// that the orderer has read.
 pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
     desired
         .stateful_sets()
@@ -134,8 +135,8 @@ pub fn heights(observed: &Observed) -> Heights {
         .collect()
 }
 
-/// The orderer to save: it has these heights, and if possible leads no channel. `Ok(None)` if none is
-/// saved, and the reason if it has to wait.
+/// The orderer to save: it has these heights, and if possible leads no channel. `Ok(None)` if none
+/// is saved, and the reason if it has to wait.
 pub fn saved_orderer<'a>(
     desired: &'a Desired,
     observed: &Observed,
@@ -203,8 +204,8 @@ pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -
     None
 }
 
-/// The orderers that may use the Raft log of each channel, by their names. The logs of BFT belong to
-/// one node, which tolerates their loss.
+/// The orderers that may use the Raft log of each channel, by their names. The logs of BFT belong
+/// to one node, which tolerates their loss.
 pub fn log_users(desired: &Desired, observed: &Observed) -> BTreeMap<String, BTreeSet<String>> {
     let users = |channel: &Channel| {
         let found = observed.channels.get(&channel.name);
@@ -232,8 +233,8 @@ pub struct Target<'a> {
     pub without_logs: Vec<&'a str>,
 }
 
-/// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup lacks
-/// start empty, because they would be ahead.
+/// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup
+/// lacks start empty, because they would be ahead.
 pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<'a>>, Problem> {
     index.check_network(desired)?;
     let is_saved = |set: &Workload| {
@@ -257,7 +258,8 @@ pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<
             "the orderers of others in `{}` would not be restored",
             channel.name
         );
-        let help = "restore only the peers of one organization: `--org ORG`; for an orderer that has lost its volume, run `fabkube apply`";
+        let help = "restore only the peers of one organization: `--org ORG`; for an orderer that \
+                    has lost its volume, run `fabkube apply`";
         return Err(Problem::new(Code::FK0764, message)
             .at(&channel.place)
             .help(help));

@@ -129,7 +129,8 @@ pub struct Org {
     pub secret: Key,
     /// Fingerprints of the keys of its CAs; empty if the project has none yet.
     pub authorities: BTreeSet<String>,
-    /// For a plan: the certificates that it has revoked. See [`crate::crypto::Revocations::names`].
+    /// For a plan: the certificates that it has revoked. See
+    /// [`crate::crypto::Revocations::names`].
     pub revoked: BTreeSet<String>,
     /// For a plan: whether its administrator is among them.
     pub is_locked_out: bool,
@@ -229,7 +230,8 @@ pub struct Node {
     pub host: String,
     /// Those that fabkube calls.
     pub ports: Vec<Port>,
-    /// For a plan: the [`digest`] of the certificate in each of its Secrets, by the name of the Secret.
+    /// For a plan: the [`digest`] of the certificate in each of its Secrets, by the name of the
+    /// Secret.
     pub secrets: BTreeMap<String, String>,
 }
 

@@ -171,7 +171,8 @@ impl<'a> Planner<'a> {
                 .get(org)
                 .and_then(|approved| approved.next.as_ref());
             let is_counted = found.is_approved_by(org);
-            // If the org has lost this approval, its hash still counts, and it cannot approve again.
+            // If the org has lost this approval, its hash still counts, and it cannot approve
+            // again.
             if !is_counted || approved.is_some_and(|approved| approved.source != wanted.source) {
                 steps.push(self.approve(rollout, org, wanted).because(&reason));
             }
@@ -380,8 +381,8 @@ impl<'a> Planner<'a> {
             .collect()
     }
 
-    /// After the approval or the commit, peers no longer call the old package. So each of them needs
-    /// the new one, and its server must run.
+    /// After the approval or the commit, peers no longer call the old package. So each of them
+    /// needs the new one, and its server must run.
     fn awaits_package(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
         let chaincode = rollout.chaincode;
         let Some(package) = chaincode.packages.get(org) else {

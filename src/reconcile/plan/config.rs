@@ -175,7 +175,8 @@ impl<'a> Planner<'a> {
             };
             // A partner removes its lost consenter, and adds it again.
             let is_replaced = wanted.is_some() && self.partner_consenter(view, key).is_some();
-            // If the files drop a consenter before it has got its new key, the record has it under that.
+            // If the files drop a consenter before it has got its new key, the record has it under
+            // that.
             let is_recorded = |digest| {
                 recorded.is_some_and(|record| {
                     record

@@ -173,7 +173,8 @@ impl<'a> Planner<'a> {
         );
         let problem = Problem::new(Code::FK0927, message)
             .help("restore their volumes from a backup (`fabkube explain backup`)");
-        // If it may be unused, a peer is away. `readiness` waits for that, and then the case is clear.
+        // If it may be unused, a peer is away. `readiness` waits for that, and then the case is
+        // clear.
         if !may_be_unused && !out.plan.obstacles.contains(&problem) {
             out.plan.obstacles.push(problem);
         }
@@ -235,7 +236,8 @@ impl<'a> Planner<'a> {
                 "remove"
             } else if let Some(node) = node.filter(|node| view.has_old_key(node)) {
                 step.interrupts = leads;
-                // This wait comes before that for signatures, so that others sign only when it is due.
+                // This wait comes before that for signatures, so that others sign only when it is
+                // due.
                 step.wait = self.wait_to_replace(node, view).or(step.wait);
                 "replace the key of"
             } else {

@@ -62,7 +62,8 @@ impl<'a> Planner<'a> {
             let message =
                 format!("somebody else has changed `{key}` of {what}, and fabkube keeps that");
             let help = format!(
-                "write the committed definition in network.yaml, which has version `{}`; to replace it, write `sequence: {next}`",
+                "write the committed definition in network.yaml, which has version `{}`; to \
+                 replace it, write `sequence: {next}`",
                 committed.version
             );
             let problem = Problem::new(Code::FK0926, message).at(&chaincode.place);
@@ -79,7 +80,8 @@ impl<'a> Planner<'a> {
             );
             let help = match is_shared {
                 true => format!(
-                    "if your files are the newer ones, write `sequence: {next}`, as the other companies must"
+                    "if your files are the newer ones, write `sequence: {next}`, as the other \
+                     companies must"
                 ),
                 false => "if your files are the newer ones, remove `sequence`: fabkube counts it"
                     .to_owned(),

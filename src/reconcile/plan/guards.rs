@@ -30,7 +30,8 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
 fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     if let Some(org) = desired.orgs.iter().find(|org| observed.is_foreign(org)) {
         return Some(format!(
-            "the namespace `{}` contains another project's network: the CAs in its Secret `{}` are not in your `crypto-config`",
+            "the namespace `{}` contains another project's network: the CAs in its Secret `{}` \
+             are not in your `crypto-config`",
             org.secret.namespace, org.secret
         ));
     }
@@ -78,7 +79,8 @@ fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
     for (object, found) in &observed.inventory.objects {
         if let Object::Foreign(network) = found {
             return Some(format!(
-                "the {} `{}/{}` belongs to the network `{network}`, but `network.name` in your files is `{}`",
+                "the {} `{}/{}` belongs to the network `{network}`, but `network.name` in your \
+                 files is `{}`",
                 object.kind, object.key.namespace, object.key, desired.name
             ));
         }
@@ -105,7 +107,8 @@ fn other_channel(desired: &Desired, observed: &Observed) -> Option<String> {
             ledger.is_some_and(|ledger| ledger.genesis.as_ref().is_some_and(|found| found != own))
         })?;
         Some(format!(
-            "`{}` has another channel `{}`: its genesis block is not the one in your `channel-artifacts`",
+            "`{}` has another channel `{}`: its genesis block is not the one in your \
+             `channel-artifacts`",
             node.key, channel.name
         ))
     })
@@ -134,7 +137,8 @@ impl Planner<'_> {
         let reasons: BTreeSet<_> = found.filter_map(|node| node.anonymous.as_ref()).collect();
         refusals.extend(reasons.into_iter().map(|reason| {
             Problem::new(Code::FK0307, reason).help(
-                "copy the key into `crypto-config`, renew the certificate with `fabkube crypto renew`, or select another organization with `--org`",
+                "copy the key into `crypto-config`, renew the certificate with `fabkube crypto \
+                 renew`, or select another organization with `--org`",
             )
         }));
         refusals

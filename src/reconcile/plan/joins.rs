@@ -54,8 +54,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// A channel that starts again, for example after `destroy --delete-volumes`, has the consenters
-    /// of its genesis block.
+    /// A channel that starts again, for example after `destroy --delete-volumes`, has the
+    /// consenters of its genesis block.
     pub(super) fn check_genesis(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let genesis = view
             .desired
@@ -79,10 +79,12 @@ impl<'a> Planner<'a> {
         {
             let name = view.name();
             let message = format!(
-                "`{name}` cannot start: your files no longer have the orderers in its genesis block"
+                "`{name}` cannot start: your files no longer have the orderers in its genesis \
+                 block"
             );
             let help = format!(
-                "to start it with a new ledger, run `fabkube channel genesis --replace --channel {name}`"
+                "to start it with a new ledger, run `fabkube channel genesis --replace --channel \
+                 {name}`"
             );
             let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
             out.plan.refusals.push(problem.help(help));
@@ -168,7 +170,8 @@ impl<'a> Planner<'a> {
                 may_have.insert(&peer.org);
             }
             if self.synced(peer, view).is_some() {
-                // The last one, because peers make no blocks meanwhile, and most clients use the first.
+                // The last one, because peers make no blocks meanwhile, and most clients use the
+                // first.
                 sources.insert(&peer.org, &peer.key);
             }
         }
@@ -265,7 +268,8 @@ impl<'a> Planner<'a> {
                     Role::Peer => {
                         let message =
                             format!("peers of Fabric {version} cannot leave the channel `{name}`");
-                        let help = "keep the channel and its `orgs` in network.yaml, or upgrade to Fabric 2.5";
+                        let help = "keep the channel and its `orgs` in network.yaml, or upgrade \
+                                    to Fabric 2.5";
                         Some(Problem::new(Code::FK0923, message).help(help))
                     }
                     // Fabric lets orderers keep all channels that the system channel has created.
@@ -300,9 +304,11 @@ impl<'a> Planner<'a> {
         let record = self.observed.inventory.records.get(channel)?;
         let ledger = self.observed.ledger(orderer, channel)?;
         (record.is_shared && !ledger.is_passive).then(|| {
-            let message = format!("other companies use `{channel}`, and your orderers are its consenters");
+            let message =
+                format!("other companies use `{channel}`, and your orderers are its consenters");
             Problem::new(Code::FK0923, message).help(
-                "keep the channel in network.yaml, and first remove your consenters or these companies from its profile",
+                "keep the channel in network.yaml, and first remove your consenters or these \
+                 companies from its profile",
             )
         })
     }

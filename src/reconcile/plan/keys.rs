@@ -1,7 +1,8 @@
 //! New keys of nodes, and revocations.
 //!
-//! A consenter cannot vote while it has another key than its channel, so only one changes at a time. The others keep their old
-//! Secrets: if their pods were lost, too many would come back with new keys, and nobody could update the channel.
+//! A consenter cannot vote while it has another key than its channel, so only one changes at a
+//! time. The others keep their old Secrets: if their pods were lost, too many would come back with
+//! new keys, and nobody could update the channel.
 
 use super::draft::Draft;
 use super::planner::{Planner, Rotation};
@@ -28,7 +29,8 @@ fn key_digest(node: &Node) -> String {
 }
 
 impl<'a> View<'a> {
-    /// Whether a consenter has a former key in this channel. If the configuration is unknown, the record says so.
+    /// Whether a consenter has a former key in this channel. If the configuration is unknown, the
+    /// record says so.
     pub(super) fn has_old_key(&self, node: &Node) -> bool {
         match (self.comparison, self.recorded) {
             (Some(comparison), _) => node
@@ -98,7 +100,8 @@ impl<'a> Planner<'a> {
             self.is_current(node)
                 || ordered(node).any(|view| is_known(view) || self.is_evicted(node, view))
         };
-        // Its next pod would have the new key. But this pod still votes, so the quorum still counts.
+        // Its next pod would have the new key. But this pod still votes, so the quorum still
+        // counts.
         let has_new_secret = |node: &Node| {
             node.secrets.keys().any(|name| {
                 let object = ObjectKey {
@@ -136,14 +139,16 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Whether a consenter has no vote left to lose, usually because it already runs with its new key.
+    /// Whether a consenter has no vote left to lose, usually because it already runs with its new
+    /// key.
     fn is_evicted(&self, node: &Node, view: &View<'a>) -> bool {
         let ledger = self.observed.ledger(node, view.name());
         view.has_old_key(node) && ledger.is_some_and(|ledger| ledger.is_passive)
     }
 
-    /// After the update, a BFT consenter with its old key would store blocks with its own invalid signature. But it must not
-    /// be away while others sign the update. Raft changes the channel first, as Fabric's guide says.
+    /// After the update, a BFT consenter with its old key would store blocks with its own invalid
+    /// signature. But it must not be away while others sign the update. Raft changes the
+    /// channel first, as Fabric's guide says.
     fn restarts_first(&self, view: &View<'a>) -> bool {
         let quorum = &view.quorum;
         view.desired.is_bft

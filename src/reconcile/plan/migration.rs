@@ -67,18 +67,29 @@ impl<'a> Planner<'a> {
             );
             let stays = known().find(|(_, other)| consensus(&other.wanted) == Some(old));
             let help = match (old, new, stays) {
-                _ if view.orderers.iter().any(|orderer| self.has_former_system_channel(orderer)) => {
-                    "first change the type with the system channel, and remove that afterwards".to_owned()
+                _ if view
+                    .orderers
+                    .iter()
+                    .any(|orderer| self.has_former_system_channel(orderer)) =>
+                {
+                    "first change the type with the system channel, and remove that afterwards"
+                        .to_owned()
                 }
                 ("solo" | "kafka", "etcdraft", Some((other, _))) if self.has_system_channel() => {
-                    format!("also change it in the profile of `{}`, because all channels change together", other.name())
+                    format!(
+                        "also change it in the profile of `{}`, because all channels change \
+                         together",
+                        other.name()
+                    )
                 }
                 ("solo", "etcdraft", _) if after.len() > 1 => {
-                    "first change to Raft with only the running orderer, and add others later".to_owned()
+                    "first change to Raft with only the running orderer, and add others later"
+                        .to_owned()
                 }
-                ("etcdraft", "BFT", _) if before != after => {
-                    "first add or remove consenters with Raft, and then change to BFT with the same ones".to_owned()
-                }
+                ("etcdraft", "BFT", _) if before != after => "first add or remove consenters with \
+                                                              Raft, and then change to BFT with \
+                                                              the same ones"
+                    .to_owned(),
                 ("solo" | "kafka", "etcdraft", _) | ("etcdraft", "BFT", _) => continue,
                 (_, "BFT", _) => "first change to Raft".to_owned(),
                 _ => format!("write `OrdererType: {old}` in configtx.yaml again"),

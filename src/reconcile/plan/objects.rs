@@ -1,4 +1,5 @@
-//! Kubernetes objects: applying them, enlarging volumes, and deleting what the files no longer have.
+//! Kubernetes objects: applying them, enlarging volumes, and deleting what the files no longer
+//! have.
 
 use super::draft::Plan;
 use super::planner::Planner;
@@ -73,10 +74,12 @@ impl<'a> Planner<'a> {
                 let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
                 let help = match &**kind {
                     "Namespace" => {
-                        "if the cluster's administrator creates it, write `namespaces: {create: false}` in values.yaml"
+                        "if the cluster's administrator creates it, write `namespaces: {create: \
+                         false}` in values.yaml"
                     }
                     _ => {
-                        "correct the setting in values.yaml, or get the rights in `fabkube explain troubleshoot`"
+                        "correct the setting in values.yaml, or get the rights in `fabkube explain \
+                         troubleshoot`"
                     }
                 };
                 plan.refusals
@@ -86,9 +89,11 @@ impl<'a> Planner<'a> {
             Object::Occupied => {
                 let namespace = &key.namespace;
                 let message = format!(
-                    "the address of another company's node would replace the {kind} `{namespace}/{key}`"
+                    "the address of another company's node would replace the {kind} \
+                     `{namespace}/{key}`"
                 );
-                let help = "ask that company to use another namespace, or to set a `host` in `expose`, and import its new file";
+                let help = "ask that company to use another namespace, or to set a `host` in \
+                            `expose`, and import its new file";
                 plan.refusals
                     .push(Problem::new(Code::FK0930, message).help(help));
                 return None;
@@ -196,7 +201,8 @@ impl<'a> Planner<'a> {
                 && (node.role == Role::Peer || !self.has_system_channel())
             {
                 help += &format!(
-                    "; or change one node at a time, and let it fetch its ledgers again: `kubectl -n {} delete statefulset,pvc -l app={workload}`",
+                    "; or change one node at a time, and let it fetch its ledgers again: `kubectl \
+                     -n {} delete statefulset,pvc -l app={workload}`",
                     workload.namespace
                 );
             }

@@ -8,7 +8,8 @@ use crate::reconcile::desired::Workload;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
-    /// A backup holds the Lease until it has started its nodes. So these steps only run if it has died.
+    /// A backup holds the Lease until it has started its nodes. So these steps only run if it has
+    /// died.
     pub(super) fn starts(&self) -> Plan {
         let mut plan = Plan::default();
         for Workload {

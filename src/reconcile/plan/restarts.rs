@@ -251,7 +251,8 @@ impl<'a> Planner<'a> {
                         || !quorum.has_leader
                         || self.is_outdated(other)
                 }
-                // An outdated pod can have an expired certificate, or not know the administrator yet.
+                // An outdated pod can have an expired certificate, or not know the administrator
+                // yet.
                 None => {
                     let found = self
                         .observed

@@ -119,8 +119,8 @@ impl<'a> Planner<'a> {
         out.plan.steps.extend(step);
     }
 
-    /// The guards of a requested update, if it leads to the files. A partner may also remove its own
-    /// consenter, which is how it replaces one that has lost its ledger.
+    /// The guards of a requested update, if it leads to the files. A partner may also remove its
+    /// own consenter, which is how it replaces one that has lost its ledger.
     fn check_request(
         &self,
         view: &View<'a>,

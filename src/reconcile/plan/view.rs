@@ -23,7 +23,8 @@ pub(super) struct View<'a> {
     pub source: Option<&'a Node>,
     /// Whether it is certain that none of the project's nodes has the channel.
     pub is_new: bool,
-    /// Of the running configuration. For a new channel without other companies: of its genesis block.
+    /// Of the running configuration. For a new channel without other companies: of its genesis
+    /// block.
     pub comparison: Option<&'a Comparison>,
     /// The record in the cluster.
     pub recorded: Option<&'a Record>,
@@ -55,7 +56,8 @@ impl<'a> View<'a> {
         ledger.height.saturating_add(tolerated) < self.height
     }
 
-    /// Whether the running configuration has a node as a consenter. If it is unknown, the files say so.
+    /// Whether the running configuration has a node as a consenter. If it is unknown, the files say
+    /// so.
     pub fn has_consenter(&self, node: &Node) -> bool {
         is_consenter(node, self.desired, self.membership())
     }
@@ -89,7 +91,8 @@ impl<'a> View<'a> {
 }
 
 impl<'a> Planner<'a> {
-    /// The system channel comes first. An agent cannot see the channels that only its partners have.
+    /// The system channel comes first. An agent cannot see the channels that only its partners
+    /// have.
     pub(super) fn views(&self) -> Vec<View<'a>> {
         let desired = self.desired;
         let is_visible = |channel: &&'a Channel| {

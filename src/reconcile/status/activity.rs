@@ -91,7 +91,8 @@ impl<'a> Diagnosis<'a> {
             .map(str::to_owned)
             .collect();
         let finding = finding.with_details(&lines);
-        // Once it is ready, the network has equalled the files, and other findings say whether it works.
+        // Once it is ready, the network has equalled the files, and other findings say whether it
+        // works.
         let is_ready = self.observed.workloads[&key].is_ready();
         self.findings.add(
             &key,

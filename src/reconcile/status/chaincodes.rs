@@ -178,7 +178,9 @@ impl Diagnosis<'_> {
                 channel.name,
                 first(3, isolated.iter().map(|node| &node.key.name))
             );
-            let help = "peers need half a minute to find each other; after that, check that the anchor peers run, and that each organization in the endorsement policy has a peer with the chaincode";
+            let help = "peers need half a minute to find each other; after that, check that the \
+                        anchor peers run, and that each organization in the endorsement policy \
+                        has a peer with the chaincode";
             self.findings
                 .add(&chaincode.name, Cause::NoEndorsers.finding(message, help));
         }

@@ -84,7 +84,8 @@ impl Diagnosis<'_> {
     pub(super) fn unreadable(&mut self, subject: &String, what: &str, error: &Error) {
         let finding = Cause::Unreadable.finding(
             format!("cannot read {what}"),
-            "try again; if access is denied, add administrators to `Readers` and `Writers` in configtx.yaml",
+            "try again; if access is denied, add administrators to `Readers` and `Writers` in \
+             configtx.yaml",
         );
         self.findings
             .add(subject, finding.with_details(&[error.to_string()]));
@@ -105,8 +106,14 @@ impl Diagnosis<'_> {
                 .commands
                 .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
             let finding = Cause::Lagging.finding(
-                format!("lags {} behind in `{channel}`", count(lag as usize, "block")),
-                format!("wait if the lag shrinks; otherwise the node cannot fetch or store blocks: see {logs}"),
+                format!(
+                    "lags {} behind in `{channel}`",
+                    count(lag as usize, "block")
+                ),
+                format!(
+                    "wait if the lag shrinks; otherwise the node cannot fetch or store blocks: \
+                     see {logs}"
+                ),
             );
             let details = &self.observed.nodes[&node.key].details;
             self.findings.add(&node.key, finding.with_details(details));
@@ -175,14 +182,16 @@ impl Diagnosis<'_> {
         };
         if quorum.is_lost() {
             let message = format!(
-                "no quorum, so no transaction commits: {needed} of {consenters} consenters are needed, but {} cannot take part",
+                "no quorum, so no transaction commits: {needed} of {consenters} consenters are \
+                 needed, but {} cannot take part",
                 down.len()
             );
             let help = format!("correct the problems of {}", first(5, down.iter()));
             self.findings
                 .add(&channel.name, Cause::NoQuorum.finding(message, help));
         } else if config.is_raft() && !up.is_empty() && up.iter().all(knows_no_leader) {
-            let help = "an election takes some seconds; if it takes longer, the orderers' logs say which consenters they cannot reach";
+            let help = "an election takes some seconds; if it takes longer, the orderers' logs \
+                        say which consenters they cannot reach";
             self.findings.add(
                 &channel.name,
                 Cause::NoLeader.finding(
@@ -213,7 +222,8 @@ impl Diagnosis<'_> {
 
         let help = format!("run {}, which adds them", self.commands.deploy());
         let finding = if without.len() == orgs.len() {
-            let message = "no organization has anchor peers, so applications and private data cannot reach the peers of other organizations";
+            let message = "no organization has anchor peers, so applications and private data \
+                           cannot reach the peers of other organizations";
             Cause::NoAnchorPeers.finding(message, help)
         } else {
             let message = format!(

@@ -127,30 +127,57 @@ impl Diagnosis<'_> {
         let details = [error.to_string()];
         let finding = match error {
             Error::NoRoute(_) => Cause::Unreadable
-                .finding("cannot get through the API server, so channels and chaincodes were not checked", "try again when `kubectl port-forward` works; it needs the rights in `fabkube explain troubleshoot`")
+                .finding(
+                    "cannot get through the API server, so channels and chaincodes were not \
+                     checked",
+                    "try again when `kubectl port-forward` works; it needs the rights in `fabkube \
+                     explain troubleshoot`",
+                )
                 .with_details(&details),
             Error::Credentials(reason) => Cause::NoCredentials
                 .finding(
-                    "without an administrator's key, only pods and metrics were checked, but not chaincodes, quorum and anchor peers",
-                    "put the keys and valid certificates of the administrators into `crypto-config`",
+                    "without an administrator's key, only pods and metrics were checked, but not \
+                     chaincodes, quorum and anchor peers",
+                    "put the keys and valid certificates of the administrators into \
+                     `crypto-config`",
                 )
                 .with_details(std::slice::from_ref(reason)),
-            _ if [&node.key.name, &node.common_name].into_iter().any(|name| self.findings.has_error(name)) => return,
+            _ if [&node.key.name, &node.common_name]
+                .into_iter()
+                .any(|name| self.findings.has_error(name)) =>
+            {
+                return;
+            }
             Error::CertificateExpired => Cause::CertificateExpired.finding(
                 "the pod still uses an expired TLS certificate",
                 format!("run {}", self.commands.deploy()),
             ),
             Error::Timeout(_) => Cause::NoAnswer.finding(
                 error.to_string(),
-                format!("the node is frozen or overloaded: see {}, or restart it with {}", kubectl("logs"), kubectl("delete pod")),
+                format!(
+                    "the node is frozen or overloaded: see {}, or restart it with {}",
+                    kubectl("logs"),
+                    kubectl("delete pod")
+                ),
             ),
             Error::Denied(_) => Cause::NoAnswer
                 .finding(
                     "the node does not accept the administrator of its organization",
-                    format!("if somebody else has replaced its key, get the current `crypto-config`; if the organization is new or has new certificates, run {}; {} shows the reason", self.commands.deploy(), kubectl("logs")),
+                    format!(
+                        "if somebody else has replaced its key, get the current `crypto-config`; \
+                         if the organization is new or has new certificates, run {}; {} shows the \
+                         reason",
+                        self.commands.deploy(),
+                        kubectl("logs")
+                    ),
                 )
                 .with_details(&details),
-            _ => Cause::NoAnswer.finding("the node gives no valid answer", format!("see {}", kubectl("logs"))).with_details(&details),
+            _ => Cause::NoAnswer
+                .finding(
+                    "the node gives no valid answer",
+                    format!("see {}", kubectl("logs")),
+                )
+                .with_details(&details),
         };
         self.findings.add(&node.key, finding);
     }

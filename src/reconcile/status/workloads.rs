@@ -39,8 +39,11 @@ impl Diagnosis<'_> {
             .collect();
         for key in &foreign {
             let finding = Cause::OtherNetwork.finding(
-                "this namespace contains another project's network: its CAs are not in your `crypto-config`",
-                "select the right project with `-C`, namespace with `-n`, or cluster with `--context`; applying these files here would replace the keys of the running network",
+                "this namespace contains another project's network: its CAs are not in your \
+                 `crypto-config`",
+                "select the right project with `-C`, namespace with `-n`, or cluster with \
+                 `--context`; applying these files here would replace the keys of the running \
+                 network",
             );
             findings.add(&key.namespace, finding);
         }
@@ -57,17 +60,26 @@ impl Diagnosis<'_> {
 
         for namespace in desired.namespaces() {
             let mut all = observed.workloads.iter();
-            let finding = match all.find(|(key, workload)| key.namespace == namespace && workload.is_node) {
-                Some((key, other)) => Cause::OtherNetwork.finding(
-                    format!("this namespace has none of your nodes, but another project's network `{}`, with nodes such as `{key}`", other.network),
-                    "select the right project with `-C`, namespace with `-n`, or cluster with `--context`",
-                ),
-                None if observed.hidden.contains_key(namespace) => continue,
-                None => Cause::NotDeployed.finding(
-                    "the network is not deployed in this namespace",
-                    format!("run {}, or select another namespace with `-n`", commands.deploy()),
-                ),
-            };
+            let finding =
+                match all.find(|(key, workload)| key.namespace == namespace && workload.is_node) {
+                    Some((key, other)) => Cause::OtherNetwork.finding(
+                        format!(
+                            "this namespace has none of your nodes, but another project's network \
+                             `{}`, with nodes such as `{key}`",
+                            other.network
+                        ),
+                        "select the right project with `-C`, namespace with `-n`, or cluster with \
+                         `--context`",
+                    ),
+                    None if observed.hidden.contains_key(namespace) => continue,
+                    None => Cause::NotDeployed.finding(
+                        "the network is not deployed in this namespace",
+                        format!(
+                            "run {}, or select another namespace with `-n`",
+                            commands.deploy()
+                        ),
+                    ),
+                };
             findings.add(&namespace, finding);
         }
         false
@@ -151,34 +163,61 @@ impl Diagnosis<'_> {
         let mut finding = match &pod.state {
             PodState::Ready | PodState::NotReady => {
                 let help = format!("{deploy} restarts the nodes one by one");
-                return pod.is_outdated.then(|| Cause::Outdated.finding("the pod still has its old settings", help));
+                return pod
+                    .is_outdated
+                    .then(|| Cause::Outdated.finding("the pod still has its old settings", help));
             }
-            PodState::Starting => Cause::NotRunning.finding("the pod has not started yet", format!("wait, or see {}", kubectl("describe pod"))),
+            PodState::Starting => Cause::NotRunning.finding(
+                "the pod has not started yet",
+                format!("wait, or see {}", kubectl("describe pod")),
+            ),
             PodState::Stopping => {
-                return Some(Cause::NotRunning.finding("the pod is stopping", "wait until Kubernetes has replaced it"));
+                return Some(Cause::NotRunning.finding(
+                    "the pod is stopping",
+                    "wait until Kubernetes has replaced it",
+                ));
             }
             PodState::Misconfigured => Cause::NotRunning.finding(
                 "Kubernetes cannot create the pod's container",
-                format!("create the missing Secret or ConfigMap; or correct your files, and run {deploy}"),
+                format!(
+                    "create the missing Secret or ConfigMap; or correct your files, and run \
+                     {deploy}"
+                ),
             ),
             PodState::Unschedulable => Cause::Unschedulable.finding(
                 "no machine can run the pod",
-                format!("add or label machines; or change `resources`, `nodeSelector` or `podAntiAffinity` in values.yaml, and run {deploy}"),
+                format!(
+                    "add or label machines; or change `resources`, `nodeSelector` or \
+                     `podAntiAffinity` in values.yaml, and run {deploy}"
+                ),
             ),
             PodState::UnboundClaim { claim } => Cause::UnboundClaim.finding(
                 "the pod's volume claim is not bound",
                 format!(
-                    "create a matching volume; or set `storage.className` in values.yaml to a class in `kubectl get storageclass`, run {}, and then {deploy}",
-                    self.commands.kubectl(&key.namespace, &format!("delete statefulset/{key} pvc/{claim}"))
+                    "create a matching volume; or set `storage.className` in values.yaml to a \
+                     class in `kubectl get storageclass`, run {}, and then {deploy}",
+                    self.commands.kubectl(
+                        &key.namespace,
+                        &format!("delete statefulset/{key} pvc/{claim}")
+                    )
                 ),
             ),
             PodState::NoImage { image } => Cause::NoImage.finding(
                 format!("cannot pull the image `{image}`"),
-                format!("push or load this image; or correct its name or `image.pullSecrets` in your files, and run {deploy}"),
+                format!(
+                    "push or load this image; or correct its name or `image.pullSecrets` in your \
+                     files, and run {deploy}"
+                ),
             ),
-            PodState::Crashing { container, exit_code } => Cause::Crashing.finding(
+            PodState::Crashing {
+                container,
+                exit_code,
+            } => Cause::Crashing.finding(
                 format!("the container `{container}` crashes with exit code {exit_code}"),
-                format!("correct what its log reports ({}), and run {deploy}", kubectl(&format!("logs -c {container}"))),
+                format!(
+                    "correct what its log reports ({}), and run {deploy}",
+                    kubectl(&format!("logs -c {container}"))
+                ),
             ),
             PodState::OutOfMemory { container } => Cause::Crashing.finding(
                 format!("the container `{container}` ran out of memory"),

@@ -1,4 +1,5 @@
-//! The variables of templates: the model, and keys and certificates. `fabkube show` prints the same.
+//! The variables of templates: the model, and keys and certificates. `fabkube show` prints the
+//! same.
 
 mod jobs;
 mod orgs;
@@ -38,8 +39,9 @@ impl From<Secrets> for Shown {
 }
 
 impl View<'_> {
-    /// Calls `each` for all scopes of the network in parallel, and returns the results in the order of the model. The scope of a node
-    /// is built right before its call, because the variables of all nodes together need a lot of memory.
+    /// Calls `each` for all scopes of the network in parallel, and returns the results in the order
+    /// of the model. The scope of a node is built right before its call, because the variables
+    /// of all nodes together need a lot of memory.
     pub fn map_scopes<T: Send>(
         &self,
         artifacts: &Artifacts,

@@ -70,7 +70,8 @@ impl View<'_> {
         variable(json!({ "data": data }))
     }
 
-    /// The certificates and settings of a Fabric CA. Its first user has the same password for both CAs.
+    /// The certificates and settings of a Fabric CA. Its first user has the same password for both
+    /// CAs.
     pub(super) fn ca(&self, org: &Org, ca: &FabricCa) -> Option<Vec<(&'static str, Variable)>> {
         let public = self.material.public().org(org.id);
         let keys = self.material.fabric_ca_keys(org.id)?;

@@ -73,8 +73,8 @@ impl View<'_> {
         }
     }
 
-    /// An MSP folder as a Secret with one key per file. Mounting restores the folders. A verifying MSP has no private key and no
-    /// certificate of its own.
+    /// An MSP folder as a Secret with one key per file. Mounting restores the folders. A verifying
+    /// MSP has no private key and no certificate of its own.
     pub(super) fn msp(&self, msp: &MspFolder, keys: Option<&PairKeys>) -> Files {
         let mut content = Files::default();
         let mut add = |name: String, path: String, value: String| {

@@ -1,5 +1,5 @@
-//! Wraps minijinja. Every value is written as JSON, which is valid YAML. So a template can insert a whole value, and no value can
-//! change the structure around it.
+//! Wraps minijinja. Every value is written as JSON, which is valid YAML. So a template can insert a
+//! whole value, and no value can change the structure around it.
 
 #[cfg(test)]
 mod tests;
@@ -115,11 +115,19 @@ impl<'a> Engine<'a> {
                     .unwrap_or_default()
                     .trim();
                 problems.push(
-                    Problem::new(Code::FK0502, format!("the template `{}` does not render valid YAML for `{}`: {reason}", template.name, scope.name))
-                        .at(&place(template, 0))
-                        .help(format!(
-                            "line {line} of the output is `{shown}`; values already have quotes, so do not add any. To add text to a value, write `{{{{ org.name ~ \"-x\" }}}}`"
-                        )),
+                    Problem::new(
+                        Code::FK0502,
+                        format!(
+                            "the template `{}` does not render valid YAML for `{}`: {reason}",
+                            template.name, scope.name
+                        ),
+                    )
+                    .at(&place(template, 0))
+                    .help(format!(
+                        "line {line} of the output is `{shown}`; values already have quotes, so \
+                         do not add any. To add text to a value, write `{{{{ org.name ~ \"-x\" \
+                         }}}}`"
+                    )),
                 );
                 return Vec::new();
             }
@@ -132,7 +140,8 @@ impl<'a> Engine<'a> {
                     Problem::new(
                         Code::FK0503,
                         format!(
-                            "the output of the template `{}` for `{}` is not a Kubernetes object: {reason}",
+                            "the output of the template `{}` for `{}` is not a Kubernetes object: \
+                             {reason}",
                             template.name, scope.name
                         ),
                     )
@@ -168,11 +177,13 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
         .at(&place(failed, line))
         .help(match error.kind() {
             ErrorKind::SyntaxError => {
-                "correct this line; each block needs its end, such as `{% endif %}` or `{% endfor %}`"
+                "correct this line; each block needs its end, such as `{% endif %}` or `{% endfor \
+                 %}`"
             }
             _ if reason == "too many arguments" => "this macro or filter takes fewer arguments",
             _ if reason == "undefined value" => {
-                "a variable on this line is undefined: if it is a parameter of a macro, pass it where your template calls the macro; otherwise, check its spelling"
+                "a variable on this line is undefined: if it is a parameter of a macro, pass it \
+                 where your template calls the macro; otherwise, check its spelling"
             }
             _ => "`fabkube show -o yaml` prints all variables for templates",
         })

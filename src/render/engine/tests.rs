@@ -81,7 +81,8 @@ fn values_cannot_inject_yaml() {
 #[test]
 fn whole_values_and_macro_output_are_embedded() {
     let template = format!(
-        "{{% macro pair(name) %}}{{a: {{{{ name }}}}}}{{% endmacro %}}{OBJECT}data: {{{{ pair(peer.name) }}}}\nlist: {{{{ peer.list }}}}\n"
+        "{{% macro pair(name) %}}{{a: {{{{ name }}}}}}{{% endmacro %}}{OBJECT}data: {{{{ \
+         pair(peer.name) }}}}\nlist: {{{{ peer.list }}}}\n"
     );
     let objects = rendered(&template, "n").unwrap();
     assert_eq!(

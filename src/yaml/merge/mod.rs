@@ -11,12 +11,14 @@ use std::mem;
 /// The library that reads a file, and what it reads it into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialect {
-    /// yaml.v2 into maps, as Fabric 1.4 to 2.5 read configtx.yaml: of keys and merges, the last one wins.
+    /// yaml.v2 into maps, as Fabric 1.4 to 2.5 read configtx.yaml: of keys and merges, the last one
+    /// wins.
     V2,
-    /// yaml.v2 into structs, as cryptogen 1.4 to 2.5 reads crypto-config.yaml: like `V2`, but a second map for the same key is
-    /// merged into the first one.
+    /// yaml.v2 into structs, as cryptogen 1.4 to 2.5 reads crypto-config.yaml: like `V2`, but a
+    /// second map for the same key is merged into the first one.
     V2Structs,
-    /// go.yaml.in/yaml/v4, as Fabric 3.x reads both files: a key wins over every merge, and duplicate keys are errors.
+    /// go.yaml.in/yaml/v4, as Fabric 3.x reads both files: a key wins over every merge, and
+    /// duplicate keys are errors.
     V4,
     /// fabkube's own files: like `V4`, but `yes` is always a boolean.
     Strict,
@@ -29,9 +31,10 @@ impl Dialect {
 }
 
 impl Node {
-    /// Applies merges and removes duplicate keys, as the dialect's library does (`merge`, `mapping` and `mappingStruct` in
-    /// go-yaml's decode.go). Afterwards, no mapping has a plain `<<` or duplicate keys. Problems: FK0106 or FK0107 for duplicate
-    /// keys, FK0108 for a merge that changes a key above it, FK0111 for a merge of something other than a map.
+    /// Applies merges and removes duplicate keys, as the dialect's library does (`merge`, `mapping`
+    /// and `mappingStruct` in go-yaml's decode.go). Afterwards, no mapping has a plain `<<` or
+    /// duplicate keys. Problems: FK0106 or FK0107 for duplicate keys, FK0108 for a merge that
+    /// changes a key above it, FK0111 for a merge of something other than a map.
     #[must_use]
     pub fn merged(self, dialect: Dialect, problems: &mut Problems) -> Node {
         let content = match self.content {
@@ -86,7 +89,10 @@ fn sources(value: Node, problems: &mut Problems) -> Vec<Node> {
         problems.push(
             Problem::new(Code::FK0111, "`<<` can merge only maps")
                 .at(&other.place)
-                .help("write `<<: *name`, where `&name` is the anchor of a map; for several maps, write `<<: [*first, *second]`"),
+                .help(
+                    "write `<<: *name`, where `&name` is the anchor of a map; for several maps, \
+                     write `<<: [*first, *second]`",
+                ),
         );
     }
     maps
@@ -155,13 +161,16 @@ impl Entries {
                 };
                 if !new.same_as(&old) {
                     let message = format!(
-                        "`<<` overrides the `{name}` above it in Fabric 2.5 and earlier, but not in Fabric 3"
+                        "`<<` overrides the `{name}` above it in Fabric 2.5 and earlier, but not \
+                         in Fabric 3"
                     );
                     let problem = Problem::new(Code::FK0108, message)
                         .at(&key.place)
                         .at(&old.place);
-                    problems
-                        .push(problem.help(format!("to use your own `{name}`, move `<<` above it; to use the value from `<<`, remove `{name}`")));
+                    problems.push(problem.help(format!(
+                        "to use your own `{name}`, move `<<` above it; to use the value from \
+                         `<<`, remove `{name}`"
+                    )));
                 }
             }
         }

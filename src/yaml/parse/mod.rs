@@ -1,4 +1,5 @@
-//! Parses the first document of a file into a tree. It expands aliases, and limits the size of the result.
+//! Parses the first document of a file into a tree. It expands aliases, and limits the size of the
+//! result.
 
 #[cfg(test)]
 mod tests;
@@ -9,20 +10,23 @@ use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Tag};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// The most values in a file with expanded aliases, against files that grow exponentially (go-yaml has such a limit, too).
+/// The most values in a file with expanded aliases, against files that grow exponentially (go-yaml
+/// has such a limit, too).
 const MOST_VALUES: usize = 1_000_000;
 /// The most levels of nested values. It also limits the recursion of all functions on trees.
 const MOST_LEVELS: usize = 100;
 
-/// Parses the first document of a file; an empty one is null. Returns `None` for invalid YAML (FK0101) and unknown anchors
-/// (FK0111). Warns of further documents, which Fabric ignores (FK0109).
+/// Parses the first document of a file; an empty one is null. Returns `None` for invalid YAML
+/// (FK0101) and unknown anchors (FK0111). Warns of further documents, which Fabric ignores
+/// (FK0109).
 pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<Node> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let text = text.replace("\r\n", "\n");
     match Builder::new(file, &text).run() {
         Ok(Document { node, next }) => {
             if let Some(place) = next {
-                let message = "everything after this line is ignored: only the first document of a file is read";
+                let message = "everything after this line is ignored: only the first document of \
+                               a file is read";
                 problems.push(Problem::new(Code::FK0109, message).at(&place).help(
                     "remove this `---` to use the whole file, or move the rest into another file",
                 ));
@@ -121,7 +125,8 @@ impl<'a> Builder<'a> {
             let done = match event {
                 Event::Scalar(text, style, anchor, tag) => {
                     let mut text = text.into_owned();
-                    // If the file ends within a block and without a line end, the scanner wrongly adds one.
+                    // If the file ends within a block and without a line end, the scanner wrongly
+                    // adds one.
                     let block = matches!(style, ScalarStyle::Literal | ScalarStyle::Folded);
                     if block
                         && text.ends_with('\n')
@@ -274,7 +279,8 @@ impl<'a> Builder<'a> {
                 Some((defined, _)) => match (self.section(line), self.section(defined)) {
                     // Profiles use aliases of all other sections, and no section uses theirs.
                     (Some("Profiles"), _) => format!(
-                        "`&{name}` is on line {defined}: move the section `Profiles` to the end of the file"
+                        "`&{name}` is on line {defined}: move the section `Profiles` to the end \
+                         of the file"
                     ),
                     (Some(here), Some(there)) if here != there => format!(
                         "`&{name}` is on line {defined}: move the section `{there}` above `{here}`"
@@ -289,7 +295,8 @@ impl<'a> Builder<'a> {
         } else if error.info().contains("end of stream") {
             "the file ends too early: it was cut off, or a quote or bracket is not closed"
         } else {
-            "check this line and the lines above it for a missing space after `:` or `-`, wrong indentation, or a quote or bracket that is not closed"
+            "check this line and the lines above it for a missing space after `:` or `-`, wrong \
+             indentation, or a quote or bracket that is not closed"
         };
         Box::new(
             Problem::new(Code::FK0101, format!("invalid YAML: {}", error.info()))

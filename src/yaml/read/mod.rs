@@ -19,7 +19,8 @@ pub struct Rules {
     pub typing: Typing,
     /// The library that decides what `yes` and `010` mean.
     pub dialect: Dialect,
-    /// Examples of correct settings for help texts, by the end of their path: `(".pullSecrets", "pullSecrets: [regcred]")`.
+    /// Examples of correct settings for help texts, by the end of their path: `(".pullSecrets",
+    /// "pullSecrets: [regcred]")`.
     pub forms: &'static [(&'static str, &'static str)],
 }
 
@@ -56,17 +57,20 @@ pub enum Unknown {
 /// How scalars are converted to the type of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Typing {
-    /// Like Go's YAML libraries: a string field accepts any scalar as text, other fields need a scalar of their type.
+    /// Like Go's YAML libraries: a string field accepts any scalar as text, other fields need a
+    /// scalar of their type.
     Go,
-    /// Like configtxgen: scalars are first resolved without a type, then converted by mapstructure with weak typing.
+    /// Like configtxgen: scalars are first resolved without a type, then converted by mapstructure
+    /// with weak typing.
     Weak,
 }
 
-/// Reads a struct from a tree with applied merges ([`Node::merged`]). It collects all problems: a wrong value is reported (FK0103)
-/// and replaced by the default of its type; an unknown key is reported according to the rules and ignored. Null means an absent key
-/// in a struct, and a default value in a list or map (in configtx.yaml, it is absent there, too). Returns `None` only if no value
-/// could be built, because a field without a default is missing or a type's own `Deserialize` failed (FK0103). The struct must not
-/// have `deny_unknown_fields`.
+/// Reads a struct from a tree with applied merges ([`Node::merged`]). It collects all problems: a
+/// wrong value is reported (FK0103) and replaced by the default of its type; an unknown key is
+/// reported according to the rules and ignored. Null means an absent key in a struct, and a default
+/// value in a list or map (in configtx.yaml, it is absent there, too). Returns `None` only if no
+/// value could be built, because a field without a default is missing or a type's own `Deserialize`
+/// failed (FK0103). The struct must not have `deny_unknown_fields`.
 pub fn read<T: DeserializeOwned>(node: &Node, rules: Rules, problems: &mut Problems) -> Option<T> {
     let context = Context::new(rules);
     let result = T::deserialize(De {

@@ -74,7 +74,8 @@ fn org(text: &str, rules: Rules) -> (Org, Vec<String>) {
 
 #[test]
 fn values_keep_their_locations_and_maps_their_order() {
-    let text = "Name: 1.10\nHosts:\n  - a\n  - b\nInner:\n  x: 010\nPolicies:\n  Z: z\n  A: a\nKind: Orderer\n";
+    let text = "Name: 1.10\nHosts:\n  - a\n  - b\nInner:\n  x: 010\nPolicies:\n  Z: z\n  A: a\n\
+                Kind: Orderer\n";
     let (org, problems) = org(text, CRYPTOGEN);
     assert!(problems.is_empty(), "{problems:?}");
     assert_eq!(
@@ -96,7 +97,8 @@ fn values_keep_their_locations_and_maps_their_order() {
 
 #[test]
 fn every_invalid_value_is_reported() {
-    let text = "Name: [a]\nCount: x\nEnable: '1'\nKind: Client\nHosts: a\nInner: 5\nSizes: {a: '5', b: 7}\nPolicies: {x: {}}\n";
+    let text = "Name: [a]\nCount: x\nEnable: '1'\nKind: Client\nHosts: a\nInner: 5\n\
+                Sizes: {a: '5', b: 7}\nPolicies: {x: {}}\n";
     let (org, problems) = org(text, CRYPTOGEN);
     assert_eq!(
         org.sizes,
@@ -107,11 +109,13 @@ fn every_invalid_value_is_reported() {
         [
             "FK0103 o.yaml:1 `Name` must be a string, but it is a list | ",
             "FK0103 o.yaml:2 `Count` must be a whole number from 0 to 4294967295, but it is `x` | ",
-            "FK0103 o.yaml:3 `Enable` must be true or false, but it is the string `1` | remove the quotes",
+            "FK0103 o.yaml:3 `Enable` must be true or false, but it is the string `1` | remove \
+             the quotes",
             "FK0103 o.yaml:4 `Kind` must be `Peer` or `Orderer`, but it is `Client` | ",
             "FK0103 o.yaml:5 `Hosts` must be a list, but it is `a` | write `Hosts: [a]`",
             "FK0103 o.yaml:6 `Inner` must be a map, but it is `5` | ",
-            "FK0103 o.yaml:7 `Sizes.a` must be a whole number, but it is the string `5` | remove the quotes",
+            "FK0103 o.yaml:7 `Sizes.a` must be a whole number, but it is the string `5` | remove \
+             the quotes",
             "FK0103 o.yaml:8 `Policies.x` must be a string, but it is a map | ",
         ]
     );
@@ -123,9 +127,11 @@ fn unknown_key_is_reported_with_its_path() {
     assert_eq!(
         problems,
         [
-            "FK0105 o.yaml:3 unknown key `name` | write `Name`, or move this into an existing `Name`: keys are case-sensitive",
+            "FK0105 o.yaml:3 unknown key `name` | write `Name`, or move this into an existing \
+             `Name`: keys are case-sensitive",
             "FK0105 o.yaml:4 unknown key `Host` | did you mean `Hosts`?",
-            "FK0105 o.yaml:5 unknown key `Zzz` | known keys: `Name`, `Count`, `Enable`, `Kind`, `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`",
+            "FK0105 o.yaml:5 unknown key `Zzz` | known keys: `Name`, `Count`, `Enable`, `Kind`, \
+             `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`",
             "FK0105 o.yaml:2 unknown key `Inner.y` | known keys: `x`",
         ]
     );
@@ -133,7 +139,8 @@ fn unknown_key_is_reported_with_its_path() {
     assert_eq!(
         problems,
         [
-            "FK0104 o.yaml:1 unknown key `Foo` | known keys: `Name`, `Count`, `Enable`, `Kind`, `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`"
+            "FK0104 o.yaml:1 unknown key `Foo` | known keys: `Name`, `Count`, `Enable`, `Kind`, \
+             `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`"
         ]
     );
     assert!(
@@ -198,13 +205,15 @@ fn unknown_null_key_is_allowed_in_configtx_except_in_lists() {
     assert_eq!(
         org("Foo:\n", CONFIGTX).1,
         [
-            "FK0105 o.yaml:1 unknown key `Foo` | known keys: `Name`, `Count`, `Enable`, `Kind`, `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`"
+            "FK0105 o.yaml:1 unknown key `Foo` | known keys: `Name`, `Count`, `Enable`, `Kind`, \
+             `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`"
         ]
     );
     assert_eq!(
         get::<Vec<Org>>("- Foo:\n", CONFIGTX).1,
         [
-            "FK0104 o.yaml:1 unknown key `[0].Foo` | known keys: `Name`, `Count`, `Enable`, `Kind`, `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`"
+            "FK0104 o.yaml:1 unknown key `[0].Foo` | known keys: `Name`, `Count`, `Enable`, \
+             `Kind`, `Hosts`, `Inner`, `Policies`, `Sizes`, `Free`"
         ]
     );
 }
@@ -287,7 +296,8 @@ fn unconstructible_value_is_reported() {
     assert_eq!(
         problems,
         [
-            "FK0103 o.yaml:1 the file must be a map, but it is a list | write `key: value` pairs, without `- ` or `[ ]`"
+            "FK0103 o.yaml:1 the file must be a map, but it is a list | write `key: value` pairs, \
+             without `- ` or `[ ]`"
         ]
     );
 }

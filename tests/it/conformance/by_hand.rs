@@ -56,11 +56,17 @@ pub fn fabric() -> String {
 
 fn configuration(bin: &Path) -> PathBuf {
     let folders = [bin.join("sampleconfig"), bin.with_file_name("config")];
-    folders.into_iter().find(|folder| {
-        ["core.yaml", "orderer.yaml"]
-            .iter()
-            .all(|name| folder.join(name).is_file())
-    }).expect("core.yaml and orderer.yaml are next to Fabric's binaries, in `sampleconfig` or `../config`")
+    folders
+        .into_iter()
+        .find(|folder| {
+            ["core.yaml", "orderer.yaml"]
+                .iter()
+                .all(|name| folder.join(name).is_file())
+        })
+        .expect(
+            "core.yaml and orderer.yaml are next to Fabric's binaries, in `sampleconfig` or \
+             `../config`",
+        )
 }
 
 impl Org {
@@ -140,7 +146,9 @@ impl ByHand {
                 ("ORDERER_KAFKA_VERBOSE", "true".to_owned()),
                 (
                     "FABRIC_LOGGING_SPEC",
-                    "info:grpc=error:orderer.common.cluster=warn:orderer.consensus.kafka.sarama=debug".to_owned(),
+                    "info:grpc=error:orderer.common.cluster=warn:orderer.consensus.kafka.\
+                     sarama=debug"
+                        .to_owned(),
                 ),
                 ("ORDERER_CHANNELPARTICIPATION_ENABLED", "true".to_owned()),
                 ("ORDERER_ADMIN_LISTENADDRESS", format!("{ip}:{ADMIN_PORT}")),

@@ -77,11 +77,13 @@ fn project(version: &str, security: Security) -> Project {
     let sample = if is_legacy { "solo" } else { "chaincode" };
     let mut project = Project::copy_of(&root().join("samples").join(sample));
     let values = format!(
-        "fabric: {{version: {version}}}\npeer: {{stateDatabase: leveldb}}\noperations: {{tls: {{enabled: {}}}}}\n",
+        "fabric: {{version: {version}}}\npeer: {{stateDatabase: leveldb}}\n\
+         operations: {{tls: {{enabled: {}}}}}\n",
         security == Security::Mutual
     );
     if is_legacy {
-        let chaincode = "  chaincodes: [{name: store, version: v1, language: golang, path: store, channels: [{name: mychannel}]}]\n";
+        let chaincode = "  chaincodes: [{name: store, version: v1, language: golang, path: \
+                         store, channels: [{name: mychannel}]}]\n";
         project.write("network.yaml", &(project.read("network.yaml") + chaincode));
         project.write("store/main.go", "package main\n");
         project.write("values.yaml", &values);
@@ -123,9 +125,9 @@ fn replace_keys(project: &Project, user: &str, kind: Key<'_>) {
         ("tlsca", "tls/client.crt", "tls/client.key"),
     ] {
         let request = format!(
-            "req -x509 -nodes -subj /OU=client/CN={user}.example.com -out {certificate} \
-            -keyout {key} -CA ../../{ca}/{ca}.org1.example.com-cert.pem \
-            -CAkey ../../{ca}/priv_sk -addext basicConstraints=CA:FALSE"
+            "req -x509 -nodes -subj /OU=client/CN={user}.example.com -out {certificate} -keyout \
+             {key} -CA ../../{ca}/{ca}.org1.example.com-cert.pem -CAkey ../../{ca}/priv_sk \
+             -addext basicConstraints=CA:FALSE"
         );
         openssl(
             &folder,
@@ -142,8 +144,8 @@ impl Network {
         if version.starts_with("1.") {
             fabkube("channel tx");
             fabkube(&format!(
-                "channel sign channel-artifacts/{CHANNEL}.tx --envelope -o signed.tx \
-                --msp-id Org1MSP --msp-dir {ORG1}/users/Admin@org1.example.com/msp"
+                "channel sign channel-artifacts/{CHANNEL}.tx --envelope -o signed.tx --msp-id \
+                 Org1MSP --msp-dir {ORG1}/users/Admin@org1.example.com/msp"
             ));
             fabkube("chaincode package store --org Org1 -o v1");
             project.replace("network.yaml", "v1", "v2");

@@ -188,7 +188,8 @@ fn fabric_3_orders_with_bft() {
     network.project.replace(
         "crypto-config.yaml",
         "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n",
-        "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n      - Hostname: orderer2\n",
+        "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n      \
+         - Hostname: orderer2\n",
     );
     network
         .project
@@ -367,7 +368,8 @@ fn parsed(version: &str) -> FabricVersion {
 /// A project with a system channel (`genesis.block`) and the application channel `mychannel`.
 fn with_system_channel(version: &str, orderer_type: &str) -> Project {
     let project = project("raft-two-orgs", |project| {
-        let network = "network:\n  genesisProfile: SystemChannelGenesis\n  systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
+        let network = "network:\n  genesisProfile: SystemChannelGenesis\n  \
+                       systemChannelID: ordering\n  channels:\n    - name: mychannel\n";
         project.write("network.yaml", network);
         project.replace("configtx.yaml", "OrdererType: etcdraft", orderer_type);
         without_newer_capabilities(project, version);
@@ -497,7 +499,8 @@ fn fabric_starts_from_a_solo_system_channel() {
     network.project.replace(
         "configtx.yaml",
         "      SampleConsortium:\n",
-        "      OtherConsortium:\n        Organizations:\n          - *Org2\n      SampleConsortium:\n",
+        "      OtherConsortium:\n        Organizations:\n          - *Org2\n      \
+         SampleConsortium:\n",
     );
     let said = update(
         &network,
@@ -523,7 +526,8 @@ fn fabric_starts_from_a_kafka_system_channel_and_dials_brokers() {
     programs_with_system_channel();
     let version = fabric();
     let begun = Instant::now();
-    let brokers = "OrdererType: kafka\n  Kafka:\n    Brokers:\n      - kafka0.brokers.test:9092\n      - kafka1.brokers.test:9092";
+    let brokers = "OrdererType: kafka\n  Kafka:\n    Brokers:\n      \
+                   - kafka0.brokers.test:9092\n      - kafka1.brokers.test:9092";
     let project = with_system_channel(&version, brokers);
     let orderer = ORDERERS[0];
     let hosts = [orderer.host, "kafka0.brokers.test", "kafka1.brokers.test"];

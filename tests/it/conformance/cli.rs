@@ -45,7 +45,8 @@ fn brings_a_channel_up(case: &str, values: &str) {
     let block = block.to_str().unwrap();
 
     // The first address comes from the environment, the others from the endpoints file.
-    let tls = "--ca-file $ORDERER_CA --client-cert $ORDERER_ADMIN_TLS_SIGN_CERT --client-key $ORDERER_ADMIN_TLS_PRIVATE_KEY";
+    let tls = "--ca-file $ORDERER_CA --client-cert $ORDERER_ADMIN_TLS_SIGN_CERT --client-key \
+               $ORDERER_ADMIN_TLS_PRIVATE_KEY";
     for address in [
         "$ORDERER_ADMIN_ADDRESS",
         "$ADMIN_ADDRESS_ORDERER_ORDERER1",
@@ -73,13 +74,18 @@ fn brings_a_channel_up(case: &str, values: &str) {
         ))
     });
     let approve = format!(
-        "peer lifecycle chaincode approveformyorg -C {CHANNEL} --name own --version 1 --sequence 1 {ordering}"
+        "peer lifecycle chaincode approveformyorg -C {CHANNEL} --name own --version 1 --sequence \
+         1 {ordering}"
     );
     org1.run(&approve);
     org2.run(&approve);
     // Reach the other org's peer with that org's TLS root.
-    let of_both = "--peerAddresses $ADDRESS_ORG1_PEER0 --tlsRootCertFiles $CA_ORG1 --peerAddresses $ADDRESS_ORG2_PEER0 --tlsRootCertFiles $CA_ORG2";
-    org1.run(&format!("peer lifecycle chaincode commit -C {CHANNEL} --name own --version 1 --sequence 1 {ordering} {of_both}"));
+    let of_both = "--peerAddresses $ADDRESS_ORG1_PEER0 --tlsRootCertFiles $CA_ORG1 \
+                   --peerAddresses $ADDRESS_ORG2_PEER0 --tlsRootCertFiles $CA_ORG2";
+    org1.run(&format!(
+        "peer lifecycle chaincode commit -C {CHANNEL} --name own --version 1 --sequence 1 \
+         {ordering} {of_both}"
+    ));
     assert!(
         org2.run(&format!(
             "peer lifecycle chaincode querycommitted -C {CHANNEL}"

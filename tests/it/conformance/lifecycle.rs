@@ -12,7 +12,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The chaincode's image.
-pub const IMAGE: &str = "registry.example.com/store@sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
+pub const IMAGE: &str = "registry.example.com/store@sha256:\
+                         9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 
 const DEFINITION: &[&str] = &[
     "--channelID",

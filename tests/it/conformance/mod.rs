@@ -178,16 +178,18 @@ fn fabric_runs_a_network_with_custom_settings() {
         || {
             let project = Project::sample();
             project.write(
-            "values.yaml",
-            "
+                "values.yaml",
+                "
             peer:
               stateDatabase: leveldb
-              config: {peer: {Gossip: {pullInterval: 5s}}, chaincode: {externalBuilders: [{name: own, path: /opt/own}]}}
+              config: {peer: {Gossip: {pullInterval: 5s}}, chaincode: {externalBuilders: [{name: \
+                 own, path: /opt/own}]}}
               extraEnv: [{name: CORE_PEER_GOSSIP_PULLPEERNUM, value: 2}]
             orderer:
-              config: {General: {Cluster: {DialTimeout: 10s}, authentication: {timewindow: 10m}}, Consensus: {EvictionSuspicion: 20m}}
+              config: {General: {Cluster: {DialTimeout: 10s}, authentication: {timewindow: 10m}}, \
+                 Consensus: {EvictionSuspicion: 20m}}
             ",
-        );
+            );
             project
         },
     );

@@ -23,7 +23,8 @@ const NOT_FABRICS: &[&str] = &["up", "fabkube_", "kubelet_", "couchdb_", "ALERTS
 /// Values that enable all monitoring.
 pub const WATCHED: &str = "
 operations: {tls: {enabled: true}}
-monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, dashboard: {enabled: true}}
+monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, dashboard: \
+                           {enabled: true}}
 ";
 
 #[test]

@@ -41,7 +41,9 @@ const BOTH: &str = "Organizations: [*Harbor, *Mill]";
 fn party(name: &str) -> Project {
     let project = Project::copy_of(&root().join("samples/parties").join(name));
     let chaincode = format!(
-        "  chaincodes:\n    - {{name: store, image: {}, initRequired: true, channels: [{{name: trade, policy: \"AND('HarborMSP.peer', 'MillMSP.peer')\"}}]}}\n",
+        "  chaincodes:\n    \
+         - {{name: store, image: {}, initRequired: true, channels: [{{name: trade, policy: \
+         \"AND('HarborMSP.peer', 'MillMSP.peer')\"}}]}}\n",
         lifecycle::IMAGE
     );
     project.write("network.yaml", &(project.read("network.yaml") + &chaincode));
@@ -70,7 +72,8 @@ fn pass_with(from: &Project, to: &Project, file: &str, options: &[&str]) {
 
 /// The updates, in order, that make the running channel match a company's files.
 fn updates(at: Jobs) -> Vec<PathBuf> {
-    let fetch = "rm -rf updates && mkdir updates && peer channel fetch config config.block -c trade $orderer";
+    let fetch = "rm -rf updates && mkdir updates && peer channel fetch config config.block -c \
+                 trade $orderer";
     at.cluster.wait("the configuration", || at.shell(fetch));
     let compute = [
         "channel",

@@ -22,8 +22,8 @@ pub struct Pod {
     /// Init containers and sidecars that are not run.
     pub left_out: Vec<Container>,
     pub env: BTreeMap<String, String>,
-    /// The client certificate and key for scraping metrics, if the pod does not accept those of its
-    /// own CA.
+    /// The client certificate and key for scraping metrics, if the pod does not accept those of
+    /// its own CA.
     pub metrics_client: Option<(PathBuf, PathBuf)>,
     container: Container,
     command: Vec<String>,

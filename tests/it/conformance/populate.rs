@@ -24,7 +24,8 @@ fn jobs_set_up_a_network_and_refuse_to_change_it() {
     );
     // Only one org runs it, but both must approve it. It starts at sequence 2 and requires `Init`.
     let audit = format!(
-        "    - {{name: audit, image: {}, orgs: [Org2], sequence: 2, initRequired: true, channels: [{{name: mychannel, policy: \"OR('Org2MSP.peer')\"}}]}}\n",
+        "    - {{name: audit, image: {}, orgs: [Org2], sequence: 2, initRequired: true, \
+         channels: [{{name: mychannel, policy: \"OR('Org2MSP.peer')\"}}]}}\n",
         lifecycle::IMAGE
     );
     project.write("network.yaml", &(project.read("network.yaml") + &audit));
@@ -181,7 +182,8 @@ fn jobs_instantiate_a_chaincode_on_fabric_1_4() {
     project.write("store/main.go", "package main\n");
     let policy = "OR('Org1MSP.peer', 'Org2MSP.peer')";
     let chaincode = format!(
-        "    - name: store\n      version: v1\n      language: golang\n      path: store\n      channels: [{{name: mychannel, policy: \"{policy}\"}}]\n"
+        "    - name: store\n      version: v1\n      language: golang\n      path: store\n      \
+         channels: [{{name: mychannel, policy: \"{policy}\"}}]\n"
     );
     project.write(
         "network.yaml",

@@ -1,4 +1,5 @@
-//! Finds Fabric's programs. A test fails if they are missing, or if it does not apply to their version.
+//! Finds Fabric's programs. A test fails if they are missing, or if it does not apply to their
+//! version.
 
 use crate::support::path_from;
 use fabkube::network::FabricVersion;
@@ -44,7 +45,8 @@ pub fn programs_of(needed: &str, applies: impl Fn(FabricVersion) -> bool) -> Pat
     let version = version(&bin);
     assert!(
         version.parse().is_ok_and(applies),
-        "this test needs Fabric {needed}, but FABKUBE_FABRIC_BIN has {version}; `just conformance` selects the tests for a version by name"
+        "this test needs Fabric {needed}, but FABKUBE_FABRIC_BIN has {version}; `just \
+         conformance` selects the tests for a version by name"
     );
     bin
 }

@@ -153,7 +153,10 @@ fn legacy_package_matches_fabric_1_4() {
         project.write(&format!("{node}/{path}"), "{}");
     }
     let listed = [("golang", go), ("node", node)].map(|(language, path)| {
-        format!("    - {{name: {language}, language: {language}, path: {path}, channels: [{{name: mychannel}}]}}\n")
+        format!(
+            "    - {{name: {language}, language: {language}, path: {path}, channels: [{{name: \
+             mychannel}}]}}\n"
+        )
     });
     project.write(
         "network.yaml",
@@ -217,7 +220,8 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
     require_go();
     let project = Project::sample_with_stores();
     let chaincode = format!(
-        "  - {{name: store, language: {language}, path: {folder}, channels: [{{name: mychannel}}]}}\n"
+        "  - {{name: store, language: {language}, path: {folder}, channels: [{{name: \
+         mychannel}}]}}\n"
     );
     project.write(
         "network.yaml",

@@ -130,7 +130,8 @@ pub fn raft() -> Project {
         "      - Hostname: orderer\n      - Hostname: second\n",
     );
     let other = "PeerOrgs:\n";
-    let third = "  - Name: Third\n    Domain: third.example.com\n    EnableNodeOUs: true\n    Specs: [{Hostname: orderer}]\n";
+    let third = "  - Name: Third\n    Domain: third.example.com\n    EnableNodeOUs: true\n    \
+                 Specs: [{Hostname: orderer}]\n";
     project.replace("crypto-config.yaml", other, &format!("{third}{other}"));
     let org = "  - &Third
     Name: ThirdMSP

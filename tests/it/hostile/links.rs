@@ -1,5 +1,6 @@
 //! Replaces each file, folder and path of a project and of an export in turn with a link or a path
-//! to a secret. No offline command may reveal the secret, or change anything outside of the project.
+//! to a secret. No offline command may reveal the secret, or change anything outside of the
+//! project.
 //!
 //! Each attack meets one of the commands; with `FABKUBE_EVERY_COMMAND=1`, all of them.
 
@@ -56,9 +57,9 @@ fn project() -> Project {
     project.write("bolt.yaml", &export.stdout);
     project.run(&["import", "bolt.yaml"]).ok();
     let entry = format!(
-        "{{Name: BoltMSP, ID: BoltMSP, MSPDir: {PARTNER}/msp, Policies: {{\
-        Readers: &any {{Type: Signature, Rule: \"OR('BoltMSP.member')\"}}, \
-        Writers: *any, Admins: *any, Endorsement: *any}}}}"
+        "{{Name: BoltMSP, ID: BoltMSP, MSPDir: {PARTNER}/msp, Policies: {{Readers: &any {{Type: \
+         Signature, Rule: \"OR('BoltMSP.member')\"}}, Writers: *any, Admins: *any, Endorsement: \
+         *any}}}}"
     );
     project.replace(
         "configtx.yaml",
@@ -80,7 +81,8 @@ fn project() -> Project {
     );
     project.write(
         "values.yaml",
-        "chaincode: {runtime: dind}\noperator: {enabled: true}\nfabkube: {image: {repository: a, tag: b}}\n",
+        "chaincode: {runtime: dind}\noperator: {enabled: true}\n\
+         fabkube: {image: {repository: a, tag: b}}\n",
     );
     for (file, text) in [
         (".git/HEAD", ""),

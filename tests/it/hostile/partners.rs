@@ -22,8 +22,8 @@ fn harbor() -> Project {
 
 #[test]
 fn an_msp_cannot_name_our_files() {
-    let units = "OrganizationalUnitIdentifiers: [{OrganizationalUnitIdentifier: a, \
-        Certificate: ../../harbor.example.com/ca/priv_sk}]\n";
+    let units = "OrganizationalUnitIdentifiers: [{OrganizationalUnitIdentifier: a, Certificate: \
+                 ../../harbor.example.com/ca/priv_sk}]\n";
     let (harbor, mill) = (harbor(), company("mill"));
     mill.run(&["crypto", "generate"]).ok();
     append(&mill, &format!("{MILL}/msp/config.yaml"), units);

@@ -62,7 +62,8 @@ fn a_diff_hides_secrets_that_were_rendered_earlier() {
     );
 
     // The new template says nothing about the old file.
-    let empty = "{apiVersion: v1, kind: SECRET, metadata: {name: {{ peer.name ~ '-couchdb' }}, namespace: fabric}}";
+    let empty = "{apiVersion: v1, kind: SECRET, metadata: {name: {{ peer.name ~ '-couchdb' }}, \
+                 namespace: fabric}}";
     project.write("own/peer/secret-couchdb.yaml.j2", empty);
     project.write(
         "manifests/fabric/org1-peer0-couchdb.secret.yaml",

@@ -96,7 +96,8 @@ impl Peer {
 }
 
 impl Invocation {
-    /// Approves a definition. An administrator signs it, and a peer of that organization endorses it.
+    /// Approves a definition. An administrator signs it, and a peer of that organization endorses
+    /// it.
     pub fn approve(channel: &str, definition: &Definition) -> Self {
         call(channel, "ApproveChaincodeDefinitionForMyOrg", definition)
     }

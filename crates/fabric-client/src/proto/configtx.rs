@@ -1,4 +1,5 @@
-//! `common/configtx.proto`: configuration trees, and the types of their values, which depend on the position.
+//! `common/configtx.proto`: configuration trees, and the types of their values, which depend on the
+//! position.
 
 use super::common::{Envelope, SignatureHeader};
 use super::configuration::{

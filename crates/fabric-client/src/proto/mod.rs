@@ -1,5 +1,6 @@
-//! Fabric's protobuf messages for channels. Field numbers are the same in 1.4, 2.5 and 3.1 (fabric-protos). fabric-config's
-//! `protolator/protoext` defines which bytes contain another message.
+//! Fabric's protobuf messages for channels. Field numbers are the same in 1.4, 2.5 and 3.1
+//! (fabric-protos). fabric-config's `protolator/protoext` defines which bytes contain another
+//! message.
 
 pub mod common;
 pub mod configtx;

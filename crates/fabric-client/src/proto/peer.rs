@@ -1,4 +1,5 @@
-//! Package `protos` (peer): the values of the Application group, endorsed transactions, and install packages of Fabric 1.4.
+//! Package `protos` (peer): the values of the Application group, endorsed transactions, and install
+//! packages of Fabric 1.4.
 
 use super::common::{Empty, SignatureHeader};
 use super::ledger::TxReadWriteSet;

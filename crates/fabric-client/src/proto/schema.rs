@@ -1,12 +1,12 @@
-//! Declares messages once, with the field numbers and names of fabric-protos. `messages!` turns a declaration into the struct
-//! to encode and the [`Schema`] for JSON.
+//! Declares messages once, with the field numbers and names of fabric-protos. `messages!` turns a
+//! declaration into the struct to encode and the [`Schema`] for JSON.
 
 use super::wire::Fields;
 use prost::Message;
 use std::collections::BTreeMap;
 
-/// Declares messages. A field has a number, a name and a Rust type. Calls of [`Field`]'s methods can follow: `1 payload: Vec<u8>,
-/// json(Holds(Payload::schema));`.
+/// Declares messages. A field has a number, a name and a Rust type. Calls of [`Field`]'s methods
+/// can follow: `1 payload: Vec<u8>, json(Holds(Payload::schema));`.
 macro_rules! messages {
     ($(
         $(#[$doc:meta])*

@@ -33,7 +33,11 @@ impl<'a> Fields<'a> {
                         .ok()
                         .and_then(|length| bytes.split_at_checked(length));
                     let (content, rest) = split.ok_or_else(|| {
-                        format!("it is truncated: field {number} has {length} bytes, but only {} are left", bytes.len())
+                        format!(
+                            "it is truncated: field {number} has {length} bytes, but only {} are \
+                             left",
+                            bytes.len()
+                        )
                     })?;
                     bytes = rest;
                     Raw::Bytes(content)
@@ -88,7 +92,8 @@ impl<'a> Fields<'a> {
         self.varint(number).unwrap_or_default() as i32
     }
 
-    /// A message. If the field occurs several times, their bytes are joined, because protobuf merges such messages.
+    /// A message. If the field occurs several times, their bytes are joined, because protobuf
+    /// merges such messages.
     pub fn merged(&self, number: u32) -> Option<Cow<'a, [u8]>> {
         let parts: Vec<&[u8]> = self.all_bytes(number).collect();
         match parts.as_slice() {

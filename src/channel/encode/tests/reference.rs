@@ -1,5 +1,5 @@
-//! Creates every block and transaction of the configtxgen fixtures again. Only time and nonce may differ. `FABKUBE_REFERENCE`
-//! names a folder with more networks in the same layout.
+//! Creates every block and transaction of the configtxgen fixtures again. Only time and nonce may
+//! differ. `FABKUBE_REFERENCE` names a folder with more networks in the same layout.
 
 use super::with_sorted_maps;
 use crate::channel::testing::public_in;

@@ -1,4 +1,5 @@
-//! Prints Fabric's protobuf messages as JSON, exactly like `configtxlator proto_decode` (fabric-config `protolator`).
+//! Prints Fabric's protobuf messages as JSON, exactly like `configtxlator proto_decode`
+//! (fabric-config `protolator`).
 
 mod read;
 mod recognize;
@@ -15,7 +16,8 @@ use fabric_client::proto::{
 };
 use serde_json::Value;
 
-/// Decodes a message as one major version of configtxlator prints it. Errors say where the bytes are invalid.
+/// Decodes a message as one major version of configtxlator prints it. Errors say where the bytes
+/// are invalid.
 pub fn decode(bytes: &[u8], schema: &'static Schema, major: Major) -> Result<Decoded, String> {
     read::Reader::new(major).read(bytes, schema)
 }
@@ -27,8 +29,8 @@ pub fn decode_org(bytes: &[u8], section: &str, major: Major) -> Result<Decoded, 
         .read(bytes, ConfigGroup::schema())
 }
 
-/// Decodes a value of a configuration. `group` is the path of its group below `/Channel`. `None` if Fabric has no such value
-/// there, or the bytes are invalid.
+/// Decodes a value of a configuration. `group` is the path of its group below `/Channel`. `None` if
+/// Fabric has no such value there, or the bytes are invalid.
 pub fn decode_value(bytes: &[u8], group: &[&str], key: &str) -> Option<Decoded> {
     let schema = value_schema(group, key, Major::V3)?;
     decode(bytes, schema(), Major::V3).ok()
@@ -45,7 +47,8 @@ pub fn is_same_value(one: &[u8], other: &[u8], group: &[&str], key: &str) -> boo
     one == other || whole(one).is_some_and(|one| whole(other) == Some(one))
 }
 
-/// Decodes a message as the named version prints it. Without a version, uses the first one that supports the content.
+/// Decodes a message as the named version prints it. Without a version, uses the first one that
+/// supports the content.
 pub fn decode_as_needed(
     bytes: &[u8],
     schema: &'static Schema,
@@ -64,7 +67,8 @@ pub fn decode_as_needed(
     }
 }
 
-/// Whether Fabric 2.x cannot print a message that was decoded as 3.x: it contains BFT consenters or a capability of 3.x.
+/// Whether Fabric 2.x cannot print a message that was decoded as 3.x: it contains BFT consenters or
+/// a capability of 3.x.
 fn needs_v3(value: &Value) -> bool {
     let map_has = |key: &str, starts: &str| {
         value[key]

@@ -1,4 +1,5 @@
-//! Decodes a message into JSON by its schema, which knows the differences between releases. Errors contain the path.
+//! Decodes a message into JSON by its schema, which knows the differences between releases. Errors
+//! contain the path.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -217,7 +218,8 @@ impl Reader {
         })
     }
 
-    /// The type of a configuration value, which depends on its position in the tree. Outside of a tree it is unknown.
+    /// The type of a configuration value, which depends on its position in the tree. Outside of a
+    /// tree it is unknown.
     fn config_value(&self) -> Kind {
         let Some(group) = &self.group else {
             return Kind::Bytes;
@@ -248,7 +250,8 @@ impl Reader {
         Ok(group)
     }
 
-    /// An element of a list or a map, even if it is empty. `around` is the message that contains it.
+    /// An element of a list or a map, even if it is empty. `around` is the message that contains
+    /// it.
     fn element(&mut self, bytes: &[u8], kind: Kind, around: &Fields<'_>) -> Result<Value, String> {
         match kind {
             Kind::Text => Ok(json!(utf8(bytes)?)),

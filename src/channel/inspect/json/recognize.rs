@@ -1,4 +1,5 @@
-//! Detects the message type of a file. Protobuf does not store it, so this tries every type that channel files have.
+//! Detects the message type of a file. Protobuf does not store it, so this tries every type that
+//! channel files have.
 
 use super::decode;
 use fabric_client::proto::common::{Block, Envelope};
@@ -6,7 +7,8 @@ use fabric_client::proto::configtx::{Config, ConfigEnvelope, ConfigUpdate, Confi
 use fabric_client::proto::schema::{Declared, Major, Schema, SchemaOf};
 use serde_json::Value;
 
-/// The types of files, with the fields that are always set. If two types fit equally well, the first one wins.
+/// The types of files, with the fields that are always set. If two types fit equally well, the
+/// first one wins.
 const CANDIDATES: &[(SchemaOf, &[&str])] = &[
     (Block::schema, &["header", "data"]),
     (Envelope::schema, &["payload"]),
@@ -16,8 +18,8 @@ const CANDIDATES: &[(SchemaOf, &[&str])] = &[
     (Config::schema, &["channel_group"]),
 ];
 
-/// The type that fits best: one that can be decoded, has its required fields set, and has the fewest unknown fields. `None` if no
-/// type fits.
+/// The type that fits best: one that can be decoded, has its required fields set, and has the
+/// fewest unknown fields. `None` if no type fits.
 pub fn recognize(bytes: &[u8]) -> Option<&'static Schema> {
     let fit = |(schema, needed): &(SchemaOf, &[&str])| {
         let decoded = decode(bytes, schema(), Major::V3).ok()?;

@@ -68,7 +68,9 @@ fn bft_configurations_are_printed_like_fabric_3_0() {
             .value
     };
     let hash = |block: &str| {
-        message(&fixture(block), "common.Block")["data"]["data"][0]["payload"]["header"]["channel_header"]["tls_cert_hash"].clone()
+        message(&fixture(block), "common.Block")["data"]["data"][0]["payload"]["header"]
+            ["channel_header"]["tls_cert_hash"]
+            .clone()
     };
     assert_eq!(
         [hash("trade.block"), hash("config.block")],

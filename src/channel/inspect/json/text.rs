@@ -1,4 +1,5 @@
-//! Writes JSON like Go (`encoding/json`, indented by tabs), and so byte for byte like configtxlator.
+//! Writes JSON like Go (`encoding/json`, indented by tabs), and so byte for byte like
+//! configtxlator.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -13,7 +14,8 @@ pub fn text(value: &Value) -> String {
         PrettyFormatter::with_indent(b"\t"),
     )));
     let mut text = String::with_capacity(bytes.len() + 1);
-    // Go escapes characters that HTML and JavaScript could misread. In JSON, they only occur in strings.
+    // Go escapes characters that HTML and JavaScript could misread. In JSON, they only occur in
+    // strings.
     for c in String::from_utf8_lossy(&bytes).chars() {
         match c {
             '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => {
@@ -34,7 +36,9 @@ mod tests {
     #[test]
     fn json_is_formatted_like_go() {
         let value = json!({"a": [], "b": {}, "c": ["<&>\u{2028}\"\\\n\t\u{1}é"], "d": null});
-        let expected = "{\n\t\"a\": [],\n\t\"b\": {},\n\t\"c\": [\n\t\t\"\\u003c\\u0026\\u003e\\u2028\\\"\\\\\\n\\t\\u0001é\"\n\t],\n\t\"d\": null\n}\n";
+        let expected = "{\n\t\"a\": [],\n\t\"b\": {},\n\t\"c\": [\n\
+                        \t\t\"\\u003c\\u0026\\u003e\\u2028\\\"\\\\\\n\\t\\u0001é\"\n\t],\n\
+                        \t\"d\": null\n}\n";
         assert_eq!(text(&value), expected);
     }
 }

@@ -1,5 +1,5 @@
-//! Describes the values of a configuration, for summaries and differences. Settings have their names from configtx.yaml,
-//! certificates the names of their MSP folders.
+//! Describes the values of a configuration, for summaries and differences. Settings have their
+//! names from configtx.yaml, certificates the names of their MSP folders.
 
 use super::page::bytes;
 use super::{list, members, policy, text};
@@ -9,7 +9,8 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
-/// What a value contains, by name. Items of a list are names with an empty text. A value with a single content has an empty name.
+/// What a value contains, by name. Items of a list are names with an empty text. A value with a
+/// single content has an empty name.
 pub type Facts = BTreeMap<String, String>;
 
 /// Begins the name of the fact for each certificate that an MSP has revoked.
@@ -245,7 +246,8 @@ fn address(node: &Value) -> String {
     format!("{}:{}", text(&node["host"]), node["port"])
 }
 
-/// Texts, numbers and booleans with their names from configtx.yaml: `max_message_count` is `MaxMessageCount` there.
+/// Texts, numbers and booleans with their names from configtx.yaml: `max_message_count` is
+/// `MaxMessageCount` there.
 fn settings(value: &Value) -> impl Iterator<Item = (String, String)> {
     members(value)
         .filter(|(_, value)| value.is_string() || value.is_number() || value.is_boolean())

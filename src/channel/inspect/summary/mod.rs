@@ -1,4 +1,5 @@
-//! Summarizes a channel file for people. It reads the JSON of `json`, so that both outputs match. Signatures are not verified.
+//! Summarizes a channel file for people. It reads the JSON of `json`, so that both outputs match.
+//! Signatures are not verified.
 
 mod envelope;
 mod facts;

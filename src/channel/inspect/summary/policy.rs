@@ -1,5 +1,5 @@
-//! Policies as written in configtx.yaml. Units and identities, such as those of BFT's consenters, have no notation there, so
-//! their names are printed.
+//! Policies as written in configtx.yaml. Units and identities, such as those of BFT's consenters,
+//! have no notation there, so their names are printed.
 
 use super::page::bytes;
 use super::{digest, list, omitted, text};

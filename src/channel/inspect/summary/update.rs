@@ -26,7 +26,8 @@ pub fn update(update: &Value, what: &str, page: &mut Page) {
 }
 
 fn sets(update: &Value, page: &mut Page) {
-    // Only an update that creates a channel through a system channel names a consortium (fabric `orderer/common/msgprocessor`).
+    // Only an update that creates a channel through a system channel names a consortium (fabric
+    // `orderer/common/msgprocessor`).
     let consortium = &update["write_set"]["values"]["Consortium"]["value"];
     if consortium.is_object() {
         page.line(
@@ -119,7 +120,13 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
                     .filter(|fact| is_revocation(fact))
                     .count();
                 let kept = count(number, "revocation");
-                page.line(2, &format!("keeps {kept}, and undoes all others; `fabkube plan --proposal FILE` shows which"));
+                page.line(
+                    2,
+                    &format!(
+                        "keeps {kept}, and undoes all others; `fabkube plan --proposal FILE` \
+                         shows which"
+                    ),
+                );
             }
         } else {
             ignored(&format!("{path}/{key}"), value, page);

@@ -1,5 +1,5 @@
-//! Config updates of all but Raft application channels: system channels, channels created through them, Kafka, BFT, and Idemix
-//! orgs.
+//! Config updates of all but Raft application channels: system channels, channels created through
+//! them, Kafka, BFT, and Idemix orgs.
 
 use super::{at, printed, running, updates_of, written};
 use crate::channel::config::policy;
@@ -27,7 +27,8 @@ fn encoded(network: &Network, fixture: &str) -> ConfigGroup {
     )
 }
 
-/// The lines and bytes of the update that leads to the files, empty if there is none, and the reported problems.
+/// The lines and bytes of the update that leads to the files, empty if there is none, and the
+/// reported problems.
 fn update(network: Network, fixture: &str, current: &Current) -> (Vec<String>, Vec<u8>, Vec<Code>) {
     let public = public_in(&network, &fixture_of(fixture));
     let (updates, problems) = updates_of(network, &public, current);
@@ -50,7 +51,8 @@ fn refusals(network: Network, fixture: &str, current: &Current) -> Vec<Code> {
 
 #[test]
 fn channel_created_by_transaction_only_updates_its_profile_sections() {
-    // The orderers of the system channel created this from the transaction: it has their own Orderer section and root values.
+    // The orderers of the system channel created this from the transaction: it has their own
+    // Orderer section and root values.
     let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
     known.policies.remove("Readers");
     known.values.remove("Capabilities");
@@ -223,7 +225,8 @@ fn bft() -> Network {
     channel_of(BFT, "trade", "trade")
 }
 
-/// The BlockValidation policy after an update, the policy that its consenters need, and these consenters.
+/// The BlockValidation policy after an update, the policy that its consenters need, and these
+/// consenters.
 fn block_validation(bytes: &[u8], known: &ConfigGroup) -> (Option<Policy>, Policy, Vec<Consenter>) {
     let written = written(bytes).groups.remove("Orderer").unwrap();
     let known = &known.groups["Orderer"];
@@ -288,10 +291,14 @@ fn adding_a_bft_consenter_updates_the_validation_policy() {
     let [comes, moves] = of_consenters[..] else {
         panic!("{lines:?}")
     };
-    let text = "+ /Channel/Orderer Orderers consenter 2 orderer.beta.example.org:7050, BetaOrdererMSP, identity orderer.beta.example.org (expires ";
+    let text = "+ /Channel/Orderer Orderers consenter 2 orderer.beta.example.org:7050, \
+                BetaOrdererMSP, identity orderer.beta.example.org (expires ";
     assert!(comes.starts_with(text), "{comes}");
     assert!(
-        moves.starts_with("  /Channel/Orderer Orderers consenter 4 orderer.delta.example.org:9999, DeltaOrdererMSP, "),
+        moves.starts_with(
+            "  /Channel/Orderer Orderers consenter 4 orderer.delta.example.org:9999, \
+             DeltaOrdererMSP, "
+        ),
         "{moves}"
     );
     let (is, wanted, mapping) = block_validation(&bytes, &known);

@@ -1,4 +1,5 @@
-//! Config updates: what counts as a change, and its steps. In `tests/it`, Fabric itself checks them.
+//! Config updates: what counts as a change, and its steps. In `tests/it`, Fabric itself checks
+//! them.
 
 mod kinds;
 mod reviews;
@@ -101,7 +102,8 @@ fn a_channel_that_matches_the_files_needs_no_update() {
     assert_eq!(lines(raft_two_orgs(), &theirs), Vec::<String>::new());
 }
 
-/// Encodes capabilities differently: prost omits the empty message in a map entry, but Go writes it.
+/// Encodes capabilities differently: prost omits the empty message in a map entry, but Go writes
+/// it.
 fn encode_capabilities_differently(group: &mut ConfigGroup) {
     let value = &mut group.values.get_mut("Capabilities").unwrap().value;
     assert_eq!(value, b"\x0a\x08\x0a\x04V2_0\x12\x00");
@@ -112,8 +114,8 @@ fn encode_capabilities_differently(group: &mut ConfigGroup) {
 fn equivalent_content_keeps_the_bytes_of_the_channel() {
     let network = raft_two_orgs();
     let mut known = group(&network, Hosts::AsWritten);
-    // Renewed certificates with the same keys, another order of consenters and capabilities, and settings that the files cannot
-    // contain.
+    // Renewed certificates with the same keys, another order of consenters and capabilities, and
+    // settings that the files cannot contain.
     edit_consenters(&mut known, |consenters| {
         consenters.reverse();
         consenters[0].client_tls_cert.splice(0..0, *b"# renewed\n");
@@ -187,7 +189,8 @@ fn consenters_are_added_and_removed_one_at_a_time() {
     let files = group(&network, Hosts::AsWritten);
     let certificate = |n: u8| vec![n];
     let mut known = files.clone();
-    // The channel lacks two of the three consenters. It has two others, one of them at an address that stays.
+    // The channel lacks two of the three consenters. It has two others, one of them at an address
+    // that stays.
     edit_consenters(&mut known, |consenters| {
         consenters[1].client_tls_cert = certificate(1);
         consenters[2].client_tls_cert = certificate(2);

@@ -1,4 +1,5 @@
-//! Policies of a channel's configuration. `parser` reads Fabric's policy strings; `channel` encodes policies.
+//! Policies of a channel's configuration. `parser` reads Fabric's policy strings; `channel` encodes
+//! policies.
 
 mod parser;
 
@@ -60,7 +61,8 @@ pub enum ImplicitRule {
 }
 
 impl ImplicitRule {
-    /// How many of some sub-policies must hold (fabric `common/policies/implicitmeta.go`, NewImplicitMetaPolicy).
+    /// How many of some sub-policies must hold (fabric `common/policies/implicitmeta.go`,
+    /// NewImplicitMetaPolicy).
     pub fn needed(self, of: usize) -> usize {
         match self {
             _ if of == 0 => 0,
@@ -110,7 +112,8 @@ impl Rule {
         })
     }
 
-    /// The same as [`Self::holds`], as an arithmetic expression of the shell, which is 1 or 0, with `term` for each principal.
+    /// The same as [`Self::holds`], as an arithmetic expression of the shell, which is 1 or 0, with
+    /// `term` for each principal.
     pub fn sum(&self, term: &dyn Fn(&Principal) -> String) -> String {
         match self {
             Rule::SignedBy(principal) => term(principal),

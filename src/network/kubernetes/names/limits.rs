@@ -1,10 +1,12 @@
 //! Kubernetes' rules for names and labels.
 
-/// The longest name of a StatefulSet: its pods carry the label `controller-revision-hash: <name>-<hash of 10>`, and a label's
-/// value has at most 63 characters (kubernetes/kubernetes#64023).
+/// The longest name of a StatefulSet: its pods carry the label `controller-revision-hash:
+/// <name>-<hash of 10>`, and a label's value has at most 63 characters
+/// (kubernetes/kubernetes#64023).
 pub const STATEFUL_SET_LIMIT: usize = 52;
 
-/// The longest name of a Service or a namespace, and the longest value of a label (RFC 1035, section 2.3.4).
+/// The longest name of a Service or a namespace, and the longest value of a label (RFC 1035,
+/// section 2.3.4).
 pub const LABEL_LIMIT: usize = 63;
 
 /// Checks that a name is a DNS-1035 label of at most `limit` characters.
@@ -18,7 +20,8 @@ pub fn check_label(name: &str, limit: usize) -> Result<(), String> {
     check_dns_label_of(name, limit)
 }
 
-/// Checks the name of a namespace: a DNS-1123 label (kubernetes `pkg/apis/core/validation`, `ValidateNamespaceName`).
+/// Checks the name of a namespace: a DNS-1123 label (kubernetes `pkg/apis/core/validation`,
+/// `ValidateNamespaceName`).
 pub fn check_namespace(name: &str) -> Result<(), String> {
     check_dns_label(name)
 }

@@ -65,7 +65,8 @@ pub fn genesis(network: &str) -> String {
     format!("{network}-genesis")
 }
 
-/// Objects for all peers of an org, `<org>-peers`, or for all orderers of an org or network, `<org>-orderers`.
+/// Objects for all peers of an org, `<org>-peers`, or for all orderers of an org or network,
+/// `<org>-orderers`.
 pub fn nodes(whose: &str, role: Role) -> String {
     format!("{whose}-{}s", role.as_str())
 }
@@ -160,7 +161,8 @@ pub fn chaincodes_of_k8s(org: &str) -> String {
     format!("{org}-chaincode")
 }
 
-/// Selects the pods of chaincodes that run as Jobs (fabric-builder-k8s `internal/util/k8s.go`, getLabels).
+/// Selects the pods of chaincodes that run as Jobs (fabric-builder-k8s `internal/util/k8s.go`,
+/// getLabels).
 pub fn jobs_selector() -> Labels {
     selector([
         ("app.kubernetes.io/component", CHAINCODE),
@@ -175,7 +177,8 @@ pub fn package_jobs_selector(label: &str) -> Labels {
     selector
 }
 
-/// The prefix of the Jobs of an org's chaincodes: at most 30 characters (fabric-builder-k8s `internal/cmd/run.go`).
+/// The prefix of the Jobs of an org's chaincodes: at most 30 characters (fabric-builder-k8s
+/// `internal/cmd/run.go`).
 pub fn chaincode_jobs(org: &str) -> String {
     const LONGEST: usize = 30 - "-cc".len();
     let org = org.get(..LONGEST).unwrap_or(org).trim_end_matches('-');
@@ -267,7 +270,8 @@ pub fn history(network: &str) -> String {
     format!("{network}-history")
 }
 
-/// The ConfigMap with a channel's record. The name of a channel can be as long as that of an object.
+/// The ConfigMap with a channel's record. The name of a channel can be as long as that of an
+/// object.
 pub fn record(network: &str, channel: &str) -> String {
     format!(
         "{network}-record-{}",
@@ -280,8 +284,8 @@ pub fn signatures(network: &str, channel: &str) -> String {
     format!("{}-signatures", record(network, channel))
 }
 
-/// The Job or the Workflow of a flow. Its pods have the name in a label, so a long name is cut and gets a hash. The mark, of at
-/// most 32 characters, differs in each run.
+/// The Job or the Workflow of a flow. Its pods have the name in a label, so a long name is cut and
+/// gets a hash. The mark, of at most 32 characters, differs in each run.
 pub fn job(network: &str, what: &str, mark: &str) -> String {
     const HASH: usize = 8;
     let does = format!("{network}-{what}");

@@ -110,13 +110,16 @@ impl Reading<'_> {
             };
             if !channel.takes_definitions() {
                 let message = format!(
-                    "the channel `{}` cannot define the chaincode `{chaincode}` yet: its Application section lacks the capability `V2_0`",
+                    "the channel `{}` cannot define the chaincode `{chaincode}` yet: its \
+                     Application section lacks the capability `V2_0`",
                     channel.name
                 );
                 let problem = Problem::new(Code::FK0824, message)
                     .at(&entry.place)
                     .at(&channel.place);
-                let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under `Application` in the channel's profile; if the channel is running, update it with `fabkube apply`";
+                let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under \
+                            `Application` in the channel's profile; if the channel is running, \
+                            update it with `fabkube apply`";
                 self.cx.report(problem.help(help));
             }
             // An invalid policy was already reported.
@@ -127,7 +130,8 @@ impl Reading<'_> {
         }
     }
 
-    /// An org that defines a chaincode in a channel must join the channel and install the chaincode.
+    /// An org that defines a chaincode in a channel must join the channel and install the
+    /// chaincode.
     fn check_defining(
         &self,
         defining: &[OrgId],
@@ -142,10 +146,12 @@ impl Reading<'_> {
             let (message, help) = if !channel.members.contains(id) {
                 (
                     format!(
-                        "`{}` defines the chaincode `{chaincode}` in `{}`, but its peers do not join that channel",
+                        "`{}` defines the chaincode `{chaincode}` in `{}`, but its peers do not \
+                         join that channel",
                         org.short_name, channel.name
                     ),
-                    "remove the org here; or add it to `orgs` of the channel, in `network.channels`, so that its peers join",
+                    "remove the org here; or add it to `orgs` of the channel, in \
+                     `network.channels`, so that its peers join",
                 )
             } else if installing.is_some_and(|all| !all.contains(id)) {
                 (
@@ -153,7 +159,8 @@ impl Reading<'_> {
                         "`{}` defines the chaincode `{chaincode}` in `{}` but does not install it",
                         org.short_name, channel.name
                     ),
-                    "add the org to `orgs` of the chaincode itself, or remove it from `orgs` of this channel",
+                    "add the org to `orgs` of the chaincode itself, or remove it from `orgs` of \
+                     this channel",
                 )
             } else {
                 continue;
@@ -163,7 +170,8 @@ impl Reading<'_> {
         }
     }
 
-    /// The MSP IDs that can hold private data: those of all channels of the chaincode, including external organizations.
+    /// The MSP IDs that can hold private data: those of all channels of the chaincode, including
+    /// external organizations.
     pub(super) fn msp_ids(&self, channels: &[ChaincodeChannel]) -> Vec<&str> {
         let known = channels.iter().filter_map(|of| self.channel_of(&of.name));
         let mut all: Vec<&str> = Vec::new();

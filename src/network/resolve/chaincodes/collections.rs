@@ -1,6 +1,6 @@
 //! Collections of private data, checked as peers check them when a chaincode is defined (fabric
-//! `core/chaincode/lifecycle/scc.go`, validateCollectionConfigs). Otherwise organizations could approve a definition that cannot
-//! be committed.
+//! `core/chaincode/lifecycle/scc.go`, validateCollectionConfigs). Otherwise organizations could
+//! approve a definition that cannot be committed.
 
 use super::endorsement;
 use crate::diag::{Code, Place, Problem};
@@ -65,7 +65,8 @@ fn collection(
     let (required, most) = (count(required_peer_count, 0), count(max_peer_count, 1));
     if required < 0 || most < required || most > i64::from(i32::MAX) {
         let message = format!(
-            "invalid peer counts of the collection `{}`: `requiredPeerCount` is {required} and `maxPeerCount` is {most}",
+            "invalid peer counts of the collection `{}`: `requiredPeerCount` is {required} and \
+             `maxPeerCount` is {most}",
             name.value
         );
         let places = [required_peer_count, max_peer_count]
@@ -73,13 +74,17 @@ fn collection(
             .flatten()
             .map(|count| count.place.clone());
         let problem = Problem::new(Code::FK0811, message).at_all(places);
-        cx.report(problem.help("`requiredPeerCount` (default 0) must be at least 0 and at most `maxPeerCount` (default 1)"));
+        cx.report(problem.help(
+            "`requiredPeerCount` (default 0) must be at least 0 and at most `maxPeerCount` \
+             (default 1)",
+        ));
     }
     if !given(policy) {
         let message = format!("the collection `{}` has no `policy`", name.value);
         let problem = Problem::new(Code::FK0811, message).at(&entry.place);
         cx.report(problem.help(
-            "list the members of the collection: `\"policy\": \"OR('Org1MSP.member', 'Org2MSP.member')\"`",
+            "list the members of the collection: `\"policy\": \"OR('Org1MSP.member', \
+             'Org2MSP.member')\"`",
         ));
         return None;
     }
@@ -93,7 +98,8 @@ fn collection(
         );
         let problem = Problem::new(Code::FK0811, message).at(&policy.place);
         cx.report(problem.help(
-            "write a rule such as `OR('Org1MSP.member', 'Org2MSP.member')`; if several orgs must endorse, set `endorsementPolicy`",
+            "write a rule such as `OR('Org1MSP.member', 'Org2MSP.member')`; if several orgs must \
+             endorse, set `endorsementPolicy`",
         ));
     }
     let block_to_live = block_to_live.as_ref().map_or(0, |blocks| blocks.value);

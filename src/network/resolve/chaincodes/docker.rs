@@ -1,4 +1,5 @@
-//! The Docker that builds and runs chaincodes: one beside each peer, one for all peers of an org, or the one of the peers' machines.
+//! The Docker that builds and runs chaincodes: one beside each peer, one for all peers of an org,
+//! or the one of the peers' machines.
 
 use crate::diag::{Code, Problem};
 use crate::input::choices::Sharing;
@@ -13,8 +14,9 @@ use crate::network::{
     names,
 };
 
-/// The default volume size of a Docker that peers share. It always has a volume, because a peer builds a chaincode only once
-/// while it runs (fabric `core/chaincode/container_runtime.go`, Build): without the built images, calls would fail until the peers restart.
+/// The default volume size of a Docker that peers share. It always has a volume, because a peer
+/// builds a chaincode only once while it runs (fabric `core/chaincode/container_runtime.go`,
+/// Build): without the built images, calls would fail until the peers restart.
 const SHARED_SIZE: &str = "10Gi";
 
 /// A Docker in the cluster: one beside each peer, or one for the org.
@@ -89,11 +91,10 @@ pub fn of_machine(cx: &Context<'_>, own: &DockerSocketSettings) -> Docker {
     }
     let number = u32::try_from(group.value).unwrap_or_else(|_| {
         let problem = Problem::new(Code::FK0217, format!("invalid group ID `{}`", group.value));
-        cx.report(
-            problem
-                .at(&group.place)
-                .help("write the number that `stat -c %g /var/run/docker.sock` prints on a machine of the cluster"),
-        );
+        cx.report(problem.at(&group.place).help(
+            "write the number that `stat -c %g /var/run/docker.sock` prints on a machine of the \
+             cluster",
+        ));
         0
     });
     let machine = MachineDocker {

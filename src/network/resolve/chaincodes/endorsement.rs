@@ -34,7 +34,10 @@ pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> 
                 format!("invalid policy `{}`: {reason}", text.value),
             )
             .at(&text.place);
-            cx.report(problem.help("write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or the path of a channel policy such as `/Channel/Application/Endorsement`"));
+            cx.report(problem.help(
+                "write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or the path of a \
+                 channel policy such as `/Channel/Application/Endorsement`",
+            ));
             return None;
         }
     };
@@ -55,7 +58,8 @@ pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> 
     Some(policy)
 }
 
-/// Warns if too few orgs of the channel run a chaincode to endorse its transactions. External organizations are assumed to run it.
+/// Warns if too few orgs of the channel run a chaincode to endorse its transactions. External
+/// organizations are assumed to run it.
 pub fn check_reach(
     cx: &Context<'_>,
     chaincode: &str,
@@ -80,7 +84,8 @@ pub fn check_reach(
         .map(|member| member.msp_id.as_str())
         .collect();
     let message = format!(
-        "the chaincode `{chaincode}` cannot be endorsed in `{}`: the policy is `{policy}`, but only peers of `{}` run it",
+        "the chaincode `{chaincode}` cannot be endorsed in `{}`: the policy is `{policy}`, but \
+         only peers of `{}` run it",
         channel.name,
         running.join("`, `")
     );
@@ -89,13 +94,15 @@ pub fn check_reach(
         .map(|id| format!("'{id}.peer'"))
         .collect::<Vec<_>>();
     let help = format!(
-        "add more orgs to `orgs` of the chaincode, or set a policy that these orgs can satisfy: `policy: \"{}\"`",
+        "add more orgs to `orgs` of the chaincode, or set a policy that these orgs can satisfy: \
+         `policy: \"{}\"`",
         gate(1, &rule)
     );
     cx.report(Problem::new(Code::FK0823, message).at(place).help(help));
 }
 
-/// Reports a path to a policy that the channel does not have. Skips channels whose organizations are not known here.
+/// Reports a path to a policy that the channel does not have. Skips channels whose organizations
+/// are not known here.
 fn channel_policy(cx: &Context<'_>, text: &Spanned<String>, channel: &Channel) {
     let config = &channel.config;
     let Some(application) = &config.application else {

@@ -1,5 +1,5 @@
-//! How an org's peers run a chaincode: as a server that they connect to, as a Job that they start, or from sources that they build.
-//! `servers` builds the servers.
+//! How an org's peers run a chaincode: as a server that they connect to, as a Job that they start,
+//! or from sources that they build. `servers` builds the servers.
 
 use super::{Reading, revision};
 use crate::diag::{Code, Place, Problem};
@@ -18,7 +18,8 @@ use std::path::Path;
 /// The default of PIVT's charts.
 const DEFAULT_LANGUAGE: Language = Language::Node;
 
-/// The default folder of chaincode sources, beside network.yaml. Each chaincode has a subfolder with its name, as PIVT's scripts expect.
+/// The default folder of chaincode sources, beside network.yaml. Each chaincode has a subfolder
+/// with its name, as PIVT's scripts expect.
 const SOURCES: &str = "chaincode";
 
 /// How peers run one chaincode.
@@ -51,7 +52,8 @@ impl Reading<'_> {
         })
     }
 
-    /// The chaincode's own `runtime` if the org's peers support it, or else the runtime of these peers.
+    /// The chaincode's own `runtime` if the org's peers support it, or else the runtime of these
+    /// peers.
     fn way(&self, org: &OrgDraft) -> Option<Way> {
         let runtime = self.runtimes.of(org.id)?;
         let of_org = match runtime {
@@ -77,19 +79,20 @@ impl Reading<'_> {
             }
             _ => {
                 let message = format!(
-                    "the chaincode `{}` has `runtime: {}`, but peers of `{}` run chaincodes with `{}`",
+                    "the chaincode `{}` has `runtime: {}`, but peers of `{}` run chaincodes with \
+                     `{}`",
                     self.entry.name.value,
                     wanted.value,
                     org.short_name,
                     runtime.kind().as_str()
                 );
                 let help = match (kind, self.cx.version.features().ccaas_builder) {
-                    (RuntimeKind::Ccaas, false) => {
-                        "remove `runtime` here: peers support services from Fabric 2.4.1 on"
-                            .to_owned()
-                    }
+                    (RuntimeKind::Ccaas, false) => "remove `runtime` here: peers support services \
+                                                    from Fabric 2.4.1 on"
+                        .to_owned(),
                     _ => format!(
-                        "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: {wanted}}}}}}}` in values.yaml",
+                        "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: \
+                         {wanted}}}}}}}` in values.yaml",
                         org.domain
                     ),
                 };
@@ -153,8 +156,8 @@ impl Reading<'_> {
         Some(self.cx.inputs.network.as_ref()?.folder(self.entry, path))
     }
 
-    /// The package for fabric-builder-k8s: an image with its digest, and a label that Kubernetes accepts (fabric-builder-k8s
-    /// `internal/builder/build.go`).
+    /// The package for fabric-builder-k8s: an image with its digest, and a label that Kubernetes
+    /// accepts (fabric-builder-k8s `internal/builder/build.go`).
     fn job(&self, name: &str, version: &str) -> Option<(String, Content)> {
         let refuse = |reason: String, place: &Place, help: &str| {
             let message =
@@ -171,7 +174,8 @@ impl Reading<'_> {
                 "use another name or version, or write `runtime: ccaas` for this chaincode",
             );
         }
-        const BY_DIGEST: &str = "write `image: registry.example.com/basic:1.0@sha256:…`; `docker buildx imagetools inspect IMAGE` prints the digest";
+        const BY_DIGEST: &str = "write `image: registry.example.com/basic:1.0@sha256:…`; `docker \
+                                 buildx imagetools inspect IMAGE` prints the digest";
         let Some(image) = given_text(&self.entry.image) else {
             refuse("it has no image".to_owned(), &self.entry.place, BY_DIGEST);
             return None;

@@ -1,4 +1,5 @@
-//! The builder that runs chaincodes as Kubernetes Jobs (fabric-builder-k8s): whether an org's peers support it, and where the Jobs run.
+//! The builder that runs chaincodes as Kubernetes Jobs (fabric-builder-k8s): whether an org's peers
+//! support it, and where the Jobs run.
 
 use crate::diag::{Code, Problem};
 use crate::input::values::{ChaincodeSettings, is_default};
@@ -36,15 +37,18 @@ pub fn k8s_builder(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) ->
     }
 }
 
-/// Reports peers that do not support the builder: its programs run in the peer's container, and its chaincodes always use TLS.
+/// Reports peers that do not support the builder: its programs run in the peer's container, and its
+/// chaincodes always use TLS.
 fn check_peers(cx: &Context<'_>, own: &ChaincodeSettings) {
     if !cx.version.runs_k8s_builder() && is_default(&own.k8s.image.repository) {
         let message = format!(
-            "peers of Fabric {} do not support `chaincode.runtime: k8s`: the C library in their image is too old for it",
+            "peers of Fabric {} do not support `chaincode.runtime: k8s`: the C library in their \
+             image is too old for it",
             cx.version
         );
         let help = format!(
-            "use Fabric 2.5.11 or later (`fabric: {{version: {}}}`), or set `chaincode.k8s.image` to an image with statically linked programs",
+            "use Fabric 2.5.11 or later (`fabric: {{version: {}}}`), or set `chaincode.k8s.image` \
+             to an image with statically linked programs",
             versions::DEFAULT
         );
         cx.report(
@@ -55,7 +59,8 @@ fn check_peers(cx: &Context<'_>, own: &ChaincodeSettings) {
     }
     if cx.tls == Tls::Off {
         let message = "`chaincode.runtime: k8s` needs TLS, which is disabled in this network";
-        let help = "write `tlsEnabled: true` in network.yaml, or run chaincodes as services: `chaincode: {runtime: ccaas}`";
+        let help = "write `tlsEnabled: true` in network.yaml, or run chaincodes as services: \
+                    `chaincode: {runtime: ccaas}`";
         cx.report(
             Problem::new(Code::FK0287, message)
                 .at(&own.runtime.place)
@@ -107,7 +112,8 @@ pub fn check_namespaces(cx: &Context<'_>, orgs: &[Org]) {
         let own = cx.inputs.values.chaincode(&org.domain);
         let place = place_or(&own.k8s.namespace, &own.runtime.place);
         let message = format!(
-            "chaincodes of `{}` would run in the namespace `{}`, where they could read the private keys of `{}`",
+            "chaincodes of `{}` would run in the namespace `{}`, where they could read the \
+             private keys of `{}`",
             org.short_name, builder.namespace, other.short_name
         );
         let help = "remove `chaincode.k8s.namespace`, or set it to another namespace";

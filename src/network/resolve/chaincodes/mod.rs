@@ -1,5 +1,6 @@
-//! The chaincodes of network.yaml, and the orgs that install them. `channels` finds out how channels define a chaincode, `install`
-//! how an org runs it, `servers` builds its servers, `collections` reads private data, and `runtime` says where peers run chaincodes.
+//! The chaincodes of network.yaml, and the orgs that install them. `channels` finds out how
+//! channels define a chaincode, `install` how an org runs it, `servers` builds its servers,
+//! `collections` reads private data, and `runtime` says where peers run chaincodes.
 
 mod channels;
 mod collections;
@@ -156,7 +157,8 @@ impl Reading<'_> {
                 Code::FK0814,
                 format!("no org installs the chaincode `{}`", name.value),
             );
-            let help = "add a channel or an org with peers to the chaincode: `channels: [{name: mychannel}]` or `orgs: [Org1]`";
+            let help = "add a channel or an org with peers to the chaincode: `channels: [{name: \
+                        mychannel}]` or `orgs: [Org1]`";
             self.cx.report(problem.at(&self.entry.place).help(help));
         }
         let members: Vec<&str> = self.msp_ids(&channels);
@@ -174,11 +176,15 @@ impl Reading<'_> {
             (image, installs.is_empty(), installs.iter().all(is_built))
         {
             let message = format!(
-                "`image` of the chaincode `{}` has no effect: the peers of its orgs build it from source",
+                "`image` of the chaincode `{}` has no effect: the peers of its orgs build it from \
+                 source",
                 name.value
             );
             let problem = Problem::new(Code::FK0105, message).at(&image.place);
-            self.cx.report(problem.help("remove `image`; or run the chaincode as a service, with `chaincode: {runtime: ccaas}` in values.yaml (Fabric 2.4.1 or later)"));
+            self.cx.report(problem.help(
+                "remove `image`; or run the chaincode as a service, with `chaincode: {runtime: \
+                 ccaas}` in values.yaml (Fabric 2.4.1 or later)",
+            ));
         }
         Some(Chaincode {
             name: name.value.clone(),
@@ -234,7 +240,8 @@ impl Reading<'_> {
                     self.cx.report(problem.help(names_or(
                         "the peer orgs are",
                         &known,
-                        "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, another message says why it is ignored",
+                        "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, \
+                         another message says why it is ignored",
                     )));
                 }
             }

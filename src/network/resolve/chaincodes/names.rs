@@ -75,10 +75,12 @@ impl Reading<'_> {
         } else {
             (
                 format!(
-                    "the servers of the chaincodes `{}` {} and `{name}` {version} would have the same name",
+                    "the servers of the chaincodes `{}` {} and `{name}` {version} would have the \
+                     same name",
                     other.name, other.version
                 ),
-                "change one name or version: names in Kubernetes are in lower case, with `-` instead of `.`, `_` and `+`",
+                "change one name or version: names in Kubernetes are in lower case, with `-` \
+                 instead of `.`, `_` and `+`",
             )
         };
         self.cx.report(
@@ -91,7 +93,8 @@ impl Reading<'_> {
     }
 }
 
-/// `[a-zA-Z0-9]+([-_][a-zA-Z0-9]+)*` (fabric `core/chaincode/lifecycle/scc.go`, ChaincodeNameRegExp).
+/// `[a-zA-Z0-9]+([-_][a-zA-Z0-9]+)*` (fabric `core/chaincode/lifecycle/scc.go`,
+/// ChaincodeNameRegExp).
 fn check_name(name: &str) -> Result<(), String> {
     if OF_PEERS.contains(&name) {
         return Err("it is the name of a system chaincode".to_owned());

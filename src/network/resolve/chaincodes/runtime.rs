@@ -22,13 +22,15 @@ pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
         DockerHost::Org => (
             Code::FK0288,
             format!(
-                "peers run chaincodes with a shared Docker, which needs {level} and accepts commands from everyone who can connect"
+                "peers run chaincodes with a shared Docker, which needs {level} and accepts \
+                 commands from everyone who can connect"
             ),
         ),
         DockerHost::Machine(_) => (
             Code::FK0819,
             format!(
-                "peers run chaincodes with the Docker of their machines, which needs {level}; machines with only containerd or CRI-O do not work"
+                "peers run chaincodes with the Docker of their machines, which needs {level}; \
+                 machines with only containerd or CRI-O do not work"
             ),
         ),
     };
@@ -44,11 +46,15 @@ pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
         problem
     };
     cx.report(problem.help(if cx.version.features().ccaas_builder {
-        format!("remove `chaincode.runtime`: {peers} support chaincodes as services, without Docker")
+        format!(
+            "remove `chaincode.runtime`: {peers} support chaincodes as services, without Docker"
+        )
     } else {
         let ccaas = versions::DEFAULT;
         format!(
-            "upgrade to Fabric {ccaas}, which runs chaincodes as services, without Docker (`fabkube explain versions`); if you need no chaincodes, write `chaincode: {{runtime: none}}`"
+            "upgrade to Fabric {ccaas}, which runs chaincodes as services, without Docker \
+             (`fabkube explain versions`); if you need no chaincodes, write `chaincode: \
+             {{runtime: none}}`"
         )
     }));
 }
@@ -72,7 +78,8 @@ impl Runtimes {
     }
 }
 
-/// The runtime of an org's peers: that of values.yaml; by default chaincode as a service, if the peers' image supports it.
+/// The runtime of an org's peers: that of values.yaml; by default chaincode as a service, if the
+/// peers' image supports it.
 fn runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
     let settings = cx.inputs.values.chaincode(&org.domain);
     settings::choice(cx, &settings.servers, "chaincode server sharing mode");
@@ -98,7 +105,8 @@ fn runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
                 cx.version
             );
             let help = format!(
-                "remove `chaincode.runtime`, or use Fabric 2.4.1 or later: `fabric: {{version: {}}}`",
+                "remove `chaincode.runtime`, or use Fabric 2.4.1 or later: `fabric: {{version: \
+                 {}}}`",
                 versions::DEFAULT
             );
             cx.report(

@@ -1,4 +1,5 @@
-//! The chaincode servers of an org: one for all its peers, or one for each peer. `install` builds what the peers install.
+//! The chaincode servers of an org: one for all its peers, or one for each peer. `install` builds
+//! what the peers install.
 
 use super::{Reading, revision};
 use crate::diag::{Code, Problem};
@@ -24,7 +25,8 @@ const LOGGING: [(&str, &str); 3] = [
     ("shim", "warning"),
     (
         "format",
-        "%{color}%{time:2006-01-02 15:04:05.000 MST} [%{module}] %{shortfunc} -> %{level:.4s} %{id:03x}%{color:reset} %{message}",
+        "%{color}%{time:2006-01-02 15:04:05.000 MST} [%{module}] %{shortfunc} -> %{level:.4s} \
+         %{id:03x}%{color:reset} %{message}",
     ),
 ];
 
@@ -36,7 +38,8 @@ const KEEP: [(&str, &str); 3] = [
     ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 ];
 
-/// The registry in the names of images that are not pushed. Clusters cannot pull from it by mistake.
+/// The registry in the names of images that are not pushed. Clusters cannot pull from it by
+/// mistake.
 const LOCAL: &str = "localhost";
 
 /// Where a server's TLS key and certificate are mounted.
@@ -83,10 +86,12 @@ impl Reading<'_> {
         let Some(path) = given_text(&self.entry.path) else {
             let name = names::chaincode_server(&first.name, &chaincode.name, &chaincode.version);
             let message = format!(
-                "the chaincode `{}` has no `path` and no `image`, so fabkube cannot run its server `{name}`",
+                "the chaincode `{}` has no `path` and no `image`, so fabkube cannot run its \
+                 server `{name}`",
                 chaincode.name
             );
-            let help = "write `path: FOLDER` to build it from source, or `image: registry.example.com/basic:1.0`";
+            let help = "write `path: FOLDER` to build it from source, or `image: \
+                        registry.example.com/basic:1.0`";
             let problem = Problem::new(Code::FK0814, message).at(&self.entry.place);
             self.cx.report(problem.help(help));
             return None;
@@ -146,7 +151,8 @@ impl Reading<'_> {
         for (key, place) in places {
             let Some(place) = place else { continue };
             let message = format!(
-                "`{key}` of the chaincode `{}` has no effect: peers start this chaincode themselves",
+                "`{key}` of the chaincode `{}` has no effect: peers start this chaincode \
+                 themselves",
                 entry.name
             );
             let help = format!("remove `{key}`: it only applies to `runtime: ccaas`");
@@ -327,18 +333,21 @@ impl Servers<'_> {
         }
     }
 
-    /// Checks the name of a server, and with TLS the common name of its certificate, which ends with the org's domain.
+    /// Checks the name of a server, and with TLS the common name of its certificate, which ends
+    /// with the org's domain.
     fn check_name(&self, name: &str, org: &OrgDraft, own: &ChaincodeSettings) -> bool {
         let length = common_name(name, &org.domain).chars().count();
         let checked = match names::check_label(name, names::LABEL_LIMIT) {
             Ok(()) if own.tls.enabled && length > COMMON_NAME_LIMIT => Err(format!(
-                "the common name of its certificate would have {length} characters, but the limit is {COMMON_NAME_LIMIT}"
+                "the common name of its certificate would have {length} characters, but the limit \
+                 is {COMMON_NAME_LIMIT}"
             )),
             checked => checked,
         };
         let Err(reason) = checked else { return true };
         let message = format!("invalid name `{name}` for a chaincode server: {reason}");
-        let help = "shorten the name or version of the chaincode, or the name of the org: `orgs: {<Domain>: {name: …}}` in values.yaml";
+        let help = "shorten the name or version of the chaincode, or the name of the org: `orgs: \
+                    {<Domain>: {name: …}}` in values.yaml";
         let problem = Problem::new(Code::FK0813, message).at(&self.chaincode.place);
         self.cx.report(problem.help(help));
         false
@@ -364,8 +373,9 @@ fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {
     })
 }
 
-/// The address and TLS files of a server, as its readers call them: Fabric's Go samples, the library for Java
-/// (`ChaincodeBase`, processEnvironmentOptions), and the library for Node (`serverCommand`, options by `CORE_…`).
+/// The address and TLS files of a server, as its readers call them: Fabric's Go samples, the
+/// library for Java (`ChaincodeBase`, processEnvironmentOptions), and the library for Node
+/// (`serverCommand`, options by `CORE_…`).
 fn connection_env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
     let address = format!("0.0.0.0:{}", port::CHAINCODE);
     let is_on = tls.is_some();
@@ -381,7 +391,8 @@ fn connection_env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
         [
             format!("CHAINCODE_TLS_{what}"),
             format!("CORE_TLS_CLIENT_{what}_FILE"),
-            // Java's library does not start without this one, although it only needs it as a client.
+            // Java's library does not start without this one, although it only needs it as a
+            // client.
             format!("CORE_TLS_CLIENT_{what}_PATH"),
             format!("CORE_CHAINCODE_TLS_{what}_FILE"),
         ]

@@ -1,4 +1,5 @@
-//! BFT: the consenter mapping and SmartBFT's options. `consenters` reads the parts that BFT and Raft consenters have in common.
+//! BFT: the consenter mapping and SmartBFT's options. `consenters` reads the parts that BFT and
+//! Raft consenters have in common.
 
 use super::Reader;
 use super::consenters::check_duplicate;
@@ -18,9 +19,17 @@ impl Reader<'_> {
             .as_ref()
             .filter(|mapping| !mapping.is_empty())
         else {
-            self.cx.report(Problem::new(Code::FK0251, "`OrdererType: BFT` needs a `ConsenterMapping`, which is missing or empty").at(&section.place).help(
-                    "list every orderer there, with ID, Host, Port, MSPID, Identity, ClientTLSCert and ServerTLSCert",
-                ));
+            self.cx.report(
+                Problem::new(
+                    Code::FK0251,
+                    "`OrdererType: BFT` needs a `ConsenterMapping`, which is missing or empty",
+                )
+                .at(&section.place)
+                .help(
+                    "list every orderer there, with ID, Host, Port, MSPID, Identity, \
+                     ClientTLSCert and ServerTLSCert",
+                ),
+            );
             return None;
         };
         let mut consenters: Vec<BftConsenter> = Vec::new();
@@ -153,7 +162,8 @@ impl Section<'_> {
 }
 
 /// configtxgen adds no defaults to a section, and orderers refuse one with missing keys (fabric
-/// `orderer/consensus/smartbft/util/util.go`; they take the batch's count and bytes from `BatchSize`).
+/// `orderer/consensus/smartbft/util/util.go`; they take the batch's count and bytes from
+/// `BatchSize`).
 fn written(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
     let mut section = Section {
         cx,
@@ -212,7 +222,8 @@ fn written(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
     options
 }
 
-/// Checks which durations must not be longer than others (SmartBFT `pkg/types/config.go`, `Validate`).
+/// Checks which durations must not be longer than others (SmartBFT `pkg/types/config.go`,
+/// `Validate`).
 fn check_order(cx: &Context<'_>, options: &BftOptions, place: &Place) {
     let pairs = [
         (

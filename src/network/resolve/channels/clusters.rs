@@ -1,4 +1,5 @@
-//! The ports at which consenters reach each other in a network without TLS. `ports` decides who listens there.
+//! The ports at which consenters reach each other in a network without TLS. `ports` decides who
+//! listens there.
 
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
@@ -6,8 +7,8 @@ use crate::network::resolve::reach::exposure::Exposures;
 use crate::network::{Channel, Listener, NodeId, Tls};
 use std::collections::BTreeSet;
 
-/// Consenters always use TLS, so in a network without TLS they need a separate port. A consenter whose port is also used by
-/// clients gets another one.
+/// Consenters always use TLS, so in a network without TLS they need a separate port. A consenter
+/// whose port is also used by clients gets another one.
 pub fn part(cx: &Context<'_>, exposures: &Exposures, mut channels: Vec<Channel>) -> Vec<Channel> {
     if cx.tls == Tls::On {
         return channels;

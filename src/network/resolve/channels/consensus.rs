@@ -1,5 +1,6 @@
-//! The type of the ordering service, with the options of Raft and the brokers of Kafka. `bft` reads the options of BFT, `consenters`
-//! the consenters of both, and `orderer` the rest of the Orderer group.
+//! The type of the ordering service, with the options of Raft and the brokers of Kafka. `bft` reads
+//! the options of BFT, `consenters` the consenters of both, and `orderer` the rest of the Orderer
+//! group.
 
 use super::Reader;
 use super::consenters::check_duplicate;
@@ -67,7 +68,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Brokers in the Domain of an org usually come from a docker-compose network. fabkube runs Kafka in their place.
+    /// Brokers in the Domain of an org usually come from a docker-compose network. fabkube runs
+    /// Kafka in their place.
     fn own_brokers(&self, brokers: &[Spanned<String>]) -> Vec<Spanned<String>> {
         let org_of = |broker: &Spanned<String>| {
             let host = broker.split(':').next().unwrap_or_default();
@@ -85,7 +87,8 @@ impl Reader<'_> {
         };
         let service = format!("kafka.{}:9092", org.namespace);
         let message = format!(
-            "`{first}` is in the Domain of an org of this network, so fabkube runs Kafka, as `{service}`"
+            "`{first}` is in the Domain of an org of this network, so fabkube runs Kafka, as \
+             `{service}`"
         );
         self.cx
             .report(Problem::new(Code::FK0248, message).at(&first.place).help(
@@ -100,11 +103,15 @@ impl Reader<'_> {
             .as_ref()
             .filter(|raft| !raft.consenters.is_empty())
         else {
-            self.cx.report(Problem::new(Code::FK0251, "`OrdererType: etcdraft` needs `EtcdRaft.Consenters`, which is missing or empty")
-                    .at(&section.place)
-                    .help(
-                        "list every orderer there, with Host, Port, ClientTLSCert and ServerTLSCert",
-                    ));
+            self.cx.report(
+                Problem::new(
+                    Code::FK0251,
+                    "`OrdererType: etcdraft` needs `EtcdRaft.Consenters`, which is missing or \
+                     empty",
+                )
+                .at(&section.place)
+                .help("list every orderer there, with Host, Port, ClientTLSCert and ServerTLSCert"),
+            );
             return None;
         };
         let mut consenters: Vec<Consenter> = Vec::new();

@@ -1,4 +1,5 @@
-//! Raft and BFT consenters: each is identified by its certificates, which must belong to the node of its host.
+//! Raft and BFT consenters: each is identified by its certificates, which must belong to the node
+//! of its host.
 
 use super::{InStore, Reader};
 use crate::diag::{Code, Place, Problem};
@@ -11,7 +12,8 @@ use crate::network::{CertificateSource, Consenter, HostPort, NodeId, OrdererConf
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    /// A Raft or BFT consenter. `more` has the additional keys that its type requires, and whether each is set.
+    /// A Raft or BFT consenter. `more` has the additional keys that its type requires, and whether
+    /// each is set.
     pub fn consenter(
         &self,
         entry: &Spanned<configtx::Consenter>,
@@ -97,19 +99,25 @@ impl Reader<'_> {
         })
     }
 
-    /// The certificate decides which node a consenter is. A host that clearly means another node is a mistake, and Raft would fail.
+    /// The certificate decides which node a consenter is. A host that clearly means another node is
+    /// a mistake, and Raft would fail.
     fn check_host_of_certificate(&self, written: &HostPort, node: NodeId, place: &Place) {
         match self.hosts.meaning_of_host(&written.host, Role::Orderer) {
-            Meaning::Node(other) | Meaning::OtherNamespace(other) if other != node => self.cx.report(Problem::new(
-                    Code::FK0254,
-                    format!(
-                        "the consenter `{written}` has the certificate of `{}`, but its host belongs to `{}`",
-                        self.common_name(node),
-                        self.common_name(other)
-                    ),
+            Meaning::Node(other) | Meaning::OtherNamespace(other) if other != node => {
+                self.cx.report(
+                    Problem::new(
+                        Code::FK0254,
+                        format!(
+                            "the consenter `{written}` has the certificate of `{}`, but its host \
+                             belongs to `{}`",
+                            self.common_name(node),
+                            self.common_name(other)
+                        ),
+                    )
+                    .at(place)
+                    .help("Host and ServerTLSCert must belong to the same node"),
                 )
-                .at(place)
-                .help("Host and ServerTLSCert must belong to the same node")),
+            }
             _ => {}
         }
     }
@@ -182,7 +190,8 @@ impl Reader<'_> {
         self.orderer_of(org, common_name)
     }
 
-    /// The node whose signing certificate has this path. A folder `signcerts` holds one certificate, under any name.
+    /// The node whose signing certificate has this path. A folder `signcerts` holds one
+    /// certificate, under any name.
     pub fn node_of_identity(&self, path: &str) -> Option<NodeId> {
         let InStore { org, rest } = self.in_store(path)?;
         let (common_name, file) = rest
@@ -216,8 +225,8 @@ impl Reader<'_> {
             .or_else(|| self.certificate_elsewhere(path))
     }
 
-    /// The certificate of an orderer that runs elsewhere. It can be in the folder of one of our orgs, for example while a network moves
-    /// into the cluster.
+    /// The certificate of an orderer that runs elsewhere. It can be in the folder of one of our
+    /// orgs, for example while a network moves into the cluster.
     fn certificate_elsewhere(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         let is_reported = self.in_store(path).is_some_and(|InStore { rest, .. }| {
             let name = rest.split('/').nth(1);
@@ -227,7 +236,8 @@ impl Reader<'_> {
         (!is_reported).then(|| CertificateSource::File(self.path(path)))
     }
 
-    /// Each consenter's org must be an ordering org of the channel: otherwise the channel has no root for its certificate.
+    /// Each consenter's org must be an ordering org of the channel: otherwise the channel has no
+    /// root for its certificate.
     pub fn check_consenters_orgs(&self, config: &OrdererConfig) {
         for consenter in config.consensus.consenters() {
             let Some(node) = consenter.node() else {
@@ -241,9 +251,21 @@ impl Reader<'_> {
                 continue;
             }
             let org = &self.orgs[node.org().index()];
-            self.cx.report(Problem::new(Code::FK0256, format!("the consenter `{}` belongs to `{}`, which is not an ordering org of the channel", consenter.address.written, org.domain))
-                    .at(&consenter.place)
-                    .help("add this org to `Orderer.Organizations`, or remove the consenter: orderers accept only consenters of these orgs"));
+            self.cx.report(
+                Problem::new(
+                    Code::FK0256,
+                    format!(
+                        "the consenter `{}` belongs to `{}`, which is not an ordering org of the \
+                         channel",
+                        consenter.address.written, org.domain
+                    ),
+                )
+                .at(&consenter.place)
+                .help(
+                    "add this org to `Orderer.Organizations`, or remove the consenter: orderers \
+                     accept only consenters of these orgs",
+                ),
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Hosts that are not the name of a node but clearly mean one: a typing error, or the only node that fits. `hosts` knows the
-//! names of nodes.
+//! Hosts that are not the name of a node but clearly mean one: a typing error, or the only node
+//! that fits. `hosts` knows the names of nodes.
 
 use super::{Purpose, Reader};
 use crate::diag::{Code, Place, Problem, Severity};
@@ -11,7 +11,8 @@ use crate::network::resolve::wanted::Wanted;
 use crate::network::{HostPort, Role, addresses};
 use crate::yaml::Spanned;
 
-/// A host counts as a misspelt name if at most `SLIPS` letters are wrong, and at most one in `LETTERS`.
+/// A host counts as a misspelt name if at most `SLIPS` letters are wrong, and at most one in
+/// `LETTERS`.
 const SLIPS: usize = 2;
 const LETTERS: usize = 4;
 
@@ -50,7 +51,8 @@ impl Reader<'_> {
         true
     }
 
-    /// Reports an MSPDir that looks like the misspelt folder of an org of this network, if no other organization uses that folder.
+    /// Reports an MSPDir that looks like the misspelt folder of an org of this network, if no other
+    /// organization uses that folder.
     pub fn is_misspelt_dir(&self, organization: &Organization) -> bool {
         let dir = &organization.msp_dir;
         if self.known == Known::Some || self.in_store(dir).is_some_and(|found| found.is_msp()) {
@@ -107,7 +109,8 @@ impl Reader<'_> {
             "`{}` is an orderer in configtx.yaml, but a peer in crypto-config.yaml",
             node.common_name
         );
-        let help = "move it to an org under `OrdererOrgs`; in configtx.yaml, the paths to its certificates must contain `ordererOrganizations`, not `peerOrganizations`";
+        let help = "move it to an org under `OrdererOrgs`; in configtx.yaml, the paths to its \
+                    certificates must contain `ordererOrganizations`, not `peerOrganizations`";
         self.cx.report(
             Problem::new(Code::FK0222, message)
                 .at(&node.place)
@@ -116,7 +119,8 @@ impl Reader<'_> {
         true
     }
 
-    /// The nodes of organizations of configtx.yaml; `None` if one of these is not an org of this network.
+    /// The nodes of organizations of configtx.yaml; `None` if one of these is not an org of this
+    /// network.
     fn nodes_of(&self, orgs: &[Spanned<Organization>], role: Role) -> Option<Vec<&NodeDraft>> {
         let drafts = orgs
             .iter()
@@ -126,7 +130,8 @@ impl Reader<'_> {
         Some(nodes.filter(|node| node.role == role).collect())
     }
 
-    /// Whether a ClientTLSCert is the CA certificate beside the node's own one, which is used instead.
+    /// Whether a ClientTLSCert is the CA certificate beside the node's own one, which is used
+    /// instead.
     pub fn is_ca_beside(&self, client: &Spanned<String>, server: &Spanned<String>) -> bool {
         let is_ca = client
             .strip_suffix("/ca.crt")
@@ -145,8 +150,9 @@ impl Reader<'_> {
         is_ca
     }
 
-    /// Finds endpoints with another deployment's Service name or a loopback address that can mean only one orderer: either
-    /// the profile's orgs have no other, or the name contains its Hostname.
+    /// Finds endpoints with another deployment's Service name or a loopback address that can mean
+    /// only one orderer: either the profile's orgs have no other, or the name contains its
+    /// Hostname.
     pub fn learn_endpoints(&mut self, channel: &Wanted<'_>) {
         let Some(section) = &channel.profile.orderer else {
             return;
@@ -195,7 +201,8 @@ impl Reader<'_> {
     }
 }
 
-/// The only node, or the only one whose Hostname is a word of a host: `orderer1` of `blockchain-orderer1`.
+/// The only node, or the only one whose Hostname is a word of a host: `orderer1` of
+/// `blockchain-orderer1`.
 fn only_one<'n>(nodes: &[&'n NodeDraft], host: &str) -> Option<&'n NodeDraft> {
     if let [only] = nodes {
         return Some(only);

@@ -4,7 +4,8 @@ use crate::diag::{Code, Problem};
 use crate::network::resolve::context::Context;
 use crate::yaml::Spanned;
 
-/// Checks the name of a group, value or policy (fabric `common/configtx/validator.go`). configtxgen accepts all names, orderers do not.
+/// Checks the name of a group, value or policy (fabric `common/configtx/validator.go`). configtxgen
+/// accepts all names, orderers do not.
 pub fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
     let legal = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
     if key.is_empty() || key.len() > 249 || !key.chars().all(legal) {

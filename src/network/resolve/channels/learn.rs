@@ -1,5 +1,5 @@
-//! Addresses that mean a node because of their context in configtx.yaml. They are collected from all profiles before any profile
-//! is read. `hosts` knows the names of nodes.
+//! Addresses that mean a node because of their context in configtx.yaml. They are collected from
+//! all profiles before any profile is read. `hosts` knows the names of nodes.
 
 use super::{Purpose, Reader, TakenFor};
 use crate::diag::{Code, Place, Problem};
@@ -47,8 +47,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Assigns loopback endpoints that no consenter has to the next orderers of their org without such an address: orderers
-    /// that follow the channel without being consenters.
+    /// Assigns loopback endpoints that no consenter has to the next orderers of their org without
+    /// such an address: orderers that follow the channel without being consenters.
     pub fn learn_loopback_endpoints(&mut self, profile: &Profile) {
         for org in profile
             .orderer
@@ -77,19 +77,25 @@ impl Reader<'_> {
                 else {
                     continue;
                 };
-                self.cx.report(Problem::new(
+                self.cx.report(
+                    Problem::new(
                         Code::FK0225,
-                        format!("the loopback address `{address}` matches no consenter, so it is treated as `{name}`, the next orderer of its org"),
+                        format!(
+                            "the loopback address `{address}` matches no consenter, so it is \
+                             treated as `{name}`, the next orderer of its org"
+                        ),
                     )
                     .at(&text.place)
-                    .help(format!("write `{name}:{}`", address.port)));
+                    .help(format!("write `{name}:{}`", address.port)),
+                );
                 self.hosts.learn_consenter(address, *node);
             }
         }
     }
 
-    /// Finds endpoints with the names of our orderers' Services in other namespaces, as in files that were written for one of
-    /// these. The channel's own addresses are ours only if all its ordering orgs are; an external organization's endpoints are not.
+    /// Finds endpoints with the names of our orderers' Services in other namespaces, as in files
+    /// that were written for one of these. The channel's own addresses are ours only if all its
+    /// ordering orgs are; an external organization's endpoints are not.
     pub fn learn_other_namespaces(&mut self, profile: &Profile) {
         if self.cx.purpose == Purpose::ChannelsAsWritten {
             return;

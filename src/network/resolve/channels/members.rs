@@ -35,7 +35,8 @@ pub enum Section {
 }
 
 impl Reader<'_> {
-    /// The orgs of a section, in its order. Two with the same name are an error, although Fabric silently uses the last one.
+    /// The orgs of a section, in its order. Two with the same name are an error, although Fabric
+    /// silently uses the last one.
     pub fn member_orgs(&self, orgs: &[Spanned<Organization>], section: Section) -> Vec<MemberOrg> {
         let mut members: Vec<MemberOrg> = Vec::new();
         for org in orgs {
@@ -52,7 +53,8 @@ impl Reader<'_> {
                 let (message, help) = if known.name == member.name {
                     (
                         format!("duplicate organization `{}` in one section", member.name),
-                        "list it only once in `Organizations`; if these are two orgs, give each its own Name",
+                        "list it only once in `Organizations`; if these are two orgs, give each \
+                         its own Name",
                     )
                 } else {
                     let both = format!("`{}` and `{}`", known.name, member.name);
@@ -152,8 +154,8 @@ impl Reader<'_> {
         )
     }
 
-    /// Where `SkipAsForeign` is set, if it is. It leaves out the org's definition: an update keeps the one of the channel, a
-    /// transaction needs none, but a genesis block does.
+    /// Where `SkipAsForeign` is set, if it is. It leaves out the org's definition: an update keeps
+    /// the one of the channel, a transaction needs none, but a genesis block does.
     pub fn foreign(org: &Organization) -> Option<Place> {
         org.skip_as_foreign
             .as_ref()
@@ -181,8 +183,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports a company with orderers and peers whose only organization in a profile has the MSP of its orderers: the peers'
-    /// certificates come from other CAs.
+    /// Reports a company with orderers and peers whose only organization in a profile has the MSP
+    /// of its orderers: the peers' certificates come from other CAs.
     pub fn has_peers_of_other_cas(&self, application: &[MemberOrg]) -> bool {
         let before = self.cx.mark();
         let draft = |member: &MemberOrg| member.org().map(|id| &self.orgs[id.index()]);
@@ -203,12 +205,14 @@ impl Reader<'_> {
                 continue;
             }
             let message = format!(
-                "peers of `{}` cannot join as `{}`: its `MSPDir` belongs to the orderers, which have another CA",
+                "peers of `{}` cannot join as `{}`: its `MSPDir` belongs to the orderers, which \
+                 have another CA",
                 peers.short_name, member.name
             );
             let dir = peers.kind.dir(&peers.domain);
             let help = format!(
-                "add an organization for the peers, with its own `ID` and `MSPDir: crypto-config/{}/msp`",
+                "add an organization for the peers, with its own `ID` and `MSPDir: \
+                 crypto-config/{}/msp`",
                 dir.display()
             );
             self.cx.report(
@@ -260,9 +264,11 @@ impl Reader<'_> {
             };
             let meaning = self.hosts.meaning(&written, Role::Peer);
             let guess = match meaning {
-                // The network was first tried on one machine. The org has a peer that must be meant.
+                // The network was first tried on one machine. The org has a peer that must be
+                // meant.
                 Meaning::Loopback => self.first_peer(org),
-                // Usually the name of another deployment's Service. Names of PIVT's Services say which node they mean.
+                // Usually the name of another deployment's Service. Names of PIVT's Services say
+                // which node they mean.
                 Meaning::Unknown
                     if !written.host.contains('.')
                         && !written.host.starts_with("hlf-")
@@ -318,7 +324,8 @@ impl Reader<'_> {
     }
 }
 
-/// An MSP ID in two sections must mean the same MSP ("Attempted to define two different versions of MSP").
+/// An MSP ID in two sections must mean the same MSP ("Attempted to define two different versions of
+/// MSP").
 pub fn check_same_msps(cx: &Context<'_>, config: &ChannelConfig) {
     let orgs: Vec<&MemberOrg> = config
         .orgs()

@@ -1,4 +1,5 @@
-//! The channels and their configuration, read from the profiles of configtx.yaml and checked. Nothing is encoded here.
+//! The channels and their configuration, read from the profiles of configtx.yaml and checked.
+//! Nothing is encoded here.
 
 mod bft;
 mod clusters;
@@ -48,7 +49,8 @@ struct Reader<'a> {
     has_begun: bool,
     asked: Asked,
     hosts: Hosts,
-    /// The MSP IDs of the orgs that order for the channels of a consortium, by the name of the consortium.
+    /// The MSP IDs of the orgs that order for the channels of a consortium, by the name of the
+    /// consortium.
     ordering: BTreeMap<String, BTreeSet<String>>,
     /// The folder that relative paths in configtx.yaml start from.
     dir: PathBuf,
@@ -81,7 +83,8 @@ pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Ve
         .profiles
         .iter()
         .for_each(|(_, profile)| reader.learn_ordering(profile));
-    // Consenters of all profiles come first: the address of a consenter means its node in every profile.
+    // Consenters of all profiles come first: the address of a consenter means its node in every
+    // profile.
     for channel in wanted {
         reader.learn_consenters(channel.profile);
     }
@@ -129,7 +132,8 @@ struct InStore<'a> {
 }
 
 impl InStore<'_> {
-    /// Whether it is the MSP of the org, or of one of its nodes or users: Fabric verifies the same members with each of them.
+    /// Whether it is the MSP of the org, or of one of its nodes or users: Fabric verifies the same
+    /// members with each of them.
     fn is_msp(&self) -> bool {
         match self.rest.split('/').collect::<Vec<_>>().as_slice() {
             ["msp"] => true,
@@ -185,8 +189,8 @@ impl Reader<'_> {
         self.cx.version.configtxgen()
     }
 
-    /// The severity of a mistake that configtxgen accepts but that breaks a network: an error, or only a warning if the user
-    /// wants exactly the output of configtxgen.
+    /// The severity of a mistake that configtxgen accepts but that breaks a network: an error, or
+    /// only a warning if the user wants exactly the output of configtxgen.
     fn with_severity(&self, problem: Problem) -> Problem {
         match self.cx.purpose {
             Purpose::ChannelsAsWritten => Problem {
@@ -201,7 +205,8 @@ impl Reader<'_> {
         }
     }
 
-    /// A path that ends in `{peer,orderer}Organizations/<Domain>/…` of a known org means the `crypto-config` folder, wherever it points.
+    /// A path that ends in `{peer,orderer}Organizations/<Domain>/…` of a known org means the
+    /// `crypto-config` folder, wherever it points.
     fn in_store(&self, path: &str) -> Option<InStore<'_>> {
         let parts: Vec<&str> = path
             .split(['/', '\\'])
@@ -260,11 +265,13 @@ impl Reader<'_> {
                 let (why, help) = match role {
                     Role::Orderer => (
                         "no consenter has this address",
-                        "replace the loopback host with the common name of the orderer, such as `orderer0.example.com`",
+                        "replace the loopback host with the common name of the orderer, such as \
+                         `orderer0.example.com`",
                     ),
                     Role::Peer => (
                         "its org has no peer in crypto-config.yaml",
-                        "write the host that other orgs use for this peer; if its org is in crypto-config.yaml, also correct the `MSPDir` of the org",
+                        "write the host that other orgs use for this peer; if its org is in \
+                         crypto-config.yaml, also correct the `MSPDir` of the org",
                     ),
                 };
                 self.cx.report(
@@ -356,8 +363,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Whether a host in the user's files is kept: with `addressing: domain`, if the cluster's DNS can resolve it. A name
-    /// without a dot can only be a Service, which is only known in its own namespace.
+    /// Whether a host in the user's files is kept: with `addressing: domain`, if the cluster's DNS
+    /// can resolve it. A name without a dot can only be a Service, which is only known in its
+    /// own namespace.
     fn keeps(&self, host: &str, draft: &NodeDraft) -> bool {
         let is_address = host.parse::<std::net::IpAddr>().is_ok();
         // The cluster's DNS answers that this Service does not exist.

@@ -42,7 +42,8 @@ impl Reader<'_> {
         Some(config)
     }
 
-    /// `Addresses`, or the default of this version's configtxgen: a loopback address, which is useless in a deployment.
+    /// `Addresses`, or the default of this version's configtxgen: a loopback address, which is
+    /// useless in a deployment.
     fn channel_wide_addresses(&self, section: &Spanned<configtx::Orderer>) -> Vec<Spanned<String>> {
         match self.given_list(&section.addresses) {
             Some(addresses) => addresses.to_vec(),
@@ -56,7 +57,8 @@ impl Reader<'_> {
         }
     }
 
-    /// A list, if this version's configtxgen uses it: before Fabric 2.2, an empty list counts as missing.
+    /// A list, if this version's configtxgen uses it: before Fabric 2.2, an empty list counts as
+    /// missing.
     pub fn given_list<'a>(
         &self,
         list: &'a Option<Vec<Spanned<String>>>,
@@ -91,8 +93,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Without any address, peers find no orderer, and orderers refuse the block ("Must set some OrdererAddresses"). The
-    /// channel's capabilities decide which kind of address it can have (fabric `common/channelconfig/{channel,orderer}.go`).
+    /// Without any address, peers find no orderer, and orderers refuse the block ("Must set some
+    /// OrdererAddresses"). The channel's capabilities decide which kind of address it can have
+    /// (fabric `common/channelconfig/{channel,orderer}.go`).
     pub fn check_endpoints(
         &self,
         section: &Spanned<configtx::Orderer>,
@@ -116,7 +119,8 @@ impl Reader<'_> {
             )
             .at(&endpoint.place);
             self.cx.report(self.with_severity(problem.help(
-                "add `Capabilities: {V2_0: true}` to the channel's profile, or list the addresses as `Addresses` in the Orderer section",
+                "add `Capabilities: {V2_0: true}` to the channel's profile, or list the addresses \
+                 as `Addresses` in the Orderer section",
             )));
         }
         let is_v3 = channel.iter().flatten().any(|name| name == "V3_0");
@@ -126,7 +130,10 @@ impl Reader<'_> {
         {
             let problem = Problem::new(Code::FK0257, "the channel has no orderer addresses")
                 .at(&section.place);
-            self.cx.report(self.with_severity(problem.help("add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: [HOST:PORT]` to the Orderer section")));
+            self.cx.report(self.with_severity(problem.help(
+                "add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: \
+                 [HOST:PORT]` to the Orderer section",
+            )));
         }
         if let (true, Some(address)) = (is_v3, section.addresses.iter().flatten().next()) {
             self.cx.report(
@@ -143,12 +150,20 @@ impl Reader<'_> {
         for org in config.orgs.iter().filter(lacks_endpoints) {
             let first = org.org().and_then(|id| self.orgs[id.index()].nodes.first());
             let host = first.map_or("HOST", |orderer| &orderer.common_name);
-            self.cx.report(Problem::new(
+            self.cx.report(
+                Problem::new(
                     Code::FK0264,
-                    format!("the channel capability `V3_0` requires `OrdererEndpoints` in every ordering org, but `{}` has none", org.name),
+                    format!(
+                        "the channel capability `V3_0` requires `OrdererEndpoints` in every \
+                         ordering org, but `{}` has none",
+                        org.name
+                    ),
                 )
                 .at(&org.place)
-                .help(format!("list its orderers: `OrdererEndpoints: [{host}:7050]`")));
+                .help(format!(
+                    "list its orderers: `OrdererEndpoints: [{host}:7050]`"
+                )),
+            );
         }
         if let (Consensus::Bft { .. }, false, Some(kind)) =
             (&config.consensus, is_v3, &section.orderer_type)
@@ -223,7 +238,10 @@ fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> BatchSi
                 ),
             )
             .at(place)
-            .help("raise AbsoluteMaxBytes or lower PreferredMaxBytes: orderers refuse this configuration"),
+            .help(
+                "raise AbsoluteMaxBytes or lower PreferredMaxBytes: orderers refuse this \
+                 configuration",
+            ),
         );
     }
     size
@@ -240,7 +258,8 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
     // A block is larger than its transaction.
     if bytes >= GRPC_BYTES {
         let message = format!(
-            "`AbsoluteMaxBytes` allows {bytes} bytes, but peers cannot receive blocks above gRPC's limit of {GRPC_BYTES} (100 MiB)"
+            "`AbsoluteMaxBytes` allows {bytes} bytes, but peers cannot receive blocks above \
+             gRPC's limit of {GRPC_BYTES} (100 MiB)"
         );
         cx.report(
             Problem::new(Code::FK0773, message)
@@ -255,7 +274,8 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
             "`RequestMaxBytes` of SmartBFT ({}) differs from `AbsoluteMaxBytes` ({bytes})",
             options.request_max_bytes
         );
-        let help = "remove `RequestMaxBytes`: orderers refuse transactions if it is smaller, and the channel if it is larger";
+        let help = "remove `RequestMaxBytes`: orderers refuse transactions if it is smaller, and \
+                    the channel if it is larger";
         cx.report(Problem::new(Code::FK0773, message).at(place).help(help));
     }
 }

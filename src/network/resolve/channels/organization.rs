@@ -8,8 +8,9 @@ use crate::network::{Beginning, LoneOrg};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    /// Finds an organization by its `Name` or `ID` in configtx.yaml, or by the name or domain of the org in
-    /// crypto-config.yaml to which its `MSPDir` belongs. Searches the given profile; without one, `Organizations` and then every profile.
+    /// Finds an organization by its `Name` or `ID` in configtx.yaml, or by the name or domain of
+    /// the org in crypto-config.yaml to which its `MSPDir` belongs. Searches the given profile;
+    /// without one, `Organizations` and then every profile.
     pub fn organization(
         &mut self,
         wanted: &str,
@@ -91,8 +92,9 @@ impl Reader<'_> {
             .or_else(|| find(&of_crypto_config))
     }
 
-    /// The form of the organization depends on the release of configtxgen (fabric `cmd/configtxgen/main.go`, `doPrintOrg`):
-    /// an ordering org; from 3.0 on an application org, if it has no orderer endpoints; up to 1.4 an org without endpoints.
+    /// The form of the organization depends on the release of configtxgen (fabric
+    /// `cmd/configtxgen/main.go`, `doPrintOrg`): an ordering org; from 3.0 on an application
+    /// org, if it has no orderer endpoints; up to 1.4 an org without endpoints.
     fn lone(&self, org: &Spanned<Organization>) -> Option<LoneOrg> {
         let version = self.cx.version;
         if Self::foreign(org).is_some() {

@@ -1,4 +1,5 @@
-//! The policies of a group, parsed: those that the file defines, or Fabric's defaults. `network::policy` has the grammar.
+//! The policies of a group, parsed: those that the file defines, or Fabric's defaults.
+//! `network::policy` has the grammar.
 
 use super::Reader;
 use crate::diag::{Code, Place, Problem};
@@ -23,7 +24,8 @@ pub enum Group<'a> {
 }
 
 impl Group<'_> {
-    /// The policies that configtxgen 2.x requires (fabric `internal/configtxgen/encoder/encoder.go`, `AddPolicies`).
+    /// The policies that configtxgen 2.x requires (fabric
+    /// `internal/configtxgen/encoder/encoder.go`, `AddPolicies`).
     fn needed(self) -> &'static [&'static str] {
         match self {
             Group::Section | Group::Org { .. } => &["Admins", "Readers", "Writers"],

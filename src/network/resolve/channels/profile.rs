@@ -1,5 +1,5 @@
-//! Reads a profile as a channel's configuration: the `/Channel` and `/Channel/Application` groups. `orderer` reads the Orderer
-//! group, `members` the orgs.
+//! Reads a profile as a channel's configuration: the `/Channel` and `/Channel/Application` groups.
+//! `orderer` reads the Orderer group, `members` the orgs.
 
 use super::members::{self, Section};
 use super::policies::Group;
@@ -87,8 +87,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Checks that the profile has the sections that the channel's genesis block or transaction needs (fabric
-    /// `cmd/configtxgen/main.go`, `encoder.go`).
+    /// Checks that the profile has the sections that the channel's genesis block or transaction
+    /// needs (fabric `cmd/configtxgen/main.go`, `encoder.go`).
     fn check_sections(&self, wanted: &Wanted) -> Option<()> {
         let Wanted {
             name,
@@ -145,17 +145,23 @@ impl Reader<'_> {
             missing.join("` and no `"),
             if is_only_key { "" } else { " section" }
         );
-        self.cx.report(Problem::new(
+        self.cx.report(
+            Problem::new(
                 Code::FK0234,
-                format!("cannot create the channel `{name}` from the profile `{profile_name}`: it has {sections}"),
+                format!(
+                    "cannot create the channel `{name}` from the profile `{profile_name}`: it has \
+                     {sections}"
+                ),
             )
             .at(&profile.place)
             .at(place)
-            .help(format!("add to the profile: {}", remedies.join(" and "))));
+            .help(format!("add to the profile: {}", remedies.join(" and "))),
+        );
         None
     }
 
-    /// Reports what configtxgen 3 still encodes but orderers of Fabric 3 refuse. For channels as written, it is only a warning.
+    /// Reports what configtxgen 3 still encodes but orderers of Fabric 3 refuse. For channels as
+    /// written, it is only a warning.
     fn check_orderers_take_it(&self, wanted: &Wanted) {
         let version = self.cx.version;
         let profile = wanted.profile;
@@ -214,9 +220,21 @@ impl Reader<'_> {
             && !policies.is_empty()
             && !policies.iter().any(|(name, _)| name == "Endorsement")
         {
-            self.cx.report(Problem::new(Code::FK0242, format!("{whose} has no policy `Endorsement`, so chaincodes cannot be committed"))
-                    .at(&application.place)
-                    .help("add `Endorsement: {Type: ImplicitMeta, Rule: \"MAJORITY Endorsement\"}` to its `Policies`, and `Endorsement: {Type: Signature, Rule: \"OR('<ID>.peer')\"}` to the `Policies` of each org (`<ID>` is the MSP ID of the org)"));
+            self.cx.report(
+                Problem::new(
+                    Code::FK0242,
+                    format!(
+                        "{whose} has no policy `Endorsement`, so chaincodes cannot be committed"
+                    ),
+                )
+                .at(&application.place)
+                .help(
+                    "add `Endorsement: {Type: ImplicitMeta, Rule: \"MAJORITY Endorsement\"}` to \
+                     its `Policies`, and `Endorsement: {Type: Signature, Rule: \
+                     \"OR('<ID>.peer')\"}` to the `Policies` of each org (`<ID>` is the MSP ID of \
+                     the org)",
+                ),
+            );
         }
         let acls = application.acls.iter().flat_map(|acls| acls.iter());
         // fabric `common/capabilities/application.go`: ACLs.
@@ -279,13 +297,15 @@ impl Reader<'_> {
         )
     }
 
-    /// Orderers refuse a channel with capabilities if its Orderer group has none (fabric `common/channelconfig/bundle.go`).
+    /// Orderers refuse a channel with capabilities if its Orderer group has none (fabric
+    /// `common/channelconfig/bundle.go`).
     fn check_capabilities(&self, channel: &Capabilities, orderer: &Capabilities, place: &Place) {
         let some = |capabilities: &Capabilities| {
             capabilities.as_ref().is_some_and(|list| !list.is_empty())
         };
         if some(channel) && !some(orderer) {
-            let message = "the channel has capabilities, but its Orderer section has none: orderers refuse this";
+            let message = "the channel has capabilities, but its Orderer section has none: \
+                           orderers refuse this";
             let problem = Problem::new(Code::FK0236, message).at(place);
             self.cx.report(self.with_severity(
                 problem.help("add `Capabilities: {V2_0: true}` to the Orderer section"),
@@ -331,15 +351,27 @@ impl Reader<'_> {
                     .help(names_or(
                         "the peer orgs are",
                         &known,
-                        "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, another message says why it is ignored",
+                        "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, \
+                         another message says why it is ignored",
                     )),
                 );
                 continue;
             };
             if !in_profile(org.id) && complete {
-                self.cx.report(Problem::new(Code::FK0238, format!("the channel `{channel}` lists the org `{}`, but its profile does not", name.value))
-                        .at(&name.place)
-                        .help("add the org to `Application.Organizations` of the profile, or remove it here: only members can join"));
+                self.cx.report(
+                    Problem::new(
+                        Code::FK0238,
+                        format!(
+                            "the channel `{channel}` lists the org `{}`, but its profile does not",
+                            name.value
+                        ),
+                    )
+                    .at(&name.place)
+                    .help(
+                        "add the org to `Application.Organizations` of the profile, or remove it \
+                         here: only members can join",
+                    ),
+                );
                 continue;
             }
             if !members.contains(&org.id) {

@@ -1,5 +1,6 @@
-//! Mistakes that Fabric accepts silently but that never work: policies that nobody can meet, orgs without anchor peers, too few
-//! orderers. Mistakes that orderers refuse are reported where the file is read.
+//! Mistakes that Fabric accepts silently but that never work: policies that nobody can meet, orgs
+//! without anchor peers, too few orderers. Mistakes that orderers refuse are reported where the
+//! file is read.
 
 use super::Reader;
 use crate::diag::{Code, Place, Problem, count};
@@ -16,7 +17,8 @@ use std::collections::BTreeSet;
 impl Reader<'_> {
     /// Checks a configuration without other errors.
     pub fn check_sanity(&self, config: &ChannelConfig, profile: &Spanned<Profile>) {
-        // Without an Orderer section, the ordering orgs are those of the system channel, which other files may define.
+        // Without an Orderer section, the ordering orgs are those of the system channel, which
+        // other files may define.
         let own = BTreeSet::new();
         let ordering = match (&config.orderer, &config.consortium) {
             (Some(_), _) => Some(&own),
@@ -57,7 +59,8 @@ impl Reader<'_> {
             let problem = Problem::new(Code::FK0244, message)
                 .at(&org.place)
                 .help(format!(
-                    "add one to each, for example `AnchorPeers: [{{Host: {host}, Port: 7051}}]` under `{}`",
+                    "add one to each, for example `AnchorPeers: [{{Host: {host}, Port: 7051}}]` \
+                     under `{}`",
                     org.name
                 ));
             self.cx.report_listed(problem, &format!("`{}`", org.name));
@@ -104,7 +107,8 @@ impl Reader<'_> {
 /// The policies that Fabric uses, besides those of endorsement and in ACLs.
 const USED: &[&str] = &["Admins", "Readers", "Writers", "BlockValidation"];
 
-/// A policy over an MSP that the channel does not have can never be met, and Fabric does not report it.
+/// A policy over an MSP that the channel does not have can never be met, and Fabric does not report
+/// it.
 fn warn_of_unknown_msps(
     cx: &Context<'_>,
     config: &ChannelConfig,
@@ -140,12 +144,20 @@ fn warn_of_unknown_msps(
                 continue;
             }
             for msp_id in policy.msp_ids().difference(&known) {
-                cx.report(Problem::new(
+                cx.report(
+                    Problem::new(
                         Code::FK0243,
-                        format!("the policy `{name}` of {whose} names the MSP `{msp_id}`, which the channel does not have"),
+                        format!(
+                            "the policy `{name}` of {whose} names the MSP `{msp_id}`, which the \
+                             channel does not have"
+                        ),
                     )
                     .at(place)
-                    .help(format!("the MSP IDs of the channel are `{}`", known.iter().copied().collect::<Vec<_>>().join("`, `"))));
+                    .help(format!(
+                        "the MSP IDs of the channel are `{}`",
+                        known.iter().copied().collect::<Vec<_>>().join("`, `")
+                    )),
+                );
             }
         }
     };
@@ -173,7 +185,8 @@ struct Parent<'a> {
     place: &'a Place,
 }
 
-/// An ImplicitMeta policy counts a sub-group that lacks the named policy as a refusal (fabric `common/policies/implicitmeta.go`).
+/// An ImplicitMeta policy counts a sub-group that lacks the named policy as a refusal (fabric
+/// `common/policies/implicitmeta.go`).
 fn warn_of_missing_sub_policies(
     cx: &Context<'_>,
     config: &ChannelConfig,
@@ -254,18 +267,21 @@ fn warn_of_missing_sub_policies(
             let spec = specs.as_ref().and_then(|specs| specs.get(name));
             let lacking = subgroups.len() - have;
             let message = format!(
-                "the policy `{name}` of {whose} can never be satisfied: {lacking} of {} {children} have no policy `{sub_policy}`",
+                "the policy `{name}` of {whose} can never be satisfied: {lacking} of {} \
+                 {children} have no policy `{sub_policy}`",
                 subgroups.len()
             );
             let at = spec.map_or(place, |spec| &spec.rule.place);
             let problem = Problem::new(Code::FK0245, message).at(at);
             cx.report(problem.help(if children == "sections" {
                 format!(
-                    "add `{sub_policy}: {{Type: ImplicitMeta, Rule: \"MAJORITY {sub_policy}\"}}` to each section"
+                    "add `{sub_policy}: {{Type: ImplicitMeta, Rule: \"MAJORITY {sub_policy}\"}}` \
+                     to each section"
                 )
             } else {
                 format!(
-                    "add `{sub_policy}: {{Type: Signature, Rule: \"OR('<ID>.{}')\"}}` to the `Policies` of each organization (`<ID>` is its MSP ID)",
+                    "add `{sub_policy}: {{Type: Signature, Rule: \"OR('<ID>.{}')\"}}` to the \
+                     `Policies` of each organization (`<ID>` is its MSP ID)",
                     match sub_policy.as_str() {
                         "Endorsement" => "peer",
                         "Admins" => "admin",
@@ -277,7 +293,8 @@ fn warn_of_missing_sub_policies(
     }
 }
 
-/// Notes numbers of consenters that waste a node: an even number with Raft, less than four with BFT.
+/// Notes numbers of consenters that waste a node: an even number with Raft, less than four with
+/// BFT.
 fn note_counts(cx: &Context<'_>, orderer: &OrdererConfig, place: &Place) {
     let message = match &orderer.consensus {
         Consensus::Raft { consenters, .. } if consenters.len().is_multiple_of(2) => format!(

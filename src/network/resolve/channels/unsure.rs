@@ -1,5 +1,5 @@
-//! Warnings about addresses that may not mean what the user expects: those of external nodes with names like our own, and of
-//! Services in other namespaces.
+//! Warnings about addresses that may not mean what the user expects: those of external nodes with
+//! names like our own, and of Services in other namespaces.
 
 use super::Reader;
 use crate::diag::{Code, Place, Problem};
@@ -27,10 +27,12 @@ impl Reader<'_> {
         let namespace = &draft.namespace;
         let message = match taken_for {
             TakenFor::Ours => format!(
-                "`{host}` does not exist, so it is treated as `{name}`, which is in the namespace `{namespace}`"
+                "`{host}` does not exist, so it is treated as `{name}`, which is in the namespace \
+                 `{namespace}`"
             ),
             TakenFor::External => format!(
-                "`{host}` is treated as an external node: `{name}` has a similar name, but is in the namespace `{namespace}`"
+                "`{host}` is treated as an external node: `{name}` has a similar name, but is in \
+                 the namespace `{namespace}`"
             ),
         };
         let help =
@@ -39,7 +41,8 @@ impl Reader<'_> {
             .report(Problem::new(Code::FK0269, message).at(place).help(help));
     }
 
-    /// An unknown host in the Domain of one of our orgs is more likely a typing error than an external node.
+    /// An unknown host in the Domain of one of our orgs is more likely a typing error than an
+    /// external node.
     pub(super) fn warn_of_near_host(&self, host: &str, role: Role, place: &Place) {
         let near = self
             .orgs
@@ -60,8 +63,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Warns of an external node whose organization exported no address for it, as long as its channel can still begin with
-    /// another address.
+    /// Warns of an external node whose organization exported no address for it, as long as its
+    /// channel can still begin with another address.
     pub(super) fn warn_of_missing_address(&self, written: &HostPort, role: Role, place: &Place) {
         let Some(org) = self
             .cx
@@ -72,10 +75,12 @@ impl Reader<'_> {
             return;
         };
         let message = format!(
-            "the file from `{org}` contains no address for `{}`, so the channel will use `{written}` from configtx.yaml",
+            "the file from `{org}` contains no address for `{}`, so the channel will use \
+             `{written}` from configtx.yaml",
             written.host
         );
-        let help = "if you cannot reach this address, ask the organization to expose the node, and import its new file before you create the channel";
+        let help = "if you cannot reach this address, ask the organization to expose the node, \
+                    and import its new file before you create the channel";
         self.cx
             .report(Problem::new(Code::FK0911, message).at(place).help(help));
     }

@@ -17,10 +17,12 @@ pub fn check(cx: &Context<'_>, network: &Network) {
             }
             if collection.member_only_read.is_none() {
                 let message = format!(
-                    "the collection `{}` does not set `memberOnlyRead`, so clients of all orgs in the channel can read it through the chaincode",
+                    "the collection `{}` does not set `memberOnlyRead`, so clients of all orgs in \
+                     the channel can read it through the chaincode",
                     collection.name
                 );
-                let help = "write `memberOnlyRead: true`; if the chaincode controls access itself, write `memberOnlyRead: false`";
+                let help = "write `memberOnlyRead: true`; if the chaincode controls access \
+                            itself, write `memberOnlyRead: false`";
                 cx.report(
                     Problem::new(Code::FK0831, message)
                         .at(&collection.place)
@@ -46,7 +48,8 @@ fn check_peers(cx: &Context<'_>, network: &Network, collection: &Collection, cha
         .help("in its `policy`, name an org whose peers join the channel, with the role `member`"),
         Some(others) if others < required.value => {
             let message = format!(
-                "writes to the collection `{name}` fail in `{channel}`: `requiredPeerCount` is {required}, but a member's peer can send the data to {}",
+                "writes to the collection `{name}` fail in `{channel}`: `requiredPeerCount` is \
+                 {required}, but a member's peer can send the data to {}",
                 count(others, "other peer")
             );
             Problem::new(Code::FK0830, message)

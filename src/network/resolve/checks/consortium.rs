@@ -20,7 +20,8 @@ pub fn check(cx: &Context<'_>, network: &Network) {
         .for_each(|warning| cx.report(warning));
 }
 
-/// Labels and addresses are only known in the cluster, so this finds a partner that no source can mean.
+/// Labels and addresses are only known in the cluster, so this finds a partner that no source can
+/// mean.
 fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Problem> {
     let settings = &cx.inputs.values.settings.network_policies;
     let first = settings

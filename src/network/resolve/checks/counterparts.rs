@@ -178,7 +178,8 @@ fn check_leaders(cx: &Context<'_>, org: &Org) {
     for own in peers() {
         let always_leads = leads(own) || elects(own) && candidates == 1;
         if leads(own) && elects(own) {
-            let message = "peers with both `orgLeader` and `useLeaderElection` crash when they join a channel";
+            let message = "peers with both `orgLeader` and `useLeaderElection` crash when they \
+                           join a channel";
             warn(
                 cx,
                 own.places(&[ELECTION, LEADER]),
@@ -186,8 +187,10 @@ fn check_leaders(cx: &Context<'_>, org: &Org) {
                 "remove one of them",
             );
         } else if !(always_leads || has_source && transfers(own)) {
-            let message = "peers that are not leaders fall behind, unless their org has a leader, `blockGossipEnabled` and `state.enabled`";
-            let help = "write `orgLeader: true` and remove `useLeaderElection`, so that each peer gets blocks from the orderers";
+            let message = "peers that are not leaders fall behind, unless their org has a leader, \
+                           `blockGossipEnabled` and `state.enabled`";
+            let help = "write `orgLeader: true` and remove `useLeaderElection`, so that each peer \
+                        gets blocks from the orderers";
             warn(
                 cx,
                 own.places(&[LEADER, ELECTION, BLOCK_GOSSIP, STATE_TRANSFER]),
@@ -205,13 +208,15 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, own: &Overrides) {
     let others = org.nodes.len().saturating_sub(1);
     if let Some(most) = own.number(MAX_PEERS).filter(|most| *most < required) {
         let message = format!(
-            "`maxPeerCount` ({most}) is less than `requiredPeerCount` ({required}), so peers do not start"
+            "`maxPeerCount` ({most}) is less than `requiredPeerCount` ({required}), so peers do \
+             not start"
         );
         let help = "remove `maxPeerCount`: it then follows `requiredPeerCount`";
         warn(cx, own.places(&[MAX_PEERS, REQUIRED_PEERS]), &message, help);
     } else if required > others as u64 {
         let message = format!(
-            "`requiredPeerCount` is {required}, but a peer has {} in its org, so writes to the implicit collection fail",
+            "`requiredPeerCount` is {required}, but a peer has {} in its org, so writes to the \
+             implicit collection fail",
             count(others, "other peer")
         );
         let problem = Problem::new(Code::FK0774, message).at_all(own.places(&[REQUIRED_PEERS]));
@@ -254,7 +259,8 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
             "`{BUILDERS}` replaces the builder `{builder}`, which the chaincode `{name}` needs"
         );
         let help = format!(
-            "add the entry `{builder}` to your list: `fabkube render` prints it without this setting"
+            "add the entry `{builder}` to your list: `fabkube render` prints it without this \
+             setting"
         );
         warn(cx, own.places(&[BUILDERS]), &message, &help);
     }
@@ -268,7 +274,8 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
         let key = |last| format!("peer.handlers.{section}.{plugin}.{last}");
         if own.get(&key("library")).or(own.get(&key("name"))).is_none() {
             let message = format!(
-                "the chaincode `{name}` needs the plugin `{plugin}`, which not all of its peers have"
+                "the chaincode `{name}` needs the plugin `{plugin}`, which not all of its peers \
+                 have"
             );
             warn(
                 cx,
@@ -280,9 +287,11 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
     }
     if content.indexes().is_some() && matches!(peer.state_database, Some(StateDatabase::LevelDb)) {
         let message = format!(
-            "the chaincode `{name}` has CouchDB indexes, but rich queries fail on peers with LevelDB"
+            "the chaincode `{name}` has CouchDB indexes, but rich queries fail on peers with \
+             LevelDB"
         );
-        let help = "if these peers have never run, write `stateDatabase: couchdb` for them; if you need no rich queries, remove the chaincode's `path`";
+        let help = "if these peers have never run, write `stateDatabase: couchdb` for them; if \
+                    you need no rich queries, remove the chaincode's `path`";
         let problem = Problem::new(Code::FK0774, message).at(&chaincode.place);
         cx.report_listed(problem.help(help), &format!("`{}`", peer.name));
     }

@@ -1,4 +1,5 @@
-//! Checks a deployment as a whole: whether its Fabric version can run it, and which features work with limits.
+//! Checks a deployment as a whole: whether its Fabric version can run it, and which features work
+//! with limits.
 
 use super::ordering;
 use crate::diag::{Code, Problem, Severity};
@@ -30,9 +31,12 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
         )));
     }
     if channels.is_empty() && cx.inputs.configtx.is_some() {
-        let message = "no profile in configtx.yaml has both an `Orderer` and an `Application` section, so the nodes will join no channel";
-        let help = "to join a running channel, add the organization and its keys to the files of that network (`fabkube explain growth`), or exchange files \
-                    if another company runs it (`fabkube explain parties`); for a new channel, add a profile with both sections";
+        let message = "no profile in configtx.yaml has both an `Orderer` and an `Application` \
+                       section, so the nodes will join no channel";
+        let help = "to join a running channel, add the organization and its keys to the files of \
+                    that network (`fabkube explain growth`), or exchange files if another company \
+                    runs it (`fabkube explain parties`); for a new channel, add a profile with \
+                    both sections";
         cx.report(Problem::new(Code::FK0117, message).help(help));
     }
     cli::warn_of_tools(cx, orgs);
@@ -43,7 +47,8 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
         }
     }
     if let Some(tls) = tls_setting(cx.inputs).filter(|tls| !tls.value) {
-        let message = "TLS is disabled: anyone between clients, peers and orderers can read and change their messages";
+        let message = "TLS is disabled: anyone between clients, peers and orderers can read and \
+                       change their messages";
         let mut problem = Problem::new(Code::FK0283, message).at(&tls.place);
         let mutual = &cx.inputs.values.settings.mutual_tls;
         if mutual.value {
@@ -52,7 +57,9 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
                 .at(&tls.place);
             problem.severity = Severity::Error;
         }
-        cx.report(problem
-                .help("write `tlsEnabled: true`: fabkube generates the certificates (details: `fabkube explain ordering`)"));
+        cx.report(problem.help(
+            "write `tlsEnabled: true`: fabkube generates the certificates (details: `fabkube \
+             explain ordering`)",
+        ));
     }
 }

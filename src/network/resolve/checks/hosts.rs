@@ -18,15 +18,23 @@ pub fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
             if other.id != node.id {
                 let (one, two) = (&other.common_name, &node.common_name);
                 let message = format!("`{host}` cannot resolve to both `{one}` and `{two}`");
-                cx.report(Problem::new(Code::FK0716, message).at(&node.place).at(&other.place).help(format!(
-                    "in configtx.yaml, write `{one}` and `{two}` as the hosts of these nodes; or set `addressing: service` in values.yaml, which lets nodes share a host with different ports"
-                )));
+                cx.report(
+                    Problem::new(Code::FK0716, message)
+                        .at(&node.place)
+                        .at(&other.place)
+                        .help(format!(
+                            "in configtx.yaml, write `{one}` and `{two}` as the hosts of these \
+                             nodes; or set `addressing: service` in values.yaml, which lets nodes \
+                             share a host with different ports"
+                        )),
+                );
             }
         }
     }
 }
 
-/// A host alias for a node of this network bypasses its Service, and its IP address is wrong in another cluster.
+/// A host alias for a node of this network bypasses its Service, and its IP address is wrong in
+/// another cluster.
 pub fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
     let nodes = || orgs.iter().flat_map(|org| &org.nodes);
     let dialled: BTreeMap<&str, &Node> = nodes()

@@ -5,7 +5,8 @@ use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::{Beginning, Channel, Consensus, Node, Org, Role};
 
-/// Reports orderers that would not start, or would not serve their channels. The channels must have no other errors.
+/// Reports orderers that would not start, or would not serve their channels. The channels must have
+/// no other errors.
 pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     let orderers: Vec<&Org> = orgs
         .iter()
@@ -22,10 +23,13 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     match system.as_slice() {
         [] if !version.features().channel_participation => {
             let message = format!(
-                "orderers of Fabric {version} need a system channel to start, but the files define none"
+                "orderers of Fabric {version} need a system channel to start, but the files \
+                 define none"
             );
             let help = format!(
-                "write `network: {{genesisProfile: NAME}}` in network.yaml, with the name of a profile that has `Consortiums`; or use Fabric {needs_none}, which needs no system channel: `fabric: {{version: {needs_none}}}`"
+                "write `network: {{genesisProfile: NAME}}` in network.yaml, with the name of a \
+                 profile that has `Consortiums`; or use Fabric {needs_none}, which needs no \
+                 system channel: `fabric: {{version: {needs_none}}}`"
             );
             cx.report(
                 Problem::new(Code::FK0284, message)
@@ -42,7 +46,8 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
                 .at(&another.place)
                 .at(&one.place);
             cx.report(problem.help(
-                "remove one of them: a channel is a system channel if its profile has `Consortiums`",
+                "remove one of them: a channel is a system channel if its profile has \
+                 `Consortiums`",
             ));
         }
         _ => {}
@@ -54,12 +59,15 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             Some(Consensus::Raft { .. } | Consensus::Bft { .. }) | None => continue,
         };
         if channel.begins_with == Beginning::Block {
-            // Orderers can only join channels with consenters (fabric `orderer/common/multichannel/registrar.go`, JoinChannel).
+            // Orderers can only join channels with consenters (fabric
+            // `orderer/common/multichannel/registrar.go`, JoinChannel).
             let message = format!(
-                "the channel `{}` cannot be created without a system channel, because it has `OrdererType: {kind}`",
+                "the channel `{}` cannot be created without a system channel, because it has \
+                 `OrdererType: {kind}`",
                 channel.name
             );
-            let help = "use `OrdererType: etcdraft`; or write `network: {genesisProfile: NAME}` in network.yaml, with the name of a profile that has `Consortiums`";
+            let help = "use `OrdererType: etcdraft`; or write `network: {genesisProfile: NAME}` \
+                        in network.yaml, with the name of a profile that has `Consortiums`";
             let problem = Problem::new(Code::FK0285, message).at(&channel.place);
             cx.report(problem.help(help));
         } else if kind == "solo" {
@@ -77,7 +85,8 @@ fn check_solo(cx: &Context<'_>, orderers: &[&Org], channel: &Channel) {
         "`OrdererType: solo` works with one orderer only, but there are {}",
         nodes.len()
     );
-    let help = "keep one orderer in crypto-config.yaml; to use all of them, write `OrdererType: etcdraft` and list them in `EtcdRaft.Consenters`";
+    let help = "keep one orderer in crypto-config.yaml; to use all of them, write `OrdererType: \
+                etcdraft` and list them in `EtcdRaft.Consenters`";
     cx.report(
         Problem::new(Code::FK0286, message)
             .at(&second.place)

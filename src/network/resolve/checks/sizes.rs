@@ -77,8 +77,10 @@ impl Largest<'_> {
                 }
             }
             Some(StateDatabase::External(_)) if self.bytes > COUCHDB_DOCUMENT => {
-                let message = "by default, an external CouchDB refuses values above 8 MB, and one such transaction stops its peer";
-                let help = "make sure that your CouchDB has `max_document_size = 4294967296` in the section `[couchdb]`";
+                let message = "by default, an external CouchDB refuses values above 8 MB, and one \
+                               such transaction stops its peer";
+                let help = "make sure that your CouchDB has `max_document_size = 4294967296` in \
+                            the section `[couchdb]`";
                 let problem =
                     Problem::new(Code::FK0775, message).at(&couchdb().external.address.place);
                 self.cx
@@ -104,7 +106,8 @@ impl Largest<'_> {
             && limit < bytes
         {
             let message = format!(
-                "`{key}` allows {limit} bytes, but a transaction can have {bytes} (`AbsoluteMaxBytes`)"
+                "`{key}` allows {limit} bytes, but a transaction can have {bytes} \
+                 (`AbsoluteMaxBytes`)"
             );
             let help = "remove this setting, or lower `AbsoluteMaxBytes` in configtx.yaml";
             self.cx

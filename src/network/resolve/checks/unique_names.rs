@@ -1,4 +1,5 @@
-//! Checks that objects have unique names. `names` builds the names, `orgs` reports duplicate orgs and nodes.
+//! Checks that objects have unique names. `names` builds the names, `orgs` reports duplicate orgs
+//! and nodes.
 
 use crate::diag::{Code, Place, Problem};
 use crate::network::resolve::context::Context;
@@ -9,18 +10,21 @@ use std::collections::btree_map::Entry;
 /// Kinds of objects whose names do not conflict with each other, only within a kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
-    /// Service, StatefulSet, ConfigMap, ServiceAccount, PodDisruptionBudget and NetworkPolicy of a node or an org.
+    /// Service, StatefulSet, ConfigMap, ServiceAccount, PodDisruptionBudget and NetworkPolicy of a
+    /// node or an org.
     Workload,
     Secret,
 }
 
-/// Checks that every (kind, namespace, name) is unique. Two orgs can have the same slug, and a hostname can lead to the name of
-/// another object. Services in `namespaces` can belong to external nodes.
+/// Checks that every (kind, namespace, name) is unique. Two orgs can have the same slug, and a
+/// hostname can lead to the name of another object. Services in `namespaces` can belong to external
+/// nodes.
 pub fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
     let mut taken: BTreeMap<(Kind, &str, String), (&Place, String)> = BTreeMap::new();
     let mut clashes = Vec::new();
     for org in orgs {
-        // Two orgs with the same name in one namespace share the names of all their objects. That is one problem.
+        // Two orgs with the same name in one namespace share the names of all their objects. That
+        // is one problem.
         let mut before = orgs.iter().take_while(|other| other.id != org.id);
         if let Some(other) =
             before.find(|other| (&other.name, &other.namespace) == (&org.name, &org.namespace))
@@ -46,10 +50,16 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
                 let ((_, _, name), (other, others)) = (known.key(), known.get());
                 let message =
                     format!("{whose} and {others} would both have an object named `{name}`");
-                clashes.push(Problem::new(Code::FK0214, message)
+                clashes.push(
+                    Problem::new(Code::FK0214, message)
                         .at(place)
                         .at(other)
-                        .help("change the Hostname of the node; if the two are in different orgs, you can instead rename one org in values.yaml: `orgs: {<Domain>: {name: …}}`"));
+                        .help(
+                            "change the Hostname of the node; if the two are in different orgs, \
+                             you can instead rename one org in values.yaml: `orgs: {<Domain>: \
+                             {name: …}}`",
+                        ),
+                );
             }
         }
     }

@@ -106,7 +106,8 @@ pub fn of_kafka(cx: &Context<'_>, kafka: &Kafka) -> Namespace {
     plain(cx, &pods.namespace, pod_security)
 }
 
-/// The namespaces of chaincode Jobs, if no org is in them. The pods of these Jobs request no resources, so the namespace sets defaults.
+/// The namespaces of chaincode Jobs, if no org is in them. The pods of these Jobs request no
+/// resources, so the namespace sets defaults.
 fn of_chaincodes(cx: &Context<'_>, orgs: &[Org], known: &[Namespace]) -> Vec<Namespace> {
     let mut names: Vec<&str> = Vec::new();
     for builder in orgs.iter().filter_map(Org::k8s_builder) {
@@ -126,7 +127,8 @@ fn of_chaincodes(cx: &Context<'_>, orgs: &[Org], known: &[Namespace]) -> Vec<Nam
     names.into_iter().map(of_jobs).collect()
 }
 
-/// How many orderers may be down at once: as many as every channel tolerates. Without channels, as many as Raft will tolerate.
+/// How many orderers may be down at once: as many as every channel tolerates. Without channels, as
+/// many as Raft will tolerate.
 fn orderers_that_may_go(orgs: &[Org], channels: &[Channel]) -> usize {
     let orderers = orderers(&orgs.iter().collect::<Vec<_>>());
     let consensus = channels
@@ -136,14 +138,14 @@ fn orderers_that_may_go(orgs: &[Org], channels: &[Channel]) -> usize {
     survived.min().unwrap_or(orderers.saturating_sub(1) / 2)
 }
 
-/// Whether a namespace is rendered. Namespaces that exist in every cluster are neither created nor labelled: the labels could
-/// keep other pods there from starting.
+/// Whether a namespace is rendered. Namespaces that exist in every cluster are neither created nor
+/// labelled: the labels could keep other pods there from starting.
 fn is_created(cx: &Context<'_>, name: &str) -> bool {
     cx.inputs.values.settings.namespaces.create.value && !is_of_cluster(name)
 }
 
-/// fabkube does not label namespaces that it does not create. If pods need more than the strictest level, the owner of the
-/// namespace must allow it.
+/// fabkube does not label namespaces that it does not create. If pods need more than the strictest
+/// level, the owner of the namespace must allow it.
 pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
     let NamespaceSettings { create, name, .. } = &cx.inputs.values.settings.namespaces;
     for namespace in namespaces
@@ -152,7 +154,8 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
     {
         let (label, level) = (names::POD_SECURITY, namespace.pod_security.as_str());
         let message = format!(
-            "fabkube does not create or label the namespace `{}`, but its pods need the Pod Security level `{level}`",
+            "fabkube does not create or label the namespace `{}`, but its pods need the Pod \
+             Security level `{level}`",
             namespace.name
         );
         let place = match &cx.inputs.namespace {
@@ -162,7 +165,8 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         };
         // `--overwrite`, because most existing namespaces already have this label.
         let help = format!(
-            "if the namespace does not allow this level yet, run `kubectl label --overwrite namespace {} {label}={level}`",
+            "if the namespace does not allow this level yet, run `kubectl label --overwrite \
+             namespace {} {label}={level}`",
             namespace.name
         );
         let problem = Problem::new(Code::FK0296, message).at_all(place);
@@ -170,8 +174,8 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
     }
 }
 
-/// The pods of fabric-builder-k8s specify neither users nor privileges (fabric-builder-k8s `internal/util/k8s.go`,
-/// getChaincodeJobSpec).
+/// The pods of fabric-builder-k8s specify neither users nor privileges (fabric-builder-k8s
+/// `internal/util/k8s.go`, getChaincodeJobSpec).
 const OF_JOBS: PodSecurity = PodSecurity::Baseline;
 
 /// A namespace without orgs.
@@ -217,9 +221,10 @@ fn budget(cx: &Context<'_>, max_unavailable: usize) -> Budget {
     }
 }
 
-/// Divides `whole` among namespaces with `held` orderers each. A budget applies to one namespace, but the consensus spans all of
-/// them, so the budgets must add up to what it tolerates. Each namespace gets one while they last, the largest first: a machine
-/// cannot be drained if a pod on it must never be evicted.
+/// Divides `whole` among namespaces with `held` orderers each. A budget applies to one namespace,
+/// but the consensus spans all of them, so the budgets must add up to what it tolerates. Each
+/// namespace gets one while they last, the largest first: a machine cannot be drained if a pod on
+/// it must never be evicted.
 fn shares(whole: usize, held: &[usize]) -> Vec<usize> {
     let mut shares = vec![0; held.len()];
     for _ in 0..whole {

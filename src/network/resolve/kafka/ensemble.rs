@@ -1,4 +1,5 @@
-//! The StatefulSets of Kafka and ZooKeeper: the settings and the deployment that they have in common.
+//! The StatefulSets of Kafka and ZooKeeper: the settings and the deployment that they have in
+//! common.
 
 use super::brokers::Asked;
 use crate::diag::{Code, Problem};
@@ -116,7 +117,10 @@ pub fn properties(
                 key.value
             );
             let problem = Problem::new(Code::FK0290, message).at(&key.place);
-            cx.report(problem.help("remove it; if brokers need passwords, run them yourself and write `kafka: {create: false}`"));
+            cx.report(problem.help(
+                "remove it; if brokers need passwords, run them yourself and write `kafka: \
+                 {create: false}`",
+            ));
         } else {
             base.insert(key.value.clone(), text);
         }
@@ -124,8 +128,8 @@ pub fn properties(
     base
 }
 
-/// The settings that Kafka does not print (type `password` in `BrokerSecurityConfigs` and `SslConfigs`), except for certificates.
-/// A value `${…}` is only a reference to a secret.
+/// The settings that Kafka does not print (type `password` in `BrokerSecurityConfigs` and
+/// `SslConfigs`), except for certificates. A value `${…}` is only a reference to a secret.
 fn is_secret(key: &str) -> bool {
     [
         ".password",

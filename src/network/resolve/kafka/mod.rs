@@ -1,4 +1,5 @@
-//! Kafka and ZooKeeper: the number, names and settings of their pods. `brokers` finds out which brokers the channels use.
+//! Kafka and ZooKeeper: the number, names and settings of their pods. `brokers` finds out which
+//! brokers the channels use.
 
 mod brokers;
 mod ensemble;
@@ -17,16 +18,18 @@ use std::collections::BTreeMap;
 
 /// The default number of brokers behind one Service, and of ZooKeeper servers.
 const USUAL: usize = 3;
-/// The number of replicas that Fabric recommends, and how many of them must have a message (fabric `docs/source/kafka.rst`, step 6).
+/// The number of replicas that Fabric recommends, and how many of them must have a message (fabric
+/// `docs/source/kafka.rst`, step 6).
 const REPLICAS: usize = 3;
 const IN_SYNC: usize = 2;
-/// `KAFKA_MESSAGE_MAX_BYTES` of Fabric's samples (99 MiB). It is also used for smaller blocks, so that brokers need no restart
-/// when a channel gets larger ones.
+/// `KAFKA_MESSAGE_MAX_BYTES` of Fabric's samples (99 MiB). It is also used for smaller blocks, so
+/// that brokers need no restart when a channel gets larger ones.
 const MESSAGE_BYTES: u32 = 99 << 20;
 /// The allowance for headers on the same page.
 const HEADER_BYTES: u32 = 1 << 20;
 
-/// More settings of server.properties that users cannot change: those that differ by pod, and those that would lose messages.
+/// More settings of server.properties that users cannot change: those that differ by pod, and those
+/// that would lose messages.
 const KAFKA_ONLY: &[&str] = &[
     "advertised.listeners",
     "broker.id",
@@ -121,7 +124,8 @@ fn replication(brokers: usize) -> (usize, usize) {
     (replicas, if replicas < REPLICAS { 1 } else { IN_SYNC })
 }
 
-/// The number of brokers: at least as many as the channels name. Clients learn about more of them from the others.
+/// The number of brokers: at least as many as the channels name. Clients learn about more of them
+/// from the others.
 fn replicas(cx: &Context<'_>, asked: &Asked, given: &Spanned<i64>) -> usize {
     let least = asked.named.unwrap_or(1);
     if given.value == 0 {
@@ -171,8 +175,9 @@ fn server_properties(
         .collect();
     let message = message_bytes(largest);
     let properties = [
-        // An orderer creates a channel's topic by asking for it, and the brokers decide about the number of replicas
-        // (fabric `orderer/consensus/kafka/chain.go`, `setupTopicForChannel`).
+        // An orderer creates a channel's topic by asking for it, and the brokers decide about the
+        // number of replicas (fabric `orderer/consensus/kafka/chain.go`,
+        // `setupTopicForChannel`).
         ("auto.create.topics.enable", "true".to_owned()),
         ("default.replication.factor", replication.to_string()),
         ("listeners", format!("PLAINTEXT://:{}", asked.port)),
@@ -204,15 +209,16 @@ fn server_properties(
         .into()
 }
 
-/// The size of messages that brokers must accept, so that the largest block of all channels fits. Kafka uses signed numbers, and
-/// a block of 2 GiB would fail elsewhere first.
+/// The size of messages that brokers must accept, so that the largest block of all channels fits.
+/// Kafka uses signed numbers, and a block of 2 GiB would fail elsewhere first.
 fn message_bytes(largest_block: u32) -> u32 {
     largest_block
         .saturating_add(HEADER_BYTES)
         .clamp(MESSAGE_BYTES, i32::MAX.unsigned_abs() - HEADER_BYTES)
 }
 
-/// Fabric's default number of replicas (`Kafka.Topic.ReplicationFactor` of its orderer.yaml), used with external brokers.
+/// Fabric's default number of replicas (`Kafka.Topic.ReplicationFactor` of its orderer.yaml), used
+/// with external brokers.
 const TOPIC_REPLICAS: usize = 3;
 
 /// The number of replicas that orderers request for a channel's topic.

@@ -10,7 +10,8 @@ use crate::network::resolve::context::Context;
 use crate::network::{DataPaths, ZooKeeper, ZooKeeperPorts, names};
 use std::collections::BTreeMap;
 
-/// The setting of zookeeper.properties that users cannot change: a second folder, which has no volume.
+/// The setting of zookeeper.properties that users cannot change: a second folder, which has no
+/// volume.
 const ZOOKEEPER_ONLY: &[&str] = &["dataLogDir"];
 
 /// The ZooKeeper ensemble, in the namespace of the brokers.

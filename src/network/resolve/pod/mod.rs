@@ -1,5 +1,6 @@
-//! The user's additions to pods. Kubernetes' own structures are passed on unchanged, unless they conflict with something that
-//! fabkube adds to the pod. `pod_security` finds their Pod Security level.
+//! The user's additions to pods. Kubernetes' own structures are passed on unchanged, unless they
+//! conflict with something that fabkube adds to the pod. `pod_security` finds their Pod Security
+//! level.
 
 pub mod host_aliases;
 pub mod own;

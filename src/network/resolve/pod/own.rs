@@ -1,9 +1,10 @@
-//! Fabric settings that fabkube controls and users cannot override, with the reason and the remedy. The rules apply to
-//! environment variables and to the matching keys of core.yaml and orderer.yaml.
+//! Fabric settings that fabkube controls and users cannot override, with the reason and the remedy.
+//! The rules apply to environment variables and to the matching keys of core.yaml and orderer.yaml.
 
 use crate::network::EnvVar;
 
-/// Fabric settings that another setting of values.yaml controls, and that setting. They apply to all nodes.
+/// Fabric settings that another setting of values.yaml controls, and that setting. They apply to
+/// all nodes.
 const ELSEWHERE: &[(&str, &str)] = &[
     ("FABRIC_LOGGING_SPEC", "use `logSpec`"),
     (
@@ -20,7 +21,8 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ),
     (
         "CORE_LEDGER_STATE_COUCHDBCONFIG_PASSWORD",
-        "remove it: the password is in a Secret; for an external CouchDB, set `couchdb.external.existingSecret`",
+        "remove it: the password is in a Secret; for an external CouchDB, set \
+         `couchdb.external.existingSecret`",
     ),
     ("FABRIC_LOGGING_FORMAT", "use `logFormat`"),
     ("CORE_OPERATIONS_TLS_ENABLED", OPERATIONS_TLS),
@@ -67,7 +69,8 @@ const BREAKING: &[(&str, &str)] = &[
     ("ORDERER_GENERAL_GENESISFILE", BEGINNING),
     (
         "ORDERER_GENERAL_LEDGERTYPE",
-        "an orderer that does not keep its ledger in files loses all channels when its pod restarts",
+        "an orderer that does not keep its ledger in files loses all channels when its pod \
+         restarts",
     ),
 ];
 
@@ -76,7 +79,8 @@ const METRICS: &str = "use `metrics.provider`: `prometheus`, `statsd` or `disabl
 const OPERATIONS_TLS: &str =
     "use `operations: {tls: {enabled: true}}` at the top level of values.yaml";
 const STATSD: &str = "use `metrics: {provider: statsd, statsd: {address: …}}`";
-const PROBES: &str = "the kubelet's probes have no client certificate and would fail; with TLS, `/metrics` requires a client certificate even without this setting";
+const PROBES: &str = "the kubelet's probes have no client certificate and would fail; with TLS, \
+                      `/metrics` requires a client certificate even without this setting";
 const TLS_PORT: &str =
     "with TLS, orderers use the same port and certificate for clients and for each other";
 const CONSENTERS: &str =
@@ -89,8 +93,8 @@ const YIELDING: &[&str] = &[
     "ORDERER_METRICS_STATSD_PREFIX",
 ];
 
-/// Why the user cannot set a variable or its key in `config`, and what to do; `None` if it can be set. `made` are the variables
-/// that fabkube sets for this node.
+/// Why the user cannot set a variable or its key in `config`, and what to do; `None` if it can be
+/// set. `made` are the variables that fabkube sets for this node.
 pub fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
     let found = |table: &[(&str, &'static str)]| {
         table
@@ -110,11 +114,13 @@ pub fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
     })
 }
 
-/// The remedy for a variable with a secret, which must not be in a ConfigMap or in plain text in a pod.
+/// The remedy for a variable with a secret, which must not be in a ConfigMap or in plain text in a
+/// pod.
 pub fn from_secret(variable: &str) -> Option<String> {
     (variable == "ORDERER_KAFKA_SASLPLAIN_PASSWORD").then(|| {
         format!(
-            "it is a secret: use `extraEnv: [{{name: {variable}, valueFrom: {{secretKeyRef: …}}}}]`"
+            "it is a secret: use `extraEnv: [{{name: {variable}, valueFrom: {{secretKeyRef: \
+             …}}}}]`"
         )
     })
 }

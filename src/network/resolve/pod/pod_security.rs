@@ -1,5 +1,6 @@
-//! Finds the Pod Security level of the user's containers and volumes, by the rules in `network::pod_security`. A namespace gets
-//! the strictest level that all its pods meet, because Kubernetes would refuse other pods. `render` checks the pods of templates.
+//! Finds the Pod Security level of the user's containers and volumes, by the rules in
+//! `network::pod_security`. A namespace gets the strictest level that all its pods meet, because
+//! Kubernetes would refuse other pods. `render` checks the pods of templates.
 
 use crate::diag::{Code, Place, Problem};
 use crate::network::PodSecurity;
@@ -14,7 +15,8 @@ pub fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> PodSecuri
         pod_security::of_container(container),
         &format!("the container `{}`", name(container)),
         &container.place,
-        "set `securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}` and no other privileges",
+        "set `securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}` \
+         and no other privileges",
     )
 }
 

@@ -120,7 +120,8 @@ pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     if digest.is_none() && untagged == name {
         let message = format!("the image `{text}` has no tag or digest");
         let help = format!(
-            "add a tag, such as `{text}:1.0`, or a digest: otherwise the image can change at any time"
+            "add a tag, such as `{text}:1.0`, or a digest: otherwise the image can change at any \
+             time"
         );
         let problem = Problem::new(Code::FK0227, message).at(&text.place);
         cx.report(problem.help(help));
@@ -155,19 +156,22 @@ pub fn with_registry(cx: &Context<'_>, image: &str) -> String {
     }
 }
 
-/// Refuses a user or password before a registry's host: it would be in every manifest, without any effect.
+/// Refuses a user or password before a registry's host: it would be in every manifest, without any
+/// effect.
 pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
     if registry.contains("://") || registry.contains('@') {
         let message = format!(
             "invalid registry `{}`: it has a scheme or a user before its host",
             addresses::without_user(registry)
         );
-        let help = "write only the host, such as `mirror.example.com:5000`; for a user and a password, create a Secret and add its name to `image.pullSecrets`";
+        let help = "write only the host, such as `mirror.example.com:5000`; for a user and a \
+                    password, create a Secret and add its name to `image.pullSecrets`";
         cx.report(Problem::new(Code::FK0227, message).at(place).help(help));
     }
 }
 
-/// Reports an official Fabric image whose tag belongs to another release line than the network. Custom tags are accepted.
+/// Reports an official Fabric image whose tag belongs to another release line than the network.
+/// Custom tags are accepted.
 pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
     let version = cx.version;
     let named =
@@ -179,11 +183,13 @@ pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
     };
     if (release.major, release.minor) != (version.major, version.minor) {
         let message = format!(
-            "the tag `{}` belongs to Fabric {}.{}, but the network is configured for Fabric {version}",
+            "the tag `{}` belongs to Fabric {}.{}, but the network is configured for Fabric \
+             {version}",
             image.tag.value, release.major, release.minor
         );
         let help = format!(
-            "remove the tag, and write `fabric: {{version: \"{text}\"}}` instead, which applies to images, settings and blocks"
+            "remove the tag, and write `fabric: {{version: \"{text}\"}}` instead, which applies \
+             to images, settings and blocks"
         );
         cx.report(
             Problem::new(Code::FK0770, message)
@@ -215,7 +221,8 @@ pub fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, ima
     }
 }
 
-/// A smaller size is a number without its unit. It must be found early, because a StatefulSet's claim cannot be changed later.
+/// A smaller size is a number without its unit. It must be found early, because a StatefulSet's
+/// claim cannot be changed later.
 const SMALLEST_VOLUME: f64 = 1048576.0;
 
 /// A volume claim.
@@ -262,7 +269,8 @@ pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
                 .is_some_and(|(request, limit)| request > limit)
         {
             let message = format!(
-                "the request of `{request}` for `{name}` is above its limit of `{limit}`, so Kubernetes refuses the pod"
+                "the request of `{request}` for `{name}` is above its limit of `{limit}`, so \
+                 Kubernetes refuses the pod"
             );
             let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
             cx.report(

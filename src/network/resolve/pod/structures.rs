@@ -1,4 +1,5 @@
-//! Finds misspelt fields in Kubernetes' own structures, to report them with their line. The cluster checks everything else.
+//! Finds misspelt fields in Kubernetes' own structures, to report them with their line. The cluster
+//! checks everything else.
 
 use crate::diag::{Code, Problem, near};
 use crate::network::resolve::context::Context;

@@ -1,4 +1,5 @@
-//! Makes external nodes reachable if DNS does not resolve their host names. The lock file stores their addresses.
+//! Makes external nodes reachable if DNS does not resolve their host names. The lock file stores
+//! their addresses.
 
 use crate::diag::{Code, Problem};
 use crate::lock::{self, ToldNode};
@@ -53,7 +54,8 @@ impl ExternalNodes {
                     "pods cannot reach `{address}` of `{org}` at `{}`: {reason}",
                     at.as_deref().unwrap_or_default()
                 );
-                let help = "ask the other company to set `expose` with a `host` that your DNS resolves, and import its new file (`fabkube explain parties`)";
+                let help = "ask the other company to set `expose` with a `host` that your DNS \
+                            resolves, and import its new file (`fabkube explain parties`)";
                 cx.report(
                     Problem::new(Code::FK0916, message)
                         .at(&lock::place())
@@ -75,11 +77,14 @@ impl ExternalNodes {
         for (namespace, service) in &self.services {
             if named.insert(namespace) {
                 let message = format!(
-                    "another company's node needs the Service `{}` in the namespace `{namespace}`, which your files do not name",
+                    "another company's node needs the Service `{}` in the namespace \
+                     `{namespace}`, which your files do not name",
                     service.name
                 );
                 let help = format!(
-                    "if nothing else in your cluster uses this namespace, add `partners: [{namespace}]` to `namespaces` in values.yaml; otherwise, ask that company to set a `host` in `expose`"
+                    "if nothing else in your cluster uses this namespace, add `partners: \
+                     [{namespace}]` to `namespaces` in values.yaml; otherwise, ask that company \
+                     to set a `host` in `expose`"
                 );
                 cx.report(
                     Problem::new(Code::FK0930, message)

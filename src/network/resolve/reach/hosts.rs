@@ -63,7 +63,8 @@ impl Hosts {
         hosts
     }
 
-    /// Makes a consenter's `host:port` mean its node everywhere, for networks on loopback hosts with one port per node.
+    /// Makes a consenter's `host:port` mean its node everywhere, for networks on loopback hosts
+    /// with one port per node.
     pub fn learn_consenter(&mut self, address: HostPort, node: NodeId) {
         self.consenters.insert(address, node);
     }
@@ -94,7 +95,8 @@ impl Hosts {
         }
     }
 
-    /// The only consenter with a host, at any port: its entry may have the cluster port, and its endpoint the gRPC port.
+    /// The only consenter with a host, at any port: its entry may have the cluster port, and its
+    /// endpoint the gRPC port.
     fn consenter_at(&self, host: &str) -> Option<NodeId> {
         let at_host = self
             .consenters
@@ -181,7 +183,8 @@ fn add(names: &mut BTreeMap<String, BTreeSet<NodeId>>, name: &str, node: NodeId)
     }
 }
 
-/// Its Hostname, with and without the Domain, its SANS, the names of its Service, and the name of PIVT's Service for it.
+/// Its Hostname, with and without the Domain, its SANS, the names of its Service, and the name of
+/// PIVT's Service for it.
 fn other_names(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Vec<String> {
     let mut names = node.cryptogen_sans.clone();
     names.push(node.hostname.clone());

@@ -7,7 +7,8 @@ use crate::network::{Beginning, Listener, Probe, Tls, names};
 /// Settings that all orderers share.
 #[derive(Clone, Debug)]
 pub struct Ordering {
-    /// The genesis block that they start with. Since Fabric 2.3, they can start without one and join channels later.
+    /// The genesis block that they start with. Since Fabric 2.3, they can start without one and
+    /// join channels later.
     pub genesis: Option<Genesis>,
     pub cluster: ClusterPort,
     /// Whether a channel uses Kafka.
@@ -69,8 +70,9 @@ impl Ordering {
         }
     }
 
-    /// The readiness probe. With Kafka, every request to `/healthz` permanently adds a message to each channel's log, and crashes
-    /// the orderer if the brokers are not ready yet (`HealthCheck` in orderer/consensus/kafka/chain.go has no producer then).
+    /// The readiness probe. With Kafka, every request to `/healthz` permanently adds a message to
+    /// each channel's log, and crashes the orderer if the brokers are not ready yet
+    /// (`HealthCheck` in orderer/consensus/kafka/chain.go has no producer then).
     pub fn readiness(&self) -> Probe {
         if self.by_kafka {
             Probe::Grpc

@@ -12,7 +12,8 @@ use crate::network::{Channel, HostPort, Listener, NodeId, Port, Role, ServicePor
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-/// An address of a node in a channel's configuration or outside the cluster, and the listener that it leads to.
+/// An address of a node in a channel's configuration or outside the cluster, and the listener that
+/// it leads to.
 #[derive(Clone, Copy, Debug)]
 pub struct Written<'a> {
     pub at: &'a HostPort,
@@ -133,7 +134,8 @@ fn written<'a>(
             }
         }
     }
-    // If the cluster's DNS resolves an external host to the Service, the Service must also offer the external port.
+    // If the cluster's DNS resolves an external host to the Service, the Service must also offer
+    // the external port.
     for Outside { node, listener, at } in outside {
         addresses.entry(*node).or_default().push(Written {
             at,
@@ -165,7 +167,8 @@ pub fn listeners(cx: &Context<'_>, role: Role, ordering: &Ordering) -> Vec<(List
     }
 }
 
-/// The Service offers every port that the user wrote. Other listeners with such a port move to the next free one.
+/// The Service offers every port that the user wrote. Other listeners with such a port move to the
+/// next free one.
 pub fn ports(
     listeners: Vec<(Listener, u16)>,
     written: &[Written<'_>],

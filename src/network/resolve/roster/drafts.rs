@@ -44,8 +44,9 @@ impl OrgDraft {
         }
     }
 
-    /// Chooses the bootstrap node. It stays the same as long as the node exists, because a change restarts all pods. A new org
-    /// takes the first node of the Template, or else its first node.
+    /// Chooses the bootstrap node. It stays the same as long as the node exists, because a change
+    /// restarts all pods. A new org takes the first node of the Template, or else its first
+    /// node.
     pub fn first(&self, deployed: &DeployedOrgs) -> Option<NodeId> {
         let known = deployed.get(&self.deployed_key());
         let known = known.and_then(|known| {
@@ -65,7 +66,8 @@ impl OrgDraft {
         self.bootstrap.and_then(|id| self.nodes.get(id.index()))
     }
 
-    /// Whether a name in the user's files means this org: its name in crypto-config.yaml, its Domain or its MSP ID, in any case.
+    /// Whether a name in the user's files means this org: its name in crypto-config.yaml, its
+    /// Domain or its MSP ID, in any case.
     pub fn is_called(&self, name: &str) -> bool {
         [&self.short_name, &self.domain, &self.msp_id]
             .into_iter()

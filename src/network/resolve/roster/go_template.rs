@@ -1,5 +1,5 @@
-//! Go templates in crypto-config.yaml, such as `{{.Hostname}}`, without pipelines and functions. The caller passes the fields
-//! (fabric `cmd/cryptogen/main.go`: `HostnameData`, `SpecData`).
+//! Go templates in crypto-config.yaml, such as `{{.Hostname}}`, without pipelines and functions.
+//! The caller passes the fields (fabric `cmd/cryptogen/main.go`: `HostnameData`, `SpecData`).
 
 /// Why a template cannot be filled, and what to write.
 #[derive(Debug)]
@@ -46,7 +46,8 @@ pub fn fill(template: &str, fields: &[(&str, &str)]) -> Result<String, Fault> {
     Ok(filled)
 }
 
-/// Whether a name contains a placeholder of another tool, such as `_DOMAIN_`, `@DOMAIN@` or `${DOMAIN}`.
+/// Whether a name contains a placeholder of another tool, such as `_DOMAIN_`, `@DOMAIN@` or
+/// `${DOMAIN}`.
 pub fn is_placeholder(name: &str) -> bool {
     let mut parts = name.split('.');
     let is_enclosed = name.matches('%').count() > 1 || name.contains('<') && name.contains('>');

@@ -16,7 +16,8 @@ impl Expansion<'_> {
         Some(name).filter(|name| given(name))
     }
 
-    /// Whether an ordering org would have the name of a peer org in its namespace: some companies use one Name for both.
+    /// Whether an ordering org would have the name of a peer org in its namespace: some companies
+    /// use one Name for both.
     fn is_name_of_peer_org(&self, name: &str) -> bool {
         let namespace = |spec: &OrgSpec| {
             self.placement
@@ -68,7 +69,8 @@ pub(super) fn short_name(spec: &OrgSpec) -> &str {
     }
 }
 
-/// The name of an org in Kubernetes, which must begin with a letter. If its Name has no Latin letters, the Domain is used.
+/// The name of an org in Kubernetes, which must begin with a letter. If its Name has no Latin
+/// letters, the Domain is used.
 fn object_name(spec: &OrgSpec) -> String {
     let name = names::slug(short_name(spec));
     let name = name.trim_matches('-');
@@ -81,7 +83,8 @@ fn object_name(spec: &OrgSpec) -> String {
     format!("org-{name}")
 }
 
-/// The MSP ID of an org: the ID of the organization in configtx.yaml with the org's MSPDir, else `<Name>MSP`.
+/// The MSP ID of an org: the ID of the organization in configtx.yaml with the org's MSPDir, else
+/// `<Name>MSP`.
 pub(super) fn msp_id(
     kind: OrgKind,
     domain: &str,

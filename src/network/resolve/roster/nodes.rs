@@ -116,7 +116,8 @@ impl Expansion<'_> {
                     Problem::new(
                         Code::FK0207,
                         format!(
-                            "invalid SANS entry `{filled}`: certificates allow only ASCII characters"
+                            "invalid SANS entry `{filled}`: certificates allow only ASCII \
+                             characters"
                         ),
                     )
                     .at(&san.place)
@@ -135,7 +136,8 @@ impl Expansion<'_> {
         ) {
             let help = if name.len() > names::STATEFUL_SET_LIMIT {
                 format!(
-                    "shorten the Hostname, or the name of its org in values.yaml: `orgs: {{{}: {{name: …}}}}`",
+                    "shorten the Hostname, or the name of its org in values.yaml: `orgs: {{{}: \
+                     {{name: …}}}}`",
                     org.domain
                 )
             } else {
@@ -152,7 +154,8 @@ impl Expansion<'_> {
             .find(|known| known.common_name == common_name || known.name == name)
         {
             let is_same = known.common_name == common_name;
-            // cryptogen generates Template's nodes last, and keeps existing ones (fabric `cmd/cryptogen/main.go`, generateNodes).
+            // cryptogen generates Template's nodes last, and keeps existing ones (fabric
+            // `cmd/cryptogen/main.go`, generateNodes).
             let is_kept = is_same && (known.from, from) == (Source::Specs, Source::Template);
             let whose = &org.short_name;
             let (message, help) = if !is_same {
@@ -163,7 +166,8 @@ impl Expansion<'_> {
             } else if is_kept {
                 (
                     format!("nodes in both `Specs` and `Template` of the org `{whose}`"),
-                    "those in `Specs` are used, as in cryptogen; to have both, change the Hostname in `Specs`",
+                    "those in `Specs` are used, as in cryptogen; to have both, change the \
+                     Hostname in `Specs`",
                 )
             } else {
                 (

@@ -1,5 +1,5 @@
-//! Expands the orgs of crypto-config.yaml as cryptogen does, with their CAs, in the same order (fabric
-//! `cmd/cryptogen/main.go`). `nodes` expands their nodes, and `names` chooses their names.
+//! Expands the orgs of crypto-config.yaml as cryptogen does, with their CAs, in the same order
+//! (fabric `cmd/cryptogen/main.go`). `nodes` expands their nodes, and `names` chooses their names.
 
 use super::drafts::OrgDraft;
 use super::go_template::{self, Fault};
@@ -36,7 +36,8 @@ const LEFT_OUT: &[Code] = &[
 /// More than any real network has. A larger number is a typo and would take minutes to generate.
 const MOST_NODES: i64 = 1000;
 
-/// All valid orgs, ordering orgs first. If some were left out, references to orgs and nodes in other files cannot be checked.
+/// All valid orgs, ordering orgs first. If some were left out, references to orgs and nodes in
+/// other files cannot be checked.
 pub fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Known) {
     let crypto = &cx.inputs.crypto_config;
     let before = cx.mark();
@@ -111,7 +112,8 @@ impl Expansion<'_> {
                 Problem::new(Code::FK0203, message)
                     .at(&self.spec.place)
                     .help(format!(
-                        "add a Domain, such as `{name}.example.com`: the names of all nodes of the org end with it"
+                        "add a Domain, such as `{name}.example.com`: the names of all nodes of \
+                         the org end with it"
                     )),
             );
             return None;
@@ -261,7 +263,8 @@ impl Expansion<'_> {
             other => {
                 let FabricVersion { major, minor, .. } = self.cx.version;
                 let why = format!(
-                    "remove it, because Fabric {major}.{minor} always uses ECDSA keys; for Ed25519 keys, use Fabric 3: `fabric: {{version: 3.1}}` in values.yaml"
+                    "remove it, because Fabric {major}.{minor} always uses ECDSA keys; for \
+                     Ed25519 keys, use Fabric 3: `fabric: {{version: 3.1}}` in values.yaml"
                 );
                 let what = format!("`PublicKeyAlgorithm: {other}`");
                 ignored(self.cx, &what, &why, &wanted.place);
@@ -284,7 +287,8 @@ pub(super) fn bad_template(cx: &Context<'_>, Fault { reason, help }: Fault, plac
     cx.report(Problem::new(Code::FK0210, reason).at(place).help(help));
 }
 
-/// Checks a name that is used for a folder and in certificates: it must be ASCII and stay inside its parent folder.
+/// Checks a name that is used for a folder and in certificates: it must be ASCII and stay inside
+/// its parent folder.
 pub(super) fn check_file_name(
     cx: &Context<'_>,
     name: &str,
@@ -297,11 +301,17 @@ pub(super) fn check_file_name(
         && !name.starts_with('.')
         && !name.is_empty();
     if !fine {
-        cx.report(Problem::new(Code::FK0207, format!("invalid {what} `{name}`: it is used as a folder name and in certificates"))
-                .at(place)
-                .help(
-                    "use letters, digits, `.`, `-` and `_`, and do not begin with a dot; write names with other letters in Punycode (`xn--…`)",
-                ));
+        cx.report(
+            Problem::new(
+                Code::FK0207,
+                format!("invalid {what} `{name}`: it is used as a folder name and in certificates"),
+            )
+            .at(place)
+            .help(
+                "use letters, digits, `.`, `-` and `_`, and do not begin with a dot; write names \
+                 with other letters in Punycode (`xn--…`)",
+            ),
+        );
     }
     fine.then_some(())
 }

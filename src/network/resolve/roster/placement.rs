@@ -14,7 +14,8 @@ use crate::yaml::{Choice, Ordered, Spanned};
 pub enum Placement<'a> {
     /// One for all orgs.
     Single(String),
-    /// One for each org, by its Name or Domain. An org that is not listed gets a namespace with its own name.
+    /// One for each org, by its Name or Domain. An org that is not listed gets a namespace with its
+    /// own name.
     PerOrg(&'a Ordered<Spanned<String>>),
 }
 
@@ -53,7 +54,8 @@ impl<'a> Placement<'a> {
         });
         if are_per_org(cx) {
             if !is_default(name) {
-                let why = "set the namespace of each org in `namespaces.of`; an org that is not listed there gets a namespace with its own name";
+                let why = "set the namespace of each org in `namespaces.of`; an org that is not \
+                           listed there gets a namespace with its own name";
                 idle(
                     cx,
                     "name",
@@ -102,7 +104,8 @@ impl<'a> Placement<'a> {
         }
     }
 
-    /// Reports namespaces for unknown orgs, and different namespaces for one org: they would be silently ignored.
+    /// Reports namespaces for unknown orgs, and different namespaces for one org: they would be
+    /// silently ignored.
     pub fn check_orgs(&self, cx: &Context<'_>, orgs: &[OrgDraft]) {
         let Self::PerOrg(of) = self else { return };
         let known: Vec<&str> = orgs
@@ -135,7 +138,8 @@ impl<'a> Placement<'a> {
             };
             for (other_key, other) in entries.filter(|(_, other)| other.value != name.value) {
                 let message = format!(
-                    "`namespaces.of` has two namespaces for the same org: `{}` for `{}`, and `{}` for `{}`",
+                    "`namespaces.of` has two namespaces for the same org: `{}` for `{}`, and `{}` \
+                     for `{}`",
                     name.value, key.value, other.value, other_key.value
                 );
                 let problem = Problem::new(Code::FK0219, message)
@@ -154,7 +158,8 @@ pub fn is_of_cluster(name: &str) -> bool {
     ["default", "kube-system", "kube-public", "kube-node-lease"].contains(&name)
 }
 
-/// Reports an org that would be deployed to a namespace of Kubernetes itself only because of its name.
+/// Reports an org that would be deployed to a namespace of Kubernetes itself only because of its
+/// name.
 fn would_be_in_clusters(org: &OrgDraft) -> Problem {
     let OrgDraft {
         short_name,
@@ -162,10 +167,12 @@ fn would_be_in_clusters(org: &OrgDraft) -> Problem {
         ..
     } = org;
     let message = format!(
-        "the org `{short_name}` would be deployed to `{namespace}`, a system namespace of Kubernetes"
+        "the org `{short_name}` would be deployed to `{namespace}`, a system namespace of \
+         Kubernetes"
     );
     let help = format!(
-        "choose another namespace: `namespaces: {{of: {{{short_name}: NAME}}}}`; to use `{namespace}` anyway, write it as NAME"
+        "choose another namespace: `namespaces: {{of: {{{short_name}: NAME}}}}`; to use \
+         `{namespace}` anyway, write it as NAME"
     );
     Problem::new(Code::FK0268, message)
         .at(&org.place)
@@ -186,13 +193,20 @@ fn idle(cx: &Context<'_>, key: &str, why: &str, place: &Place, help: &str) {
 
 fn one_for_all(cx: &Context<'_>, option: &Spanned<String>, mode: &Spanned<Choice<NamespaceMode>>) {
     let message = format!(
-        "`-n {}` cannot be used with `namespaces.mode: per-org`, where each org has its own namespace",
+        "`-n {}` cannot be used with `namespaces.mode: per-org`, where each org has its own \
+         namespace",
         option.value
     );
-    cx.report(Problem::new(Code::FK0218, message).at(&option.place).at(&mode.place).help(format!(
-        "remove `-n` and set the namespaces in `namespaces.of`; for one common namespace, use `--set namespaces.mode=single -n {}`",
-        option.value
-    )));
+    cx.report(
+        Problem::new(Code::FK0218, message)
+            .at(&option.place)
+            .at(&mode.place)
+            .help(format!(
+                "remove `-n` and set the namespaces in `namespaces.of`; for one common namespace, \
+                 use `--set namespaces.mode=single -n {}`",
+                option.value
+            )),
+    );
 }
 
 fn check(cx: &Context<'_>, name: &Spanned<String>) {

@@ -70,7 +70,8 @@ impl Expansion<'_> {
             let message = format!(
                 "`{name}` cannot be an administrator, because its organization has no NodeOUs"
             );
-            let help = "set `EnableNodeOUs: true` in crypto-config.yaml (`fabkube explain keys`), or remove `role`";
+            let help = "set `EnableNodeOUs: true` in crypto-config.yaml (`fabkube explain keys`), \
+                        or remove `role`";
             let problem = Problem::new(Code::FK0335, message).at(&settings.role.place);
             self.cx.report(problem.help(help));
         }

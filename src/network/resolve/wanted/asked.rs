@@ -47,7 +47,8 @@ impl Asked {
         Self(asked)
     }
 
-    /// Help for the user: the version that supports everything, or two features that exclude each other.
+    /// Help for the user: the version that supports everything, or two features that exclude each
+    /// other.
     pub fn remedy(&self) -> String {
         if let Some(version) = versions::with_all(self.0.iter().map(|(_, span)| *span)) {
             let upgrade = if self.0.iter().any(|(_, span)| span.until.is_some()) {
@@ -56,8 +57,9 @@ impl Asked {
                 ""
             };
             return format!(
-                "use Fabric {version}, which supports everything in these files: `--fabric-version {version}`, or `fabric: {{version: {version}}}` \
-                 in values.yaml{upgrade}"
+                "use Fabric {version}, which supports everything in these files: \
+                 `--fabric-version {version}`, or `fabric: {{version: {version}}}` in \
+                 values.yaml{upgrade}"
             );
         }
         let newest = self.0.iter().max_by_key(|(_, span)| span.since);

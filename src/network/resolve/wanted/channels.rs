@@ -1,4 +1,5 @@
-//! Finds the channels: those of network.yaml, or one for each suitable profile. `profile` builds their configuration.
+//! Finds the channels: those of network.yaml, or one for each suitable profile. `profile` builds
+//! their configuration.
 
 use super::names::{DEFAULT_CHANNEL, Names, channel_name};
 use super::system_channel::{SystemChannel, system_channel, wanted_system_channel};
@@ -92,8 +93,9 @@ impl<'a> WantedChannels<'a> {
 }
 
 impl WantedChannels<'_> {
-    /// The oldest MSP version among the channels of an org; `None` if it is in none. Channels that are created by a transaction
-    /// do not count: they have the capabilities of the system channel.
+    /// The oldest MSP version among the channels of an org; `None` if it is in none. Channels that
+    /// are created by a transaction do not count: they have the capabilities of the system
+    /// channel.
     pub fn msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
         let begins = |channel: &&Wanted| channel.begins_with != Beginning::Transaction;
         let msp_dir = org_dir.join("msp");
@@ -119,8 +121,9 @@ fn is_application_channel(profile: &Profile) -> bool {
     profile.application.is_some() && profile.orderer.is_some() && profile.consortiums.is_none()
 }
 
-/// Whether it is an application channel that needs no system channel. Files for Fabric 1 may have an unused Orderer section in a
-/// channel's profile: such a profile has a Consortium and no policies.
+/// Whether it is an application channel that needs no system channel. Files for Fabric 1 may have
+/// an unused Orderer section in a channel's profile: such a profile has a Consortium and no
+/// policies.
 pub fn begins_by_itself(profile: &Profile) -> bool {
     let has_policies = profile
         .policies
@@ -138,7 +141,8 @@ fn is_created_channel(profile: &Profile) -> bool {
     profile.application.is_some() && has_consortium(profile)
 }
 
-/// How the channel of a profile is created. With a system channel, all others are created by transactions.
+/// How the channel of a profile is created. With a system channel, all others are created by
+/// transactions.
 fn beginning(profile: &Profile, system: Option<&SystemChannel<'_>>) -> Beginning {
     match system {
         Some(_) if is_created_channel(profile) => Beginning::Transaction,
@@ -203,8 +207,8 @@ fn wanted<'a>(
     channels
 }
 
-/// Without channels in network.yaml: one for each suitable profile, named after it. If only one profile has no valid channel
-/// name, its channel is `mychannel`.
+/// Without channels in network.yaml: one for each suitable profile, named after it. If only one
+/// profile has no valid channel name, its channel is `mychannel`.
 fn from_profiles<'a>(
     configtx: &'a ConfigTx,
     system: Option<&SystemChannel<'_>>,
@@ -220,7 +224,8 @@ fn from_profiles<'a>(
     let mut candidates: Vec<&(Spanned<String>, Spanned<Profile>)> = profiles
         .filter(|(_, profile)| is_candidate(profile))
         .collect();
-    // A profile with Consortiums can also define an application channel. It does so only if no other profile defines one.
+    // A profile with Consortiums can also define an application channel. It does so only if no
+    // other profile defines one.
     if candidates
         .iter()
         .any(|(_, profile)| profile.consortiums.is_none())

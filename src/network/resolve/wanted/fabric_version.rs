@@ -1,4 +1,5 @@
-//! Chooses the Fabric version: the one that the user set, or one that fits the files. `network::versions` has the data.
+//! Chooses the Fabric version: the one that the user set, or one that fits the files.
+//! `network::versions` has the data.
 
 use super::{Wanted, WantedChannels};
 use crate::diag::{Code, Place, Problem, Problems};
@@ -19,7 +20,8 @@ pub fn wanted(inputs: &Inputs) -> Spanned<String> {
     }
 }
 
-/// The version that the user set. If it is missing or invalid, one that fits the files, to avoid misleading problems.
+/// The version that the user set. If it is missing or invalid, one that fits the files, to avoid
+/// misleading problems.
 pub fn version(
     inputs: &Inputs,
     channels: &WantedChannels<'_>,
@@ -30,13 +32,15 @@ pub fn version(
     named.flatten().unwrap_or_else(|| chosen(inputs, channels))
 }
 
-/// Parses a version; `None`, and a problem, if it is invalid. Patch releases that are newer than this fabkube are accepted.
+/// Parses a version; `None`, and a problem, if it is invalid. Patch releases that are newer than
+/// this fabkube are accepted.
 pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Option<FabricVersion> {
     match wanted.parse::<FabricVersion>() {
         Ok(version) => {
             if let Some(newest) = version.known_before() {
                 let message = format!(
-                    "unknown Fabric release {version}: the newest that this fabkube knows is {newest}"
+                    "unknown Fabric release {version}: the newest that this fabkube knows is \
+                     {newest}"
                 );
                 let help = format!(
                     "if {version} exists, you can ignore this: fabkube treats it like {newest}"
@@ -65,8 +69,8 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
     }
 }
 
-/// The version that fits the files: Fabric 3 for BFT or `V3_0`; Fabric 1.4 for a system channel, if it has all capabilities; else
-/// the default.
+/// The version that fits the files: Fabric 3 for BFT or `V3_0`; Fabric 1.4 for a system channel, if
+/// it has all capabilities; else the default.
 fn chosen(inputs: &Inputs, channels: &WantedChannels<'_>) -> FabricVersion {
     let Some(configtx) = inputs.configtx.as_ref().map(|file| &file.content) else {
         return versions::DEFAULT;

@@ -1,4 +1,5 @@
-//! The channels that the files define, and the Fabric version for them. `channels` builds their configuration.
+//! The channels that the files define, and the Fabric version for them. `channels` builds their
+//! configuration.
 
 mod asked;
 mod channels;

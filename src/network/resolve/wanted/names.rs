@@ -36,8 +36,8 @@ pub struct Names<'a> {
 }
 
 impl Names<'_> {
-    /// A note with the chosen names, or an error if they are ambiguous: two channels would have the same name, or several
-    /// profiles could belong to the existing channel `mychannel`.
+    /// A note with the chosen names, or an error if they are ambiguous: two channels would have the
+    /// same name, or several profiles could belong to the existing channel `mychannel`.
     pub fn problem(&self, lock: &Lock) -> Problem {
         let names: Vec<String> = self
             .channels

@@ -21,7 +21,8 @@ pub struct SystemChannel<'a> {
     name: Option<&'a Spanned<String>>,
 }
 
-/// The system channel: that of `genesisProfile`, or of a profile with Consortiums if no other channel works without one.
+/// The system channel: that of `genesisProfile`, or of a profile with Consortiums if no other
+/// channel works without one.
 pub fn system_channel<'a>(
     inputs: &'a Inputs,
     problems: &mut Problems,
@@ -63,11 +64,13 @@ pub fn system_channel<'a>(
         });
     };
     let message = format!(
-        "the system channel uses the profile `{}`, not `{}`: `solo` supports only one orderer, but crypto-config.yaml has {orderers}",
+        "the system channel uses the profile `{}`, not `{}`: `solo` supports only one orderer, \
+         but crypto-config.yaml has {orderers}",
         profile.value, first.value
     );
     let help = format!(
-        "to use `solo`, keep only one orderer in crypto-config.yaml and write `network: {{genesisProfile: {}}}` in network.yaml",
+        "to use `solo`, keep only one orderer in crypto-config.yaml and write `network: \
+         {{genesisProfile: {}}}` in network.yaml",
         first.value
     );
     problems.push(

@@ -54,7 +54,8 @@ pub fn settings(cx: &Context<'_>) -> Settings {
                 Code::FK0928,
                 format!("invalid ID `{}` in `operator.allow`", entry.value),
             );
-            let help = "remove it; if the operator needs consent, `fabkube status` shows the ID, such as `downgrade-5874c997aba6`";
+            let help = "remove it; if the operator needs consent, `fabkube status` shows the ID, \
+                        such as `downgrade-5874c997aba6`";
             cx.report(problem.at(&entry.place).help(help));
         }
     }
@@ -164,7 +165,8 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
         {
             let shown = addresses::without_user(url.split('?').next().unwrap_or_default());
             let problem = Problem::new(Code::FK0224, format!("invalid URL `{shown}`"));
-            let help = "write `https://HOST/BUCKET` or `https://HOST/CONTAINER` without `?` and `@`; credentials belong in the `secret`";
+            let help = "write `https://HOST/BUCKET` or `https://HOST/CONTAINER` without `?` and \
+                        `@`; credentials belong in the `secret`";
             cx.report(problem.at(&url.place).help(help));
         }
         url.trim_end_matches('/').to_owned()

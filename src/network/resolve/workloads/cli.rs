@@ -57,11 +57,15 @@ pub fn warn_of_tools(cx: &Context<'_>, orgs: &[Org]) {
         return;
     }
     let message = format!(
-        "CLI pods of Fabric {} have `peer` but not `osnadmin`, because Fabric publishes no tools image for this version",
+        "CLI pods of Fabric {} have `peer` but not `osnadmin`, because Fabric publishes no tools \
+         image for this version",
         cx.version
     );
     let problem = Problem::new(Code::FK0723, message).at(&without.enabled.place);
-    cx.report(problem.help("to get both, use your own image with Fabric's programs: `cli: {image: {repository: …, tag: …}}`"));
+    cx.report(problem.help(
+        "to get both, use your own image with Fabric's programs: `cli: {image: {repository: …, \
+         tag: …}}`",
+    ));
 }
 
 fn image(cx: &Context<'_>, own: &CliSettings) -> Image {
@@ -86,7 +90,8 @@ fn root_path(org: &OrgDraft) -> String {
     format!("{}/{}", PATHS.roots, root(org).file)
 }
 
-/// The variables that Fabric's commands need: the org's identity, its first node, and the first orderer.
+/// The variables that Fabric's commands need: the org's identity, its first node, and the first
+/// orderer.
 fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> Vec<EnvVar> {
     let tls = PATHS.tls;
     let mut all: Vec<EnvVar> = [
@@ -134,8 +139,8 @@ fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> 
     all
 }
 
-/// The address of every node of every org, and the root of its certificate. The kind comes before the name, so that no name leads
-/// to another variable of the pod.
+/// The address of every node of every org, and the root of its certificate. The kind comes before
+/// the name, so that no name leads to another variable of the pod.
 fn endpoints(plan: &Plan<'_>, own: &OrgDraft) -> String {
     let orgs = &plan.roster.orgs;
     let of_orgs = Words::of(orgs.iter().map(|org| org.name.as_str()));
@@ -168,7 +173,8 @@ fn export(name: &str, value: &str) -> String {
     format!("export {name}='{}'\n", value.replace('\'', r"'\''"))
 }
 
-/// Turns names into parts of variable names. A name that exists in several namespaces gets its namespace as prefix.
+/// Turns names into parts of variable names. A name that exists in several namespaces gets its
+/// namespace as prefix.
 struct Words<'a> {
     uses: BTreeMap<&'a str, usize>,
 }

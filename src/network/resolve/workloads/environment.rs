@@ -1,5 +1,5 @@
-//! The environment variables of each node: its own names, paths and ports, as its Fabric version calls them. Settings that all
-//! nodes share are in the templates of core.yaml and orderer.yaml.
+//! The environment variables of each node: its own names, paths and ports, as its Fabric version
+//! calls them. Settings that all nodes share are in the templates of core.yaml and orderer.yaml.
 
 use super::{operations, state_database};
 use crate::input::values::NodeSettings;
@@ -56,7 +56,8 @@ pub fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
     let (msp, tls, data) = (PATHS.msp, PATHS.tls, PATHS.peer_data);
     let mut all = beginning(settings);
     let chaincode_address = match runtime.docker().map(|docker| &docker.host) {
-        // Chaincodes in a machine's Docker cannot use the cluster's DNS, and reach pods only by IP address.
+        // Chaincodes in a machine's Docker cannot use the cluster's DNS, and reach pods only by IP
+        // address.
         Some(DockerHost::Machine(_)) => {
             all.push(EnvVar::of_pod("POD_IP", "status.podIP"));
             format!("$(POD_IP):{}", port::PEER_CHAINCODE)
@@ -231,8 +232,8 @@ pub fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
     all
 }
 
-/// The variables for mutual TLS. A node trusts the TLS CAs of its channels, but needs its own before it joins one. `own` can also
-/// ask for client certificates.
+/// The variables for mutual TLS. A node trusts the TLS CAs of its channels, but needs its own
+/// before it joins one. `own` can also ask for client certificates.
 pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> {
     let ca = format!("{}/ca.crt", PATHS.tls);
     let (required, roots, ca) = match role {

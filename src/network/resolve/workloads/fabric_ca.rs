@@ -1,4 +1,5 @@
-//! An org's Fabric CA: its pod, its Service and its certificate. `crypto` checks the keys with which it issues certificates.
+//! An org's Fabric CA: its pod, its Service and its certificate. `crypto` checks the keys with
+//! which it issues certificates.
 
 use super::monitoring;
 use crate::diag::{Code, Place, Problem, near};
@@ -10,7 +11,8 @@ use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{FabricCa, FabricCaPaths, KeyAlgorithm, Listener, Port, ServicePort, names};
 use crate::yaml::{Free, FreeMap, Spanned};
 
-/// The sections of fabric-ca-server-config.yaml (fabric-ca `cmd/fabric-ca-server/config.go` and the fields of `lib/serverconfig.go`).
+/// The sections of fabric-ca-server-config.yaml (fabric-ca `cmd/fabric-ca-server/config.go` and the
+/// fields of `lib/serverconfig.go`).
 const SECTIONS: &[&str] = &[
     "address",
     "affiliations",
@@ -134,7 +136,8 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
     })
 }
 
-/// The names in the certificate: those of the CA in crypto-config.yaml, those of its Service, and the machine itself.
+/// The names in the certificate: those of the CA in crypto-config.yaml, those of its Service, and
+/// the machine itself.
 fn sans(cx: &Context<'_>, name: &str, org: &OrgDraft) -> Vec<String> {
     let in_cluster = cx.service_names(name, &org.namespace);
     [
@@ -147,8 +150,9 @@ fn sans(cx: &Context<'_>, name: &str, org: &OrgDraft) -> Vec<String> {
     .collect()
 }
 
-/// The first user. The name must be valid for basic authentication and in the URL for `fabric-ca-client` (Go's `validUserinfo` in
-/// net/url, without `:` and `%`, which have a meaning there).
+/// The first user. The name must be valid for basic authentication and in the URL for
+/// `fabric-ca-client` (Go's `validUserinfo` in net/url, without `:` and `%`, which have a meaning
+/// there).
 fn user(cx: &Context<'_>, user: &Spanned<String>) -> String {
     let is_right = |c: char| c.is_ascii_alphanumeric() || "-._~!$&'()*+,;=@".contains(c);
     if let Some(sign) = user.chars().find(|c| !is_right(*c)) {
@@ -175,7 +179,8 @@ fn check_key(cx: &Context<'_>, org: &OrgDraft, place: &Place) {
         );
         let problem = Problem::new(Code::FK0721, message).at(place).at(&org.place);
         cx.report(problem.help(
-            "in crypto-config.yaml, remove `PublicKeyAlgorithm` from `CA`: nodes and users can still have Ed25519 keys",
+            "in crypto-config.yaml, remove `PublicKeyAlgorithm` from `CA`: nodes and users can \
+             still have Ed25519 keys",
         ));
     }
 }

@@ -1,5 +1,6 @@
-//! The user's own settings for core.yaml and orderer.yaml. Each key is checked against fabkube's own settings, and against the
-//! keys of the Fabric version (`fabric_keys`). Values are left to Fabric.
+//! The user's own settings for core.yaml and orderer.yaml. Each key is checked against fabkube's
+//! own settings, and against the keys of the Fabric version (`fabric_keys`). Values are left to
+//! Fabric.
 
 use crate::diag::{Code, Place, Problem, near};
 use crate::network::fabric::config_keys::{Fit, Keys};
@@ -15,7 +16,8 @@ pub struct Settings {
     pub env: Vec<EnvVar>,
 }
 
-/// Checks the user's part of a node's file. Removes those variables of `env` that users may set in the file, if they do.
+/// Checks the user's part of a node's file. Removes those variables of `env` that users may set in
+/// the file, if they do.
 pub fn settings(cx: &Context<'_>, own: &FreeMap, role: Role, env: Vec<EnvVar>) -> Settings {
     // Most nodes have no such settings, and the list of keys is long.
     if own.iter().next().is_none() {
@@ -115,7 +117,8 @@ impl Checker<'_> {
             .collect()
     }
 
-    /// Reports an unknown key. Peers ignore it, but orderers do not start (`ErrorUnused` in Fabric's viperutil).
+    /// Reports an unknown key. Peers ignore it, but orderers do not start (`ErrorUnused` in
+    /// Fabric's viperutil).
     fn unknown(&mut self, path: &[&str], place: &Place) {
         let (Some(keys), Some((word, above))) = (&self.keys, path.split_last()) else {
             return;

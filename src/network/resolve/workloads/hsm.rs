@@ -7,7 +7,8 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{EnvVar, Role};
 
-/// The variables for a node's token, if it has one. Fabric reads them only if core.yaml or orderer.yaml has their keys.
+/// The variables for a node's token, if it has one. Fabric reads them only if core.yaml or
+/// orderer.yaml has their keys.
 pub fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
     let HsmSettings {
         library,
@@ -23,7 +24,8 @@ pub fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
         return Vec::new();
     };
     for (key, _) in keys.iter().filter(|(_, value)| !given(value)) {
-        let help = "write `hsm: {library: /usr/lib/softhsm/libsofthsm2.so, label: fabric, pinSecret: hsm}`";
+        let help = "write `hsm: {library: /usr/lib/softhsm/libsofthsm2.so, label: fabric, \
+                    pinSecret: hsm}`";
         let problem = Problem::new(Code::FK0217, format!("`hsm` needs `{key}`, which is empty"));
         cx.report(problem.at(&first.place).help(help));
     }
@@ -41,8 +43,9 @@ pub fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
     ]
 }
 
-/// The logging specification of a node with a token. Fabric logs the PIN with all other settings when it starts
-/// (`internal/peer/node/start.go`, `orderer/common/server/main.go`), and again at the level `debug` (`bccsp/pkcs11`).
+/// The logging specification of a node with a token. Fabric logs the PIN with all other settings
+/// when it starts (`internal/peer/node/start.go`, `orderer/common/server/main.go`), and again at
+/// the level `debug` (`bccsp/pkcs11`).
 pub fn log_spec(spec: &str, role: Role) -> String {
     let logger = match role {
         Role::Peer => "nodeCmd",

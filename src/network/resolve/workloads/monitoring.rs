@@ -1,4 +1,5 @@
-//! Monitoring, as far as it is enabled: which nodes Prometheus scrapes, alerts, and the dashboard. `operations` sets what a node reports.
+//! Monitoring, as far as it is enabled: which nodes Prometheus scrapes, alerts, and the dashboard.
+//! `operations` sets what a node reports.
 
 use crate::diag::{Code, Problem};
 use crate::input::choices::MetricsProvider;
@@ -41,9 +42,21 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
         ("the dashboard", &dashboard.enabled),
     ] {
         if enabled.value && !service_monitor.enabled {
-            cx.report(Problem::new(Code::FK0741, format!("{what} would have no data: Prometheus scrapes no nodes without a ServiceMonitor"))
-                    .at(&enabled.place)
-                    .help("write `monitoring: {serviceMonitor: {enabled: true}}`, or scrape the nodes yourself, and add the labels that fabkube's alerts and dashboard need (`fabkube explain monitoring`)"));
+            cx.report(
+                Problem::new(
+                    Code::FK0741,
+                    format!(
+                        "{what} would have no data: Prometheus scrapes no nodes without a \
+                         ServiceMonitor"
+                    ),
+                )
+                .at(&enabled.place)
+                .help(
+                    "write `monitoring: {serviceMonitor: {enabled: true}}`, or scrape the nodes \
+                     yourself, and add the labels that fabkube's alerts and dashboard need \
+                     (`fabkube explain monitoring`)",
+                ),
+            );
         }
     }
     let days = &prometheus_rule.certificate_days;
@@ -161,7 +174,8 @@ pub fn of_org(
     }
 }
 
-/// The ServiceMonitor of an org's Fabric CA. Its operations port always uses plain HTTP, even if those of nodes use TLS.
+/// The ServiceMonitor of an org's Fabric CA. Its operations port always uses plain HTTP, even if
+/// those of nodes use TLS.
 pub fn of_fabric_ca(cx: &Context<'_>, org: &OrgDraft, name: &str) -> Option<ServiceMonitor> {
     let made = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
     service_monitor(cx, name.to_owned(), None, made)
@@ -172,7 +186,8 @@ pub fn of_operator(cx: &Context<'_>, made: Labels) -> Option<ServiceMonitor> {
     service_monitor(cx, names::operator(&cx.network), None, made)
 }
 
-/// The ServiceMonitor of an org's nodes or of its Fabric CA, if it is enabled. Their Services have the labels `made`.
+/// The ServiceMonitor of an org's nodes or of its Fabric CA, if it is enabled. Their Services have
+/// the labels `made`.
 fn service_monitor(
     cx: &Context<'_>,
     name: String,
@@ -214,9 +229,11 @@ pub fn check_provider(
     let is_scraped = cx.inputs.values.settings.monitoring.service_monitor.enabled;
     if is_scraped && *metrics != Metrics::Prometheus {
         let message = format!(
-            "Prometheus would find no metrics: a ServiceMonitor is enabled, but `metrics.provider` is `{provider}`"
+            "Prometheus would find no metrics: a ServiceMonitor is enabled, but \
+             `metrics.provider` is `{provider}`"
         );
-        let help = "write `metrics: {provider: prometheus}`, or `monitoring: {serviceMonitor: {enabled: false}}`";
+        let help = "write `metrics: {provider: prometheus}`, or `monitoring: {serviceMonitor: \
+                    {enabled: false}}`";
         let problem = Problem::new(Code::FK0740, message).at(&provider.place);
         cx.report(problem.help(help));
     }
@@ -238,7 +255,8 @@ fn source(label: &str) -> String {
     format!("__meta_kubernetes_service_label_{sanitized}")
 }
 
-/// A regular expression for all volume claims of an org's StatefulSets. Their names need no escaping.
+/// A regular expression for all volume claims of an org's StatefulSets. Their names need no
+/// escaping.
 fn claims(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> String {
     let of_ca = fabric_ca.map(|ca| ca.name.as_str());
     let names: Vec<&str> = nodes

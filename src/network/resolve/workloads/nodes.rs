@@ -1,4 +1,5 @@
-//! One node with the settings of values.yaml: the names in its certificates, its environment, pod and probes.
+//! One node with the settings of values.yaml: the names in its certificates, its environment, pod
+//! and probes.
 
 use super::build_images::build_images;
 use super::environment::{self, Common};
@@ -148,7 +149,8 @@ impl NodeBuilder<'_> {
         }
     }
 
-    /// The seconds that a peer's pod gets to stop, if set. The setting has no effect on orderers, and is reported there.
+    /// The seconds that a peer's pod gets to stop, if set. The setting has no effect on orderers,
+    /// and is reported there.
     fn grace_period(&self, role: Role, settings: &NodeSettings) -> Option<u64> {
         let seconds = settings.termination_grace_period_seconds.as_ref()?;
         if role == Role::Orderer {
@@ -191,7 +193,8 @@ impl NodeBuilder<'_> {
         self.service.map(fqdn).into_iter().chain(outside).collect()
     }
 
-    /// Liveness does not depend on Docker or the state database: a restart of the peer would not repair them.
+    /// Liveness does not depend on Docker or the state database: a restart of the peer would not
+    /// repair them.
     fn probes(&self, role: Role, runtime: Option<&ChaincodeRuntime>) -> Probes {
         let asks_docker = self.cx.version.features().needs_docker_for_health;
         let readiness = match role {
@@ -209,7 +212,8 @@ impl NodeBuilder<'_> {
         }
     }
 
-    /// What a peer must have before it gets clients, as folders of Fabric's data (`ledgermgmt`, `ccprovider`).
+    /// What a peer must have before it gets clients, as folders of Fabric's data (`ledgermgmt`,
+    /// `ccprovider`).
     fn awaited(&self, role: Role) -> Vec<&'static str> {
         let joins = |channel: &Channel| channel.members.contains(&self.org.id);
         if role == Role::Orderer || !self.plan.channels.iter().any(joins) {
@@ -232,8 +236,8 @@ impl NodeBuilder<'_> {
         awaited
     }
 
-    /// The names in the node's certificate: first those of cryptogen, then those of the Services of the node and its org, all
-    /// others by which it is dialled, and the machine itself.
+    /// The names in the node's certificate: first those of cryptogen, then those of the Services of
+    /// the node and its org, all others by which it is dialled, and the machine itself.
     fn sans(&self, draft: &NodeDraft, dialled: &[String], by_clients: &[String]) -> Vec<String> {
         let mut sans = draft.cryptogen_sans.clone();
         let services = [

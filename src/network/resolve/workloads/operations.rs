@@ -64,7 +64,8 @@ fn check_statsd(
     provider: &Spanned<Choice<MetricsProvider>>,
     address: &Spanned<String>,
 ) {
-    let help = "write the address of StatsD: `metrics: {provider: statsd, statsd: {address: \"statsd:8125\"}}`";
+    let help = "write the address of StatsD: `metrics: {provider: statsd, statsd: {address: \
+                \"statsd:8125\"}}`";
     if !given(address) {
         let problem = Problem::new(
             Code::FK0217,
@@ -80,7 +81,8 @@ fn check_statsd(
     }
 }
 
-/// The variables for metrics and the operations port. Data for StatsD does not name the node, so its name is the prefix.
+/// The variables for metrics and the operations port. Data for StatsD does not name the node, so
+/// its name is the prefix.
 pub fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
     let Operations { metrics, tls } = operations;
     let paths = Paths::STANDARD;
@@ -142,8 +144,8 @@ pub fn logging(settings: &NodeSettings) -> Vec<EnvVar> {
     .collect()
 }
 
-/// Reports a log format that is neither a name that Fabric knows nor a pattern with its verbs (`common/flogging/logging.go`,
-/// `SetFormat`): every line of the log would be that one word.
+/// Reports a log format that is neither a name that Fabric knows nor a pattern with its verbs
+/// (`common/flogging/logging.go`, `SetFormat`): every line of the log would be that one word.
 pub fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
     if given(format)
         && !["json", "logfmt"].contains(&format.as_str())
@@ -167,7 +169,8 @@ pub fn check_password(cx: &Context<'_>, spec: &Spanned<String>, database: &State
     };
     if log_spec::prints_debug(spec, logger) {
         let message = format!(
-            "with the logging specification `{spec}`, peers print the password of their CouchDB to the log"
+            "with the logging specification `{spec}`, peers print the password of their CouchDB \
+             to the log"
         );
         let help = format!(
             "write `{}:{logger}=info` to keep the password out of the log",

@@ -125,7 +125,8 @@ fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Opt
     })
 }
 
-/// An org's peers may be evicted one at a time. A single peer has no budget, so that its machine can be drained.
+/// An org's peers may be evicted one at a time. A single peer has no budget, so that its machine
+/// can be drained.
 fn budget(cx: &Context<'_>, org: &OrgDraft) -> Option<Budget> {
     (org.kind == OrgKind::Peer && org.nodes.len() > 1).then(|| Budget {
         name: names::nodes(&org.name, Role::Peer),

@@ -1,4 +1,5 @@
-//! The state database of each peer, and the peer's variables for it. `settings` has the settings of pods.
+//! The state database of each peer, and the peer's variables for it. `settings` has the settings of
+//! pods.
 
 use crate::diag::{Code, Problem};
 use crate::input::choices::DatabaseKind;
@@ -25,9 +26,10 @@ pub fn state_database(
         let message = format!(
             "`couchdb.external.address` has no effect on a peer with `stateDatabase: {choice}`"
         );
-        cx.report(Problem::new(Code::FK0298, message)
-                .at(&address.place)
-                .help("if the peer has never run, write `stateDatabase: external` for it; otherwise remove the address"));
+        cx.report(Problem::new(Code::FK0298, message).at(&address.place).help(
+            "if the peer has never run, write `stateDatabase: external` for it; otherwise remove \
+             the address",
+        ));
     }
     match kind {
         DatabaseKind::LevelDb => StateDatabase::LevelDb,
@@ -53,8 +55,9 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
     );
     // Peers of Fabric 1.4 do not start without it: they change the security of `_users`.
     ini += "[couchdb]\nusers_db_security_editable = true\n";
-    // A peer panics if CouchDB refuses a value of a valid block, and private data can be larger than
-    // any block. This is the default of CouchDB 2, and still that of `max_http_request_size`.
+    // A peer panics if CouchDB refuses a value of a valid block, and private data can be larger
+    // than any block. This is the default of CouchDB 2, and still that of
+    // `max_http_request_size`.
     ini += "max_document_size = 4294967296\n";
     if couchdb.log_level.is_set() {
         let level = &couchdb.log_level;
@@ -108,7 +111,8 @@ fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
             .filter(|text| !working.contains(&text.as_str()))
         {
             let message = format!(
-                "with `{key}: {text}`, CouchDB never becomes ready: its probes connect to `127.0.0.1:{port}`, without a password"
+                "with `{key}: {text}`, CouchDB never becomes ready: its probes connect to \
+                 `127.0.0.1:{port}`, without a password"
             );
             cx.report(
                 Problem::new(Code::FK0774, message)
@@ -151,15 +155,17 @@ fn env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec<EnvVar>
     ];
     let own = pod::env(cx, &couchdb.extra_env, &env);
     if !own.iter().any(|variable| variable.name == FLAGS) {
-        // Erlang allocates memory for every file that the runtime allows to open: 1.5 GB for a billion.
+        // Erlang allocates memory for every file that the runtime allows to open: 1.5 GB for a
+        // billion.
         env.push(EnvVar::plain(FLAGS, "+Q 65536"));
     }
     env.extend(own);
     env
 }
 
-/// The administrator of CouchDB. The name must be valid in the section `[admins]` of an ini file, where the image writes it
-/// (`docker-entrypoint.sh` of apache/couchdb-docker), and for basic authentication.
+/// The administrator of CouchDB. The name must be valid in the section `[admins]` of an ini file,
+/// where the image writes it (`docker-entrypoint.sh` of apache/couchdb-docker), and for basic
+/// authentication.
 fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
     let is_wrong = |c: char| c.is_control() || matches!(c, ':' | '=' | ';');
     if given.contains(is_wrong) || given.starts_with('[') || given.trim() != given.value {
@@ -185,7 +191,9 @@ fn external(
     couchdb: &CouchDbSettings,
 ) -> ExternalCouchDb {
     let (address, secret) = (&couchdb.external.address, &couchdb.external.existing_secret);
-    let help = "write for each peer: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: {external: {address: \"couchdb.example.com:5984\", existingSecret: couchdb-admin}}}}}}`; the Secret needs the keys `username` and `password`";
+    let help = "write for each peer: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: {external: \
+                {address: \"couchdb.example.com:5984\", existingSecret: couchdb-admin}}}}}}`; the \
+                Secret needs the keys `username` and `password`";
     for (setting, what) in [(address, "address"), (secret, "existingSecret")] {
         if !given(setting) {
             let problem = Problem::new(
@@ -243,7 +251,8 @@ pub fn address(database: &StateDatabase) -> Vec<EnvVar> {
     env
 }
 
-/// The peer's variables with the credentials of CouchDB. They are not in core.yaml, because Fabric prints that file.
+/// The peer's variables with the credentials of CouchDB. They are not in core.yaml, because Fabric
+/// prints that file.
 pub fn credentials(database: &StateDatabase) -> Vec<EnvVar> {
     let secret = match database {
         StateDatabase::LevelDb => return Vec::new(),
@@ -264,8 +273,9 @@ pub fn credentials(database: &StateDatabase) -> Vec<EnvVar> {
     ]
 }
 
-/// External CouchDBs, each with the peer that uses it. Fabric names databases only by channel and chaincode
-/// (`ConstructCouchDBNames`): two peers with one CouchDB would overwrite each other's state.
+/// External CouchDBs, each with the peer that uses it. Fabric names databases only by channel and
+/// chaincode (`ConstructCouchDBNames`): two peers with one CouchDB would overwrite each other's
+/// state.
 #[derive(Default)]
 pub struct Taken {
     by: BTreeMap<String, String>,
@@ -278,9 +288,20 @@ impl Taken {
             .by
             .insert(address.to_ascii_lowercase(), peer.to_owned());
         if let Some(other) = known.filter(|_| given(address)) {
-            cx.report(Problem::new(Code::FK0295, format!("`{other}` and `{peer}` would share the CouchDB at `{}`", without_user(address)))
-                    .at(&address.place)
-                    .help("give each peer its own: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: {external: {address: …}}}}}}`"));
+            cx.report(
+                Problem::new(
+                    Code::FK0295,
+                    format!(
+                        "`{other}` and `{peer}` would share the CouchDB at `{}`",
+                        without_user(address)
+                    ),
+                )
+                .at(&address.place)
+                .help(
+                    "give each peer its own: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: \
+                     {external: {address: …}}}}}}`",
+                ),
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The volumes that fabkube adds to a node's pod, the claims for them, and where its container mounts them. `pod` adds the user's
-//! own volumes.
+//! The volumes that fabkube adds to a node's pod, the claims for them, and where its container
+//! mounts them. `pod` adds the user's own volumes.
 
 use crate::network::{
     ChaincodeRuntime, DockerHost, Operations, Paths, Role, StateDatabase, Storage, VolumeClaim,

@@ -1,10 +1,12 @@
-//! Reads Fabric's policy strings (fabric `common/policydsl`, `common/policies/implicitmetaparser.go`) with the same gates,
-//! numbers and quotes as its expression library. Some input that the library accepts only by accident is refused: arithmetic
+//! Reads Fabric's policy strings (fabric `common/policydsl`,
+//! `common/policies/implicitmetaparser.go`) with the same gates, numbers and quotes as its
+//! expression library. Some input that the library accepts only by accident is refused: arithmetic
 //! instead of a number, a list in extra parentheses, text after the end of the rule.
 
 use super::{ImplicitRule, Policy, Principal, PrincipalRole, Rule};
 
-/// How deep gates and parentheses may nest. Protobuf readers stop at 100 messages, and a gate takes two.
+/// How deep gates and parentheses may nest. Protobuf readers stop at 100 messages, and a gate takes
+/// two.
 const MAX_DEPTH: usize = 32;
 
 /// `RULE SubPolicy`, with exactly one space.
@@ -52,7 +54,8 @@ pub(super) fn signature(text: &str) -> Result<Rule, String> {
 }
 
 impl Policy {
-    /// Whether a signature rule spells a gate `and` or `or`: Fabric 3.x reads these words as operators and refuses them.
+    /// Whether a signature rule spells a gate `and` or `or`: Fabric 3.x reads these words as
+    /// operators and refuses them.
     pub fn has_lower_case_gate(rule: &str) -> bool {
         let is_one =
             |token: &Token| matches!(token, Token::Word(word) if word == "and" || word == "or");

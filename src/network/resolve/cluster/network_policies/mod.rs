@@ -206,7 +206,8 @@ impl Policies<'_> {
         }
     }
 
-    /// For an org's chaincode servers: its peers dial them, and the Jobs of `render --populate` check whether they run.
+    /// For an org's chaincode servers: its peers dial them, and the Jobs of `render --populate`
+    /// check whether they run.
     fn of_chaincodes(&self, org: &Org) -> NetworkPolicy {
         let selector = self.own(names::org_selector(&org.name, names::CHAINCODE));
         let ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
@@ -284,7 +285,8 @@ impl Policies<'_> {
         }
     }
 
-    /// Orderers and other brokers connect to brokers. Brokers and other servers connect to ZooKeeper's servers.
+    /// Orderers and other brokers connect to brokers. Brokers and other servers connect to
+    /// ZooKeeper's servers.
     fn of_kafka(
         &self,
         Kafka {
@@ -343,15 +345,16 @@ impl Policies<'_> {
         }
     }
 
-    /// Limits a selector to the network's own pods: other pods in the namespace may have similar labels.
+    /// Limits a selector to the network's own pods: other pods in the namespace may have similar
+    /// labels.
     fn own(&self, mut selector: Labels) -> Labels {
         let instance = "app.kubernetes.io/instance".to_owned();
         selector.insert(instance, self.network.to_owned());
         selector
     }
 
-    /// Who may connect to the ports for clients: everybody, or the clients that the user lists and those of the network's own
-    /// pods that need it.
+    /// Who may connect to the ports for clients: everybody, or the clients that the user lists and
+    /// those of the network's own pods that need it.
     fn clients(&self, components: &[&str], besides: &[Spanned<FreeMap>]) -> Sources {
         match self.settings.clients.as_slice() {
             [] => Sources::Everywhere,
@@ -376,7 +379,8 @@ fn only(pods: Vec<PodSource>, written: &[Spanned<FreeMap>]) -> Sources {
     }
 }
 
-/// The rules for the listeners of the pods. Kubernetes would read a rule without sources as one for everybody, so it is left out.
+/// The rules for the listeners of the pods. Kubernetes would read a rule without sources as one for
+/// everybody, so it is left out.
 fn ingress<'a, const N: usize>(
     ports: impl Iterator<Item = &'a Port>,
     rules: [(Listener, Sources); N],

@@ -1,5 +1,5 @@
-//! Finds out what the channels' lists of Kafka brokers mean: pods of a StatefulSet in this cluster, a Service over all of them,
-//! or external brokers. `super` builds the pods.
+//! Finds out what the channels' lists of Kafka brokers mean: pods of a StatefulSet in this cluster,
+//! a Service over all of them, or external brokers. `super` builds the pods.
 
 #[cfg(test)]
 mod tests;
@@ -26,7 +26,8 @@ pub struct Asked {
     pub named: Option<usize>,
     /// The Service for all brokers, if the lists name it.
     pub service: Option<String>,
-    /// A Service for each broker, if the lists name them as in Docker's networks: `kafka0`, `kafka1`.
+    /// A Service for each broker, if the lists name them as in Docker's networks: `kafka0`,
+    /// `kafka1`.
     pub services: Vec<String>,
     /// Where the first broker is written.
     pub place: Place,
@@ -84,9 +85,15 @@ pub fn asked(
     for other in &elsewhere {
         wrong = true;
         let message = format!("`{first}` is a broker that fabkube runs, but `{other}` is external");
-        cx.report(Problem::new(Code::FK0247, message).at(&other.place).at(&first.place).help(
-            "list only pods of one StatefulSet; if someone else runs all brokers, write `kafka: {create: false}` in values.yaml",
-        ));
+        cx.report(
+            Problem::new(Code::FK0247, message)
+                .at(&other.place)
+                .at(&first.place)
+                .help(
+                    "list only pods of one StatefulSet; if someone else runs all brokers, write \
+                     `kafka: {create: false}` in values.yaml",
+                ),
+        );
     }
     for (other, also) in &here {
         if let Some((difference, help)) = difference(is, also) {
@@ -163,9 +170,12 @@ fn common_name(services: &[String]) -> String {
     if common.is_empty() { "kafka" } else { common }.to_owned()
 }
 
-/// The broker that a `host:port` means; `None` if it is external. The error has the reason and the help.
+/// The broker that a `host:port` means; `None` if it is external. The error has the reason and the
+/// help.
 fn meaning(broker: &str, around: Surroundings<'_>) -> Result<Option<Here>, (String, String)> {
-    const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you run Kafka yourself, list its brokers, and write `kafka: {create: false}` in values.yaml";
+    const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you \
+                        run Kafka yourself, list its brokers, and write `kafka: {create: false}` \
+                        in values.yaml";
     let HostPort { host, port } = broker.parse().map_err(|reason| (reason, HELP.to_owned()))?;
     let host = addresses::plain(&host);
     if addresses::is_loopback(&host) {
@@ -213,7 +223,8 @@ fn meaning(broker: &str, around: Surroundings<'_>) -> Result<Option<Here>, (Stri
             let known: Vec<&str> = around.of_orderers.iter().copied().collect();
             let reason = if known.is_empty() {
                 format!(
-                    "`{broker}` has no namespace, and there are no orderers whose namespace could be used"
+                    "`{broker}` has no namespace, and there are no orderers whose namespace could \
+                     be used"
                 )
             } else {
                 format!(
@@ -318,9 +329,20 @@ fn note_elsewhere(cx: &Context<'_>, brokers: &[&Spanned<String>]) {
     if let Some(first) = brokers.first() {
         let names: BTreeSet<&str> = brokers.iter().map(|broker| broker.as_str()).collect();
         let names: Vec<&str> = names.into_iter().collect();
-        cx.report(Problem::new(Code::FK0248, format!("no Kafka is rendered, because the brokers are external: `{}`", names.join("`, `")))
-                .at(&first.place)
-                .help("if someone else runs these brokers, ignore this note; to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`"));
+        cx.report(
+            Problem::new(
+                Code::FK0248,
+                format!(
+                    "no Kafka is rendered, because the brokers are external: `{}`",
+                    names.join("`, `")
+                ),
+            )
+            .at(&first.place)
+            .help(
+                "if someone else runs these brokers, ignore this note; to let fabkube run Kafka, \
+                 write `Kafka: {Brokers: [kafka:9092]}`",
+            ),
+        );
     }
 }
 

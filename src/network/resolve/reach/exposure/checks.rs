@@ -30,7 +30,8 @@ pub fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
     port.ok().filter(|port| *port > 0)
 }
 
-/// Checks an external host; with `ByName::Yes`, it must be a DNS name. The error is the reason and the remedy.
+/// Checks an external host; with `ByName::Yes`, it must be a DNS name. The error is the reason and
+/// the remedy.
 pub fn host(host: &str, by_name: ByName) -> Result<(), (String, &'static str)> {
     let help = "write only the host, without `*` or a port; the port has its own setting, `port`";
     addresses::check_host(host).map_err(|_| {
@@ -46,10 +47,12 @@ pub fn host(host: &str, by_name: ByName) -> Result<(), (String, &'static str)> {
         ));
     }
     if addresses::is_loopback(host) {
-        let help = "write a host that other machines can reach, or remove it: certificates contain `localhost` anyway";
+        let help = "write a host that other machines can reach, or remove it: certificates \
+                    contain `localhost` anyway";
         return Err(("it always means the client's own machine".to_owned(), help));
     }
-    // orderer/consensus/etcdraft/chain.go and gossip/service/gossip_service.go do not put them in brackets.
+    // orderer/consensus/etcdraft/chain.go and gossip/service/gossip_service.go do not put them in
+    // brackets.
     if host.contains(':') {
         let help = "write a DNS name for that address";
         return Err((
@@ -58,7 +61,8 @@ pub fn host(host: &str, by_name: ByName) -> Result<(), (String, &'static str)> {
         ));
     }
     if by_name == ByName::Yes {
-        let help = "write a DNS name in lower case that only this node has, and that resolves to the Ingress or Gateway controller";
+        let help = "write a DNS name in lower case that only this node has, and that resolves to \
+                    the Ingress or Gateway controller";
         if host.parse::<IpAddr>().is_ok() {
             return Err((
                 "`ingress` and `tlsRoute` select nodes by DNS name, not by IP address".to_owned(),
@@ -127,9 +131,10 @@ pub fn parent(cx: &Context<'_>, settings: &RouteParentSettings, place: &Place) -
     } = settings;
     if !given(gateway) {
         let problem = Problem::new(Code::FK0707, "`type: tlsRoute` needs a Gateway");
-        cx.report(problem
-                .at(place)
-                .help("write `gateway: {name: …}` next to `type`; `kubectl get gateways -A` lists the Gateways"));
+        cx.report(problem.at(place).help(
+            "write `gateway: {name: …}` next to `type`; `kubectl get gateways -A` lists the \
+             Gateways",
+        ));
     }
     RouteParent {
         name: name(cx, gateway, "Gateway", names::check_subdomain(gateway)).unwrap_or_default(),

@@ -1,4 +1,5 @@
-//! Exposures of nodes and gateways outside the cluster. `target` reads the settings of one; `node_ports` allocates ports.
+//! Exposures of nodes and gateways outside the cluster. `target` reads the settings of one;
+//! `node_ports` allocates ports.
 
 mod checks;
 mod node_ports;

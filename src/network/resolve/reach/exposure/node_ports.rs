@@ -1,4 +1,5 @@
-//! Chooses node ports: the declared port, the one in the lock file, or the first free one. A port never changes later.
+//! Chooses node ports: the declared port, the one in the lock file, or the first free one. A port
+//! never changes later.
 
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::lock::NodePorts;
@@ -27,7 +28,8 @@ pub struct WantedPort {
 /// Ports by folder and the word of the listener.
 pub type Ports<'a> = BTreeMap<(&'a str, &'static str), u16>;
 
-/// Returns a port for each, and lists the new ones. Ports in `known`, from the lock file, are never given to another node.
+/// Returns a port for each, and lists the new ones. Ports in `known`, from the lock file, are never
+/// given to another node.
 pub fn allot<'a>(
     cx: &Context<'_>,
     wanted: &'a [WantedPort],
@@ -86,10 +88,15 @@ pub fn allot<'a>(
             None if !is_range => {}
             None => {
                 let message = format!("no free port in `nodePorts.range` for `{}`", wanted.name);
-                cx.report(Problem::new(Code::FK0702, message)
+                cx.report(
+                    Problem::new(Code::FK0702, message)
                         .at(&wanted.place)
                         .at(&range.place)
-                        .help("extend the range; or remove nodes that no longer exist from `nodePorts` in fabkube.lock"));
+                        .help(
+                            "extend the range; or remove nodes that no longer exist from \
+                             `nodePorts` in fabkube.lock",
+                        ),
+                );
             }
         }
     }
@@ -111,12 +118,19 @@ fn take<'a>(
         other.name, wanted.name
     );
     let help = match (other.declared, wanted.declared) {
-        (Some(_), Some(_)) => "change the `nodePort` of one of them, or remove it to let fabkube choose".to_owned(),
+        (Some(_), Some(_)) => {
+            "change the `nodePort` of one of them, or remove it to let fabkube choose".to_owned()
+        }
         (Some(_), None) => {
-            format!("set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`", other.name, wanted.name)
+            format!(
+                "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",
+                other.name, wanted.name
+            )
         }
         // This happens when two git branches that each added a node are merged.
-        (None, _) => "fabkube.lock contains this port twice: delete the newer line, and `fabkube render` chooses another port for that node".to_owned(),
+        (None, _) => "fabkube.lock contains this port twice: delete the newer line, and `fabkube \
+                      render` chooses another port for that node"
+            .to_owned(),
     };
     cx.report(
         Problem::new(Code::FK0701, message)

@@ -1,4 +1,5 @@
-//! Checks that an external address leads to only one node, and that no certificate gets another node's name.
+//! Checks that an external address leads to only one node, and that no certificate gets another
+//! node's name.
 
 use super::{Exposures, Owner};
 use crate::diag::{Code, Place, Problem};
@@ -75,8 +76,8 @@ fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
     all
 }
 
-/// A declared host is added to the certificate of one node, or of all peers behind a gateway. A certificate with the name of
-/// another node could impersonate that node.
+/// A declared host is added to the certificate of one node, or of all peers behind a gateway. A
+/// certificate with the name of another node could impersonate that node.
 fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
     let names = LazyCell::new(|| names_of(cx, orgs));
     for (owner, exposure) in &exposures.all {
@@ -95,8 +96,8 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
             Owner::Node(_) => None,
         };
         let is_own = |one: &Held| one.by == *owner || Some(one.by) == only_peer;
-        // A SAN that several nodes share, such as their machine or gateway, identifies none of them. Neither does a SAN of a node
-        // that is exposed at this host itself.
+        // A SAN that several nodes share, such as their machine or gateway, identifies none of
+        // them. Neither does a SAN of a node that is exposed at this host itself.
         let is_exposed_here = |one: &Held| {
             exposures
                 .all
@@ -114,9 +115,15 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
             "`{}` cannot have the host `{host}`, which already belongs to {}",
             exposure.name, other.called
         );
-        cx.report(Problem::new(Code::FK0709, message).at(&exposure.place).at(other.place).help(
-            "set a `host` that no other node has: nodes with the same host in their certificates could impersonate each other",
-        ));
+        cx.report(
+            Problem::new(Code::FK0709, message)
+                .at(&exposure.place)
+                .at(other.place)
+                .help(
+                    "set a `host` that no other node has: nodes with the same host in their \
+                     certificates could impersonate each other",
+                ),
+        );
     }
 }
 
@@ -196,8 +203,14 @@ fn report_two(cx: &Context<'_>, one: &Exposure, other: &Exposure, address: &str)
         "`{}` and `{}` have the same external address `{address}`",
         one.name, other.name
     );
-    cx.report(Problem::new(Code::FK0701, message)
+    cx.report(
+        Problem::new(Code::FK0701, message)
             .at(&other.place)
             .at(&one.place)
-            .help("set a different `host` for each node (`orgs.<Domain>.nodes.<Hostname>.expose.host`), or set `domain` instead, which gives each node its own host"));
+            .help(
+                "set a different `host` for each node \
+                 (`orgs.<Domain>.nodes.<Hostname>.expose.host`), or set `domain` instead, which \
+                 gives each node its own host",
+            ),
+    );
 }

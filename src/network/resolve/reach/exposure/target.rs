@@ -22,7 +22,8 @@ use crate::yaml::Spanned;
 /// The TLS port of Ingress controllers and Gateways.
 const HTTPS: u16 = 443;
 
-/// Annotations that make ingress-nginx forward TLS (its `docs/user-guide/nginx-configuration/annotations.md`).
+/// Annotations that make ingress-nginx forward TLS (its
+/// `docs/user-guide/nginx-configuration/annotations.md`).
 const PASSTHROUGH: [(&str, &str); 2] = [
     ("nginx.ingress.kubernetes.io/backend-protocol", "GRPCS"),
     ("nginx.ingress.kubernetes.io/ssl-passthrough", "true"),
@@ -133,12 +134,18 @@ impl Target {
             matches!(by, ExposedBy::LoadBalancer { .. }),
         ) {
             let message = format!(
-                "`loadBalancerSourceRanges` has no effect with `type: {kind}`: every address could connect"
+                "`loadBalancerSourceRanges` has no effect with `type: {kind}`: every address \
+                 could connect"
             );
-            cx.report(Problem::new(Code::FK0705, message).at(&range.place).at(&kind.place).help(
-                "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next to `type`, and limit access with \
-                `networkPolicies.clients` or a firewall",
-            ));
+            cx.report(
+                Problem::new(Code::FK0705, message)
+                    .at(&range.place)
+                    .at(&kind.place)
+                    .help(
+                        "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next \
+                         to `type`, and limit access with `networkPolicies.clients` or a firewall",
+                    ),
+            );
         }
         let by_name = match by {
             ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => ByName::No,
@@ -277,8 +284,12 @@ impl Target {
     ) -> Option<Spanned<String>> {
         let kind = &settings.kind;
         let Some(host) = declared_host(settings, &self.service, self.common_name.as_deref()) else {
-            let message = "`expose` has no `host`: certificates and channels will contain no external address";
-            let advice = "when you know the address, set `host` or `domain` next to `type`, if possible before you create channels. If other companies use fabkube too, you can add `--node-ip IP` or `--services FILE` to `fabkube export` instead (`fabkube explain parties`)";
+            let message = "`expose` has no `host`: certificates and channels will contain no \
+                           external address";
+            let advice = "when you know the address, set `host` or `domain` next to `type`, if \
+                          possible before you create channels. If other companies use fabkube \
+                          too, you can add `--node-ip IP` or `--services FILE` to `fabkube \
+                          export` instead (`fabkube explain parties`)";
             let (code, message, help) = match by_name {
                 ByName::No => (Code::FK0703, message.to_owned(), advice),
                 ByName::Yes => {
@@ -306,7 +317,8 @@ impl Target {
     }
 }
 
-/// The external host in the settings. Without one, a node that is selected by TLS host name uses its common name.
+/// The external host in the settings. Without one, a node that is selected by TLS host name uses
+/// its common name.
 pub fn declared_host(
     settings: &ExposureSettings,
     service: &str,
