@@ -290,11 +290,14 @@ impl Args {
             ));
         }
         if secrets != Secrets::Only && was_rendered_before(&generated) {
-            next.push(format!(
-                "if the network is running, use {}: kubectl cannot restart nodes in order, update \
-                 channels or chaincodes, or remove anything",
-                deploy::command(again)
-            ));
+            let apply = deploy::command(again);
+            next.push(match generated.network.agents.operator {
+                Some(_) => format!("to remove anything, use {apply}"),
+                None => format!(
+                    "if the network is running, use {apply}: kubectl cannot restart nodes in \
+                     order, update channels or chaincodes, or remove anything"
+                ),
+            });
         }
         let of_store = |secret| render::entry(secret, &generated.network.external_secrets);
         let entries = match self.secrets {

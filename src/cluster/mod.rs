@@ -122,7 +122,10 @@ impl Error {
             Self::Forbidden(_) => {
                 "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
             }
-            Self::Conflict(_) | Self::Lease(_) | Self::Disconnected(_) => {
+            Self::Disconnected(_) => {
+                "run the command again, if possible on a more stable connection"
+            }
+            Self::Conflict(_) | Self::Lease(_) => {
                 "run the command again; it continues where it stopped"
             }
             Self::Restoring(_) => {

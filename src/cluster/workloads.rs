@@ -45,8 +45,8 @@ impl Cluster {
         Ok(all.buffer_unordered(CONCURRENCY).collect().await)
     }
 
-    /// The running pods with a network's labels, except those of Jobs and Workflows. Each has the
-    /// name of the StatefulSet or Deployment whose pod it is.
+    /// The pods with a network's labels, except those that end by themselves: of Jobs, Workflows and
+    /// backups. Each has the name of its StatefulSet or Deployment.
     pub async fn pods(
         &self,
         network: &str,
@@ -63,7 +63,8 @@ impl Cluster {
                 .labels
                 .get(names::COMPONENT)
                 .is_some_and(|label| label == HELPER);
-            let workload = match metadata.owner_references.first().filter(|_| !is_helper) {
+            let workload = match metadata.owner_references.first() {
+                _ if is_helper => continue,
                 None => None,
                 Some(owner) if owner.kind == "StatefulSet" => Some(&*owner.name),
                 Some(owner) if owner.kind == "ReplicaSet" => {
@@ -71,7 +72,9 @@ impl Cluster {
                 }
                 Some(_) => continue,
             };
-            if metadata.deletion_timestamp.is_none() && status.phase == "Running" {
+            if metadata.deletion_timestamp.is_none()
+                && matches!(&*status.phase, "Pending" | "Running")
+            {
                 pods.insert(
                     Key::new(namespace, &metadata.name),
                     workload.map(str::to_owned),

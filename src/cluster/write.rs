@@ -162,30 +162,33 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until a network has no pods in a namespace.
+    /// Waits until a network has no pods in a namespace. Deletes those that have no owner to do so.
     pub async fn wait_for_no_pods(
         &self,
         network: &str,
         namespace: &str,
         limit: Duration,
     ) -> Result<(), Error> {
-        let (path, backoff) = (
-            collection("v1", "Pod", namespace).url_path,
-            Backoff::new(limit),
-        );
-        let selection = ListParams::default().labels(&selector(network)).limit(1);
-        while !self
-            .list::<IgnoredAny>(path.clone(), &selection)
-            .await?
-            .is_empty()
-        {
+        let (pods, backoff) = (collection("v1", "Pod", namespace), Backoff::new(limit));
+        let selection = ListParams::default().labels(&selector(network));
+        loop {
+            let left: Vec<objects::Data> = self.list(pods.url_path.clone(), &selection).await?;
+            let Some(first) = left.first() else {
+                return Ok(());
+            };
+            for objects::Data { metadata, .. } in &left {
+                if metadata.owner_references.is_empty() && metadata.deletion_timestamp.is_none() {
+                    self.remove(&pods, &metadata.name, DeleteParams::default())
+                        .await?;
+                }
+            }
             if !backoff.pause().await {
+                let name = &first.metadata.name;
                 return Err(Error::Conflict(format!(
-                    "pods in `{namespace}` have not stopped within {limit:?}"
+                    "the pod `{namespace}/{name}` has not stopped within {limit:?}"
                 )));
             }
         }
-        Ok(())
     }
 
     async fn remove_all(&self, collection: Request, selector: String) -> Result<(), Error> {

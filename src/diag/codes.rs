@@ -598,7 +598,7 @@ codes! {
     FK0927 Error "a node or a channel that fabkube cannot repair"
         "Orderers with empty volumes get the blocks from the others only if these still have a quorum.\nOtherwise, they would create other blocks than peers already have. See `fabkube explain backup`."
     FK0928 Error "a change without consent"
-        "In a terminal, `fabkube apply` asks before it changes anything. Elsewhere it needs `--yes`.\nDestructive changes, which the plan marks, also need `--allow-destructive`. The operator and flows\nleave them to you (`fabkube explain operator`)."
+        "In a terminal, `fabkube apply` asks before it changes anything. Elsewhere it needs `--yes`.\nDestructive changes, which the plan marks, also need `--allow-destructive`. The operator and flows\nleave them to you, unless `operator.allow` has their ID (`fabkube explain operator`)."
     FK0929 Error "an operator with other files"
         "The operator holds the network to the files that its manifests were rendered from. If another run had\nother files, each would undo the other's work. `fabkube apply` updates the operator first."
     FK0930 Error "a redirection that your files do not permit"

@@ -33,9 +33,7 @@ impl Outside for Engine<'_> {
             observed,
         };
         executor.run(step).await?;
-        if step.is_change() {
-            self.journal.add(&step.title, &step.subject);
-        }
+        self.journal.add_step(step);
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 use super::Live;
 use crate::diag::first;
+use crate::reconcile::action::{Kind, Step};
 use crate::reconcile::history::{Command, Entry, Outcome};
 use crate::reconcile::progress::Ending;
 use std::cell::RefCell;
@@ -43,6 +44,21 @@ impl Journal {
             Some((_, subjects)) => subjects.push(subject.to_owned()),
             None => changes.push((title.to_owned(), vec![subject.to_owned()])),
         }
+    }
+
+    /// Notes a step that has succeeded. Of an update, users want to know the values too.
+    pub(super) fn add_step(&self, step: &Step) {
+        if step.is_change() {
+            self.add(&step.title, &subject(step));
+        }
+    }
+
+    /// Whether this run has taken a step.
+    pub fn has(&self, step: &Step) -> bool {
+        let changes = self.changes.borrow();
+        changes
+            .iter()
+            .any(|(title, subjects)| *title == step.title && subjects.contains(&subject(step)))
     }
 
     /// The number of the changes so far.
@@ -132,6 +148,13 @@ impl Journal {
             lines.push(format!("and {} more", changes.len() - MOST_CHANGES));
         }
         lines
+    }
+}
+
+fn subject(step: &Step) -> String {
+    match step.action.kind() == Kind::Update && !step.details.is_empty() {
+        true => format!("{} ({:.300})", step.subject, first(3, step.details.iter())),
+        false => step.subject.clone(),
     }
 }
 

@@ -41,7 +41,7 @@ pub struct Activity {
     pub holders: BTreeMap<String, String>,
     /// What the operator has last written into the history, by namespace.
     pub operators: BTreeMap<String, history::Entry>,
-    /// The running pods with the network's labels, each with the name of its workload.
+    /// The pods with the network's labels, each with the name of its workload.
     pub pods: BTreeMap<Key, Option<String>>,
 }
 

@@ -104,6 +104,10 @@ fn deployed() -> Api<World> {
     after(empty(), apply)
 }
 
+fn stray_pod() -> serde_json::Value {
+    json!({"metadata": {"name": "stray", "labels": names::labels("fabric", "fabric", "peer", None)}})
+}
+
 fn history(fake: &Fake) -> Vec<Entry> {
     let api = fake.api();
     let data = api
@@ -260,7 +264,9 @@ fn the_operator_survives_each_fault() {
 
 #[test]
 fn destroy_survives_each_fault() {
-    survives_each_fault("destroy", &deployed(), async |fake| {
+    let mut api = deployed();
+    api.put(&path("Pod", "stray"), stray_pod());
+    survives_each_fault("destroy", &api, async |fake| {
         let (live, _) = fake.process(Some(Mode::WithoutManifests));
         let destroy = async {
             let teardown = live.teardown().await?.unwrap();
@@ -321,6 +327,17 @@ fn the_status_never_misses_a_broken_node() {
             .then_some(())
             .ok_or(format!("{:?}", status.problems))
     });
+}
+
+#[test]
+fn the_status_notices_a_pod_that_the_files_do_not_describe() {
+    let mut api = deployed();
+    api.put(&path("Pod", "stray"), stray_pod());
+    let problems = block_on(status(&Fake::new(api))).unwrap().problems;
+    assert!(
+        matches!(&problems[..], [only] if only.subjects == ["stray"]),
+        "{problems:?}"
+    );
 }
 
 #[test]

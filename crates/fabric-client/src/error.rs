@@ -166,6 +166,12 @@ impl Error {
                 return Self::Malformed(error.to_string());
             }
 
+            // The text of rustls for this is a link to its manual.
+            let kind = error.downcast_ref().map(std::io::Error::kind);
+            if kind == Some(std::io::ErrorKind::UnexpectedEof) {
+                return Self::Connection("it was closed".to_owned());
+            }
+
             // `source` of an I/O error skips the error that it wraps.
             let wrapped = error.downcast_ref().and_then(std::io::Error::get_ref);
             match wrapped.map(|inner| inner as _).or(error.source()) {

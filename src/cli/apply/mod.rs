@@ -22,6 +22,7 @@ use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
 use crate::diag::{Problem, Severity, Stop, count, first};
+use crate::input::watch::Watch;
 use crate::live::{self, Engine, Journal, Proposals, Run};
 use crate::lock::LockFile;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Founding, Prepared};
@@ -155,9 +156,18 @@ impl Args {
         if self.watch {
             return watch::run(self, project, args);
         }
+        let mut watch = Watch::default();
+        watch.restart(project);
         let files = self.scope.read(project, args)?;
         let apply = async |cluster| self.apply(files, cluster, args, interrupted()).await;
-        self.scope.cluster.run(args, apply)
+        self.scope.cluster.run(args, apply)?;
+        if let Some(file) = watch.change() {
+            report::error(format!(
+                "warning: `{}` has changed since it was read\n  help: apply again to include that",
+                file.display()
+            ));
+        }
+        Ok(())
     }
 
     /// Applies the files until `stop` ends. It then releases the Lease, and says what is left.
@@ -364,11 +374,12 @@ struct State {
 impl State {
     /// Says what is done and what is left, and returns the error for the exit code.
     fn interruption(&self) -> anyhow::Error {
-        let left = text::visible(&self.progress.plan);
+        let mut left = text::visible(&self.progress.plan);
+        left.retain(|step| !self.journal.has(step));
         let done = count(self.journal.count(), "change");
         let mut text = Text::from(format!("\ninterrupted after {done}"));
         if !left.is_empty() {
-            text.push("; the last plan had these steps left:\n")
+            text.push("; these steps are left, or were under way:\n")
                 .push(text::steps(&left));
             text.push("  help: apply again to continue");
         }

@@ -110,7 +110,18 @@ impl Target {
     }
 }
 
+/// `path` is that of a block, or of a folder in `crypto-config`.
 fn preparation(title: &str, path: &str) -> Step {
-    let name = Path::new(path).file_name().unwrap_or_default().display();
+    let mut names = Path::new(path)
+        .iter()
+        .rev()
+        .map(|name| name.to_string_lossy());
+    let name = match names.next().unwrap_or_default() {
+        // All organizations have these folders, so this is the name in their certificates.
+        ca if ["ca", "tlsca"].contains(&&*ca) => {
+            format!("{ca}.{}", names.next().unwrap_or_default())
+        }
+        name => name.into_owned(),
+    };
     Step::new(Action::Prepare, Effect::Add, title, &name)
 }

@@ -114,7 +114,9 @@ impl Planner<'_> {
             .collect();
         let mut help = "if you want this, run `fabkube apply`".to_owned();
         if can_be_allowed {
-            help += &format!(", or write in values.yaml: operator: {{allow: [{ids}]}}");
+            help += &format!(
+                ", or write `allow: [{ids}]` below `operator` in values.yaml and apply the manifests"
+            );
         }
         let message = format!("{label}: needs consent: {}", harms.join("; "));
         (!harms.is_empty()).then(|| Problem::new(Code::FK0928, message).help(help))

@@ -20,34 +20,34 @@ impl<'a> Diagnosis<'a> {
         }
 
         for (pod, workload) in &activity.pods {
-            let workload = workload.as_ref().map(|name| Key::new(&pod.namespace, name));
-            let is_known = match &workload {
-                // A node that the files lack has a finding of its own.
-                Some(key) => {
-                    desired
-                        .workloads
-                        .iter()
-                        .any(|workload| workload.key == *key)
-                        || self
-                            .observed
-                            .workloads
-                            .get(key)
-                            .is_some_and(|found| found.is_node)
-                }
-                // Backups have such pods.
-                None => activity.holders.contains_key(&pod.namespace),
+            let Some(workload) = workload else {
+                let delete = self
+                    .commands
+                    .kubectl(&pod.namespace, &format!("delete pod {pod}"));
+                let message =
+                    "this pod has the network's labels, but belongs to none of its workloads";
+                self.findings.add(
+                    pod,
+                    Cause::NotInFiles.finding(message, format!("remove it with {delete}")),
+                );
+                continue;
             };
-            if !is_known {
-                let remove = match workload {
-                    Some(_) => self.commands.deploy(),
-                    None => self
-                        .commands
-                        .kubectl(&pod.namespace, &format!("delete pod {pod}")),
-                };
-                let message = "this pod has the network's labels, but is not in your files";
-                let help = format!("update your files, or remove it with {remove}");
+            let key = Key::new(&pod.namespace, workload);
+            // A node that the files lack has a finding of its own.
+            let is_node = self
+                .observed
+                .workloads
+                .get(&key)
+                .is_some_and(|found| found.is_node);
+            if !is_node && desired.workloads.iter().all(|workload| workload.key != key) {
+                let message =
+                    "runs, but is not in your files; it may be an old version of a chaincode";
+                let help = format!(
+                    "update your files, or remove it with {}",
+                    self.commands.deploy()
+                );
                 self.findings
-                    .add(pod, Cause::NotInFiles.finding(message, help));
+                    .add(&key, Cause::NotInFiles.finding(message, help));
             }
         }
     }
@@ -70,8 +70,9 @@ impl<'a> Diagnosis<'a> {
             Outcome::Blocked => Cause::OperatorBlocked.finding(
                 "the operator is blocked, and waiting will not help",
                 format!(
-                    "do what it says, or see the plan with {}",
-                    self.commands.deploy()
+                    "do what it says; {} shows all that is left",
+                    self.commands
+                        .fabkube(&format!("plan{}", self.commands.kubectl_options))
                 ),
             ),
             Outcome::Failed => Cause::OperatorBlocked.finding(

@@ -62,6 +62,18 @@ fn a_revert_needs_consent_in_the_files() {
 
     // Users have this ID in their files, so it must never change.
     assert_eq!(case.hazards(), ["downgrade-5874c997aba6"]);
+    let problem = case.plan().obstacles.remove(0);
+    assert!(
+        problem
+            .message
+            .ends_with("takes `cc` back from version 2 to 1")
+    );
+    assert!(
+        problem
+            .help
+            .unwrap()
+            .contains("`allow: [downgrade-5874c997aba6]`")
+    );
     case.desired.allowed = case.hazards().into_iter().collect();
     assert_eq!((case.ready().len(), obstacles(&mut case)), (2, vec![]));
 }
@@ -103,6 +115,53 @@ fn an_operator_with_older_files_does_nothing() {
     let mut case = operated(outdate);
     case.desired.scope.checksum = "old".into();
     assert_eq!(case.refusals(), [Code::FK0929]);
+}
+
+#[test]
+fn only_an_operator_that_the_files_lack_has_to_be_removed() {
+    let is_removed = |bundle| {
+        let mut case = Case::running();
+        case.observed
+            .inventory
+            .bundles
+            .insert(key(bundle), "old".into());
+        case.plan()
+            .refusals
+            .remove(0)
+            .help
+            .unwrap()
+            .contains("remove it")
+    };
+    assert!(is_removed("fabric-operator") && !is_removed("flow"));
+}
+
+#[test]
+fn an_operator_reports_removed_nodes() {
+    let mut case = operated(|_| {});
+    let node = observed::Workload {
+        is_node: true,
+        network: "fabric".into(),
+        ..Default::default()
+    };
+    case.observed.workloads.insert(key("gone"), node);
+    assert_eq!(obstacles(&mut case), [Code::FK0928]);
+}
+
+#[test]
+fn an_operator_neither_restarts_nor_touches_a_node_whose_manifest_is_missing() {
+    let mut case = operated(|world| {
+        outdate(world);
+        world.workloads.get_mut("a1").unwrap().setting = 1;
+        world.volumes.get_mut("a1").unwrap().heights.clear();
+    });
+    case.desired.workloads[4].settings.insert("new".into());
+    assert_eq!(case.plan().changes().count(), 0);
+
+    let without = |name: &str| obstacles(&mut operated(|world| _ = world.workloads.remove(name)));
+    assert_eq!(
+        (without("a1"), without("a-1")),
+        (vec![Code::FK0929], vec![])
+    );
 }
 
 #[test]

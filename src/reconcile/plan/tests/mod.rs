@@ -1,6 +1,7 @@
 //! Plans for a simulated network: the cases that random histories do not contain.
 
 mod agents;
+mod consenters;
 mod keys;
 mod lessons;
 mod ownership;
@@ -35,6 +36,10 @@ impl Case {
         let mut world = World::default();
         world.converge();
         change(&mut world);
+        Self::of(world)
+    }
+
+    fn of(mut world: World) -> Self {
         let desired = world.desired();
         Self {
             observed: world.observe(&desired),
@@ -286,6 +291,22 @@ fn new_roots_and_lost_revocations_need_consent() {
         ),
         (1, 1)
     );
+}
+
+#[test]
+fn only_a_value_that_is_lost_counts_as_overwritten() {
+    let hazards = |extend: bool| {
+        let mut case = Case::running();
+        case.observed.inventory.records.clear();
+        let size = SettingKey::new(&["Orderer"], Part::Value("BatchSize".into()));
+        let wanted = case.comparison().wanted.get_mut(&size).unwrap();
+        wanted.digest = "new".into();
+        wanted
+            .facts
+            .insert(if extend { "more" } else { "" }.into(), "new".into());
+        plan(&case.desired, &case.observed).hazards().len()
+    };
+    assert_eq!((hazards(true), hazards(false)), (0, 1));
 }
 
 #[test]

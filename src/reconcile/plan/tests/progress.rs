@@ -66,6 +66,21 @@ fn only_a_lasting_refusal_ends_a_run() {
 }
 
 #[test]
+fn a_record_can_be_written_again_and_again() {
+    let case = Case::new(|world| world.files.batch_size = 1);
+    let plan = plan(&case.desired, &case.observed);
+    let record = plan.ready().next().unwrap().clone();
+    assert!(
+        end(plan, |progress, second| progress.note_attempt(
+            &record,
+            Attempt::Succeeded,
+            at(second)
+        ))
+        .is_none()
+    );
+}
+
+#[test]
 fn the_success_of_another_step_gives_a_refused_one_more_time() {
     let (step, other) = (&update().steps[0], &Case::new(outdate).first());
     let ended = end(update(), |progress, second| {
