@@ -144,7 +144,8 @@ fn a_silent_consenter_stays_as_it_is_in_the_record() {
 fn a_lost_consenter_is_only_removed_if_it_can_be_added_again() {
     let lost = || emptied(3, &["o2"], |_| {});
     assert_eq!(lost().shared().ready(), REMOVAL);
-    assert!(!lost().first().interrupts);
+    assert_eq!(lost().hazards(), NOTHING);
+    assert!(!lost().first().interrupts && lost().plan().obstacles.is_empty());
 
     let mut with_system_channel = lost();
     with_system_channel.desired.channels[0].beginning = Beginning::SystemBlock;
@@ -265,6 +266,13 @@ fn a_consenter_is_removed_if_the_others_are_the_new_quorum() {
     assert_eq!(demoted(3, "o2", &["o2"]).ready(), REMOVAL);
     assert_eq!(demoted(4, "o2", &["o1"]).ready(), REMOVAL);
     assert!(demoted(3, "o0", &[]).first().interrupts);
+
+    assert!(demoted(2, "o0", &["o1"]).waits_for_quorum("remove"));
+    let mut gone = emptied(3, &[], |world| {
+        world.files.orderers = 2;
+        world.down.insert("o2".into());
+    });
+    assert!(!gone.waits_for_quorum("remove"));
 
     // The leader has not counted the others yet.
     let mut case = demoted(3, "o2", &[]);
