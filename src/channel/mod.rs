@@ -35,4 +35,5 @@ pub use update::edit::Edit;
 pub use update::proposal::{Review, Standing};
 pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey, Settings};
 pub use update::signing::Signable;
+pub use update::steps::ConsenterChange;
 pub use update::wanted::{Extent, Foreign, Wanted, wanted, without_foreign};

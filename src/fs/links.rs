@@ -19,7 +19,7 @@ const PROJECT_FILES: [&str; 5] = [
 static PROJECT: OnceLock<PathBuf> = OnceLock::new();
 
 /// Tells this process that a folder is its project, even without git and without
-/// [`PROJECT_FILES`]: whoever adds links can also move these files.
+/// `PROJECT_FILES`: whoever adds links can also move these files.
 pub fn set_project(dir: &Path) {
     // In a container, the current folder is often the root, which contains the system's links.
     if let Some(real) = fs::canonicalize(dir)

@@ -11,7 +11,7 @@ pub mod signing;
 pub mod wanted;
 mod checks;
 mod foreign;
-mod steps;
+pub(super) mod steps;
 
 #[cfg(test)]
 mod tests;

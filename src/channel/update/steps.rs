@@ -7,6 +7,15 @@ use crate::channel::config::consensus::{consenters, of_channel, replace_consente
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::smartbft::Consenter;
 
+/// What happens to one consenter. Such changes run in this order, which keeps as many votes as possible.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ConsenterChange {
+    Add,
+    /// It gets a new certificate or a new address.
+    Replace,
+    Remove,
+}
+
 /// The configurations from `current` to `target`, which is the last. The first step contains all
 /// changes that do not concern consenters. Only the removal of ordering orgs comes later, because
 /// their consenters must leave first.
@@ -66,22 +75,27 @@ fn memberships(old: &[Consenter], new: &[Consenter]) -> Vec<Vec<Consenter>> {
     });
     let mut list: Vec<Consenter> = newest.collect();
     let mut lists = Vec::new();
+    let is_rotated = |consenter: &Consenter| at(old, consenter).is_some_and(|i| !has(new, &old[i]));
     let coming = new.iter().filter(|consenter| !has(old, consenter));
-    let is_rotated =
-        |consenter: &&Consenter| at(old, consenter).is_some_and(|i| !has(new, &old[i]));
-    let (rotated, added): (Vec<&Consenter>, Vec<&Consenter>) = coming.partition(is_rotated);
-    for consenter in added {
-        list.push(consenter.clone());
-        lists.push(list.clone());
-    }
-    for consenter in rotated {
-        if let Some(i) = at(&list, consenter) {
-            list[i] = consenter.clone();
-            lists.push(list.clone());
+    let coming = coming.map(|consenter| match is_rotated(consenter) {
+        true => (ConsenterChange::Replace, consenter),
+        false => (ConsenterChange::Add, consenter),
+    });
+    let leaving = old.iter().filter(|consenter| !has(new, consenter));
+    let mut changes: Vec<_> = coming
+        .chain(leaving.map(|consenter| (ConsenterChange::Remove, consenter)))
+        .collect();
+    changes.sort_by_key(|(change, _)| *change);
+
+    for (change, consenter) in changes {
+        let same = list.iter().position(|known| is_same(known, consenter));
+        match (change, at(&list, consenter), same) {
+            (ConsenterChange::Add, ..) => list.push(consenter.clone()),
+            (ConsenterChange::Replace, Some(i), _) => list[i] = consenter.clone(),
+            (ConsenterChange::Remove, _, Some(i)) => _ = list.remove(i),
+            // Another one has replaced it.
+            _ => continue,
         }
-    }
-    while let Some(i) = list.iter().position(|known| !has(new, known)) {
-        list.remove(i);
         lists.push(list.clone());
     }
     // The target already has the last list.

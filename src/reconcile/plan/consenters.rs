@@ -13,7 +13,7 @@ use super::difference::Difference;
 use super::draft::Draft;
 use super::planner::{Planner, Presence};
 use super::view::View;
-use crate::channel::Part;
+use crate::channel::{ConsenterChange, Part};
 use crate::diag::{Code, Problem, first};
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::desired::{Key, Node};
@@ -25,8 +25,7 @@ struct Turn {
     /// Those that do not work come first: changing them costs no vote. One that fabkube cannot ask
     /// counts as working, which is the cautious assumption.
     is_working: bool,
-    /// [`Effect`] sorts additions first and removals last, which keeps as many votes as possible.
-    effect: Effect,
+    change: ConsenterChange,
     /// The leader comes last, so that there is only one election.
     leads: bool,
 }
@@ -214,12 +213,17 @@ impl<'a> Planner<'a> {
 
             let mut step = self.update(view, &[difference]);
             step.details.clear();
-            let verb = if difference.running.is_none() {
+            let change = match (difference.running, difference.wanted) {
+                (None, _) => ConsenterChange::Add,
+                (_, None) => ConsenterChange::Remove,
+                _ => ConsenterChange::Replace,
+            };
+            let verb = if change == ConsenterChange::Add {
                 step.effect = Effect::Add;
                 step.interrupts = quorum.size == 1 && Some(difference.key) == first_added;
                 step = step.after(self.wait_to_add(node, view, out));
                 "add"
-            } else if difference.wanted.is_none() {
+            } else if change == ConsenterChange::Remove {
                 step.effect = Effect::Remove;
                 // The leader may be one that the files no longer have.
                 step.interrupts = leads || node.is_none();
@@ -250,7 +254,7 @@ impl<'a> Planner<'a> {
             steps.push((
                 Turn {
                     is_working,
-                    effect: step.effect,
+                    change,
                     leads,
                 },
                 step,

@@ -2,7 +2,7 @@
 //! consent. A plan lists all steps that can be foreseen. Those without a [`Wait`] can run at the
 //! same time; then the network is observed and planned again.
 //!
-//! [`plan`] calls the stages in order. Each reads the [`Planner`], which never changes, and
+//! [`plan`] calls the stages in order. Each reads the `Planner`, which never changes, and
 //! returns its part of the plan.
 //!
 //! [`Wait`]: super::action::Wait
