@@ -36,7 +36,6 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0925, "needs a running network"),
     (Code::FK0926, "needs a running network"),
     (Code::FK0927, "needs a running network"),
-    (Code::FK0928, "needs a cluster"),
     (Code::FK0929, "needs a cluster"),
     (Code::FK0606, "needs a private key"),
     (Code::FK0930, "needs two projects"),
