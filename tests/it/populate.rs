@@ -101,6 +101,8 @@ fn shellcheck(script: &str) {
     std::fs::write(&file, script).unwrap();
     let output = Command::new("shellcheck")
         .args(["-s", "sh"])
+        // Separate loops use the same name for their variable, and none reads that of another.
+        .arg("--exclude=SC2030,SC2031")
         .arg(&file)
         .output()
         .unwrap();
