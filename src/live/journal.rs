@@ -46,7 +46,7 @@ impl Journal {
         }
     }
 
-    /// Notes a step that has succeeded. Of an update, users want to know the values too.
+    /// Notes a step that has succeeded. For an update, this includes the changed values.
     pub(super) fn add_step(&self, step: &Step) {
         if step.is_change() {
             self.add(&step.title, &subject(step));

@@ -37,7 +37,7 @@ pub(super) struct Replacement {
 }
 
 /// Whether one certificate can be a renewal of the other. Its subject may have got a role. Another
-/// CA's certificate for the same key is no renewal.
+/// CA's certificate for the same key is not a renewal.
 pub(super) fn is_of_same_line(one: &Certificate, other: &Certificate) -> bool {
     (&one.key_fingerprint, &one.issuer) == (&other.key_fingerprint, &other.issuer)
 }

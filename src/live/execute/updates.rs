@@ -58,7 +58,7 @@ async fn until_admitted<S, T>(
 }
 
 /// Whether the answer to a request for a channel's configuration shows that it has an update. A
-/// higher sequence is no proof, because another update may have come first.
+/// higher sequence does not prove it, because another update may have come first.
 fn shows_update(answer: Result<Config, Failure>, update: &Signable) -> bool {
     match answer {
         Ok(config) => matches!(
