@@ -88,6 +88,7 @@ fn outdated(desired: &Desired) -> Observed {
             ledgers: Ok([(channel.name.clone(), Ok(ledger))].into()),
             packages: Some(Ok(Default::default())),
             anonymous: None,
+            unloaded: Default::default(),
             admin_error: None,
             details: Vec::new(),
         };

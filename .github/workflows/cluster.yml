@@ -41,7 +41,7 @@ jobs:
           done
           kind load docker-image assets:1.0 store:1.0
       - name: Install Fabric 3, and build the tools image that it does not publish
-        if: contains(inputs.command, 'BFT=') || contains(inputs.command, 'journeys') || contains(inputs.command, 'develop')
+        if: contains(inputs.command, 'BFT=') || contains(inputs.command, 'journeys') || contains(inputs.command, 'develop') || contains(inputs.command, 'damage')
         run: |
           mkdir "$RUNNER_TEMP/fabric" && cd "$RUNNER_TEMP/fabric"
           curl -fsSL --retry 3 https://github.com/hyperledger/fabric/releases/download/v3.1.5/hyperledger-fabric-linux-amd64-3.1.5.tar.gz | tar -xz

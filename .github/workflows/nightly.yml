@@ -28,6 +28,8 @@ jobs:
           - MUTUAL_TLS=yes tests/cluster/consortium found chaincode upgrade stale admit revoke expel
           - tests/cluster/develop watch connect debug logs invoke
           - tests/cluster/chaos 30
+          - tests/cluster/damage rows
+          - BFT=yes tests/cluster/damage rows
           - tests/cluster/backup folder refusals interruption large schedule
           - tests/cluster/speed small large
     uses: ./.github/workflows/cluster.yml

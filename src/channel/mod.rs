@@ -26,7 +26,7 @@ pub use encode::preflight::preflight;
 pub use inspect::inspection::Inspection;
 pub use stored::artifacts::{Artifacts, ChannelBlock, blocks, encode};
 pub use stored::founding::{check_founder, check_founders};
-pub use stored::genesis::{FirstBlock, first_block, sha256};
+pub use stored::genesis::{FirstBlock, as_created, first_block, sha256};
 pub use stored::history::{History, history, stored_system_channel};
 pub use update::changes::{Change, ChangeKind, Element};
 pub use update::compute::{Form, Update};

@@ -1,20 +1,22 @@
 //! `fabkube backup`: saves and restores the volumes of a running network.
 
-use super::apply::{ask, cancelled, refuse, text};
+use super::apply::{self, Scope, Target, ask, cancelled, refuse, text};
 use super::live_args::{self, ClusterArgs, interrupted};
 use super::progress::Bytes;
 use super::project_args::ProjectArgs;
 use super::table::Table;
+use super::template_args::TemplateArgs;
 use super::{duration, print, report};
 use crate::cli::terminal::one_line;
-use crate::cluster::{self, Cluster};
+use crate::cluster::{self, Cluster, Manifests};
+use crate::crypto::FormerKeys;
 use crate::diag::{Code, Problem, Severity, Silent, count, first};
-use crate::live::backup::{Error, Run, Store};
+use crate::live::backup::{Error, Restoration, Run, Store};
 use crate::live::{Journal, Live};
 use crate::network::backup as settings;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Prepared};
 use crate::reconcile::backup::{self, Index};
-use crate::reconcile::desired::digest;
+use crate::reconcile::desired::{CouchDb, digest};
 use crate::reconcile::{Desired, history};
 use crate::render::Templates;
 use crate::store::Generate;
@@ -44,7 +46,7 @@ pub enum Command {
     /// List the backups in the store
     #[command(after_help = "Examples:\n  fabkube backup list")]
     List(ClusterArgs),
-    /// Read a whole backup, and check that it is intact and belongs to this network
+    /// Read a whole backup, and check that it is intact and fits your files
     #[command(after_help = "Examples:\n  fabkube backup verify friday")]
     Verify {
         /// The name of the backup
@@ -59,6 +61,18 @@ pub enum Command {
     /// is lost. If it is interrupted, run it again.
     #[command(after_help = "Examples:\n  fabkube backup restore friday")]
     Restore(Restore),
+    /// Delete a backup from the store
+    #[command(after_help = "Examples:\n  fabkube backup delete friday")]
+    Delete {
+        /// The name of the backup
+        #[arg(value_parser = name)]
+        name: String,
+        /// Do not ask before deleting it
+        #[arg(short, long)]
+        yes: bool,
+        #[command(flatten)]
+        cluster: ClusterArgs,
+    },
 }
 
 #[derive(Debug, clap::Args)]
@@ -69,6 +83,8 @@ pub struct Restore {
     /// Do not ask before deleting the current data
     #[arg(short, long)]
     yes: bool,
+    #[command(flatten)]
+    templates: TemplateArgs,
     #[command(flatten)]
     options: Options,
 }
@@ -100,7 +116,9 @@ impl Command {
             Self::Create { options, .. } | Self::Restore(Restore { options, .. }) => {
                 (options.org.as_deref(), &options.cluster)
             }
-            Self::List(cluster) | Self::Verify { cluster, .. } => (None, cluster),
+            Self::List(cluster) | Self::Verify { cluster, .. } | Self::Delete { cluster, .. } => {
+                (None, cluster)
+            }
         };
         let project = &args.project(None);
         let Prepared {
@@ -128,6 +146,7 @@ impl Command {
                     .warn_of_external_databases(problems)
             })
         })?;
+        let former = args.reported(|_| pipeline::former_keys(project, &generated.network))?;
         let settings = match generated.network.agents.backups.store {
             settings::Store::Folder { path } => settings::Store::Folder {
                 path: project.dir.join(path),
@@ -158,8 +177,20 @@ impl Command {
                         Ok(create(&live(cluster)?, &store, &name, options.timeout).await?)
                     }
                     Self::List(_) => list(&desired, &store).await,
-                    Self::Verify { name, .. } => Ok(verify(&desired, &store, name).await?),
-                    Self::Restore(restore) => restore.run(&live(cluster)?, &store, args).await,
+                    Self::Verify { name, .. } => Ok(verify(&desired, &former, &store, name).await?),
+                    Self::Restore(restore) => {
+                        restore.run(&live(cluster)?, &former, &store, args).await
+                    }
+                    Self::Delete { name, yes, .. } => {
+                        let index = find(&store, name).await?;
+                        if !yes {
+                            confirm(&format!("delete the backup `{name}`"))?;
+                        }
+                        // A complete backup in a folder needs no cluster.
+                        let is_needed = cluster.is_ok() || index.is_none();
+                        let live = is_needed.then(|| live(cluster)).transpose()?;
+                        Ok(delete(live.as_ref(), &store, name, index.as_ref()).await?)
+                    }
                 }
             };
             let result = result.await;
@@ -174,37 +205,97 @@ impl Command {
 }
 
 impl Restore {
-    async fn run(&self, live: &Live, store: &Store, args: &ProjectArgs) -> anyhow::Result<()> {
-        let Self { name, yes, options } = self;
-        let index = store.index(name).await?;
-        let targets = backup::targets(&live.desired, &index).map_err(Error::from)?;
-        let nodes = first(4, targets.iter().map(|target| &target.set.key.name));
-        let what = format!("the data of {nodes} with that of {}", time(&index));
-        if !yes && !io::stdin().is_terminal() {
-            let problem = Problem::new(Code::FK0928, "cannot ask without a terminal");
-            return Err(Error::from(problem.help(format!("add `--yes` to replace {what}"))).into());
-        } else if !yes && ask(&format!("This replaces {what}. Type `yes` to continue: "))? != "yes"
-        {
-            return Err(cancelled());
+    async fn run(
+        &self,
+        live: &Live,
+        former: &[FormerKeys],
+        store: &Store,
+        args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
+        let Self { name, options, .. } = self;
+        let (desired, index, bar) = (&live.desired, store.index(name).await?, Bytes::new());
+        let fit = index.fit(desired, former).map_err(Error::from)?;
+        let deployed = Run::new(live, store, options.timeout, &bar)
+            .deployed()
+            .await?;
+        let later = backup::later_nodes(desired, &deployed, &index);
+        let targets = backup::targets(desired, &index, &later).map_err(Error::from)?;
+
+        // Otherwise, a restore needs neither the keys of nodes nor the right to apply manifests.
+        let needs_manifests = !fit.former_keys.is_empty()
+            || desired.stateful_sets().any(|set| {
+                deployed
+                    .workloads
+                    .get(&set.key)
+                    .is_some_and(|found| found.image != set.image)
+            });
+        let scope = Scope::of_existing(options.org.clone(), self.templates.clone());
+        let files = (needs_manifests || fit.accepts_old_keys)
+            .then(|| scope.read_quietly(args))
+            .transpose()?;
+        let mut manifests = match &files {
+            Some(files) if needs_manifests => files.deployment.manifests.clone(),
+            _ => Manifests::default(),
+        };
+        for (orderer, keys) in &fit.former_keys {
+            manifests.use_former_keys(orderer, keys);
+        }
+        if !self.yes {
+            confirm(&loss(desired, &index, &targets))?;
         }
 
-        let bar = Bytes::new();
+        let restoration = Restoration {
+            index: &index,
+            targets: &targets,
+            manifests: &manifests,
+            accepts_old_keys: fit.accepts_old_keys,
+        };
+        let journal = Journal::new(history::Command::Restore, live_args::commit(args));
         Run::new(live, store, options.timeout, &bar)
-            .restore(
-                &index,
-                &targets,
-                &Journal::new(history::Command::Restore, live_args::commit(args)),
-                interrupted(),
-            )
+            .restore(&restoration, &journal, interrupted())
             .await?;
         drop(bar);
         report::line(format!("restored `{name}`"));
-        report::next(&[
-            "`fabkube apply` waits for the nodes, and adds what your files have gained since"
-                .to_owned(),
-        ]);
+
+        let commands = &options.cluster.commands(args);
+        let Some(files) = files.filter(|_| fit.accepts_old_keys) else {
+            let apply = commands.deploy();
+            report::next(&[format!(
+                "{apply} waits for the nodes, and adds what your files have gained since"
+            )]);
+            return Ok(());
+        };
+        report::line("the peers start when the channels have your new keys and revocations again");
+        apply::finish(
+            &Target::new(files, live.cluster.clone()),
+            options.timeout,
+            commands,
+            args,
+        )
+        .await?;
+        report::line(format!("the network `{}` equals your files", desired.name));
         Ok(())
     }
+}
+
+/// What a restore does and loses.
+fn loss(desired: &Desired, index: &Index, targets: &[backup::Target<'_>]) -> String {
+    let nodes = first(4, targets.iter().map(|target| &target.set.key.name));
+    let mut text = format!("replace the data of {nodes} with that of {}", time(index));
+    let mut restored = desired
+        .nodes
+        .iter()
+        .filter(|node| targets.iter().any(|target| target.set.key == node.key));
+    if restored.any(|node| node.couchdb == Some(CouchDb::External)) {
+        text += ", empty their external CouchDB";
+    }
+    if !backup::goes_back(targets) || index.channels.is_empty() {
+        return text;
+    }
+    let channels = index.channels.iter();
+    let blocks = channels
+        .map(|(name, saved)| format!("`{}` from block {} on", one_line(name), saved.height));
+    format!("{text}, and lose {}", first(4, blocks))
 }
 
 /// The command of the CronJob.
@@ -265,11 +356,71 @@ async fn create(live: &Live, store: &Store, name: &str, timeout: Duration) -> Re
     Ok(())
 }
 
-async fn verify(desired: &Desired, store: &Store, name: &str) -> Result<(), Error> {
+/// The index of a backup in the store; `None` if it is incomplete or damaged.
+async fn find(store: &Store, name: &str) -> Result<Option<Index>, Error> {
+    let found = store
+        .list()
+        .await?
+        .into_iter()
+        .find(|(other, _)| other == name);
+    Ok(found
+        .ok_or_else(|| Index::unusable(name, "was not found"))?
+        .1)
+}
+
+/// Keeps a backup that is still being written or restored.
+async fn delete(
+    live: Option<&Live>,
+    store: &Store,
+    name: &str,
+    index: Option<&Index>,
+) -> Result<(), Error> {
+    if let Some(Live {
+        cluster, desired, ..
+    }) = live
+    {
+        let namespaces = desired.managed_namespaces();
+        let restore = cluster
+            .unfinished_restore(&desired.name, &namespaces)
+            .await?;
+        if let Some(restore) = restore.filter(|restore| restore.backup == name) {
+            return Err(cluster::Error::Restoring(restore.backup).into());
+        }
+        if index.is_none() {
+            cluster
+                .exclusively(&namespaces, POD_DEADLINE, |_| {}, store.remove(name))
+                .await??;
+        }
+    }
+    store.remove(name).await?;
+    report::line(format!("deleted `{name}`"));
+    Ok(())
+}
+
+/// Fails unless the user accepts. `what` begins with a verb.
+fn confirm(what: &str) -> anyhow::Result<()> {
+    if !io::stdin().is_terminal() {
+        let problem = Problem::new(Code::FK0928, "cannot ask without a terminal");
+        return Err(Error::from(problem.help(format!("add `--yes` to {what}"))).into());
+    }
+    let answer = ask(&format!("Type `yes` to {what}: "))?;
+    (answer == "yes").then_some(()).ok_or_else(cancelled)
+}
+
+async fn verify(
+    desired: &Desired,
+    former: &[FormerKeys],
+    store: &Store,
+    name: &str,
+) -> Result<(), Error> {
     let index = store.index(name).await?;
     index.check_network(desired)?;
     store.verify(&index, &Bytes::new()).await?;
+    let fit = index.fit(desired, former)?;
     report::line(format!("`{name}` is intact: {}", content(&index)));
+    if fit.accepts_old_keys {
+        report::line("note: you have replaced or revoked keys since; a restore does that again");
+    }
     Ok(())
 }
 
@@ -312,7 +463,7 @@ fn time(index: &Index) -> String {
     duration::minute(time)
 }
 
-fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {
+pub(super) fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {
     let text = one_line(&error.to_string());
     match error {
         Error::Cluster(error) => error.into(),

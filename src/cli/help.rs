@@ -7,7 +7,7 @@ use std::fmt::Write;
 const GROUPS: [(&str, &str); 7] = [
     (
         "Run a network",
-        "init plan apply status history logs backup destroy",
+        "init plan apply status history logs backup repair destroy",
     ),
     ("Develop applications", "chaincode connect profile"),
     (

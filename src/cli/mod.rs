@@ -192,6 +192,12 @@ enum Command {
         after_help = "Examples:\n  fabkube backup create friday\n  fabkube backup restore friday"
     )]
     Backup(backup::Command),
+    /// Cure a damaged or forked node, or a lost quorum
+    ///
+    /// Shows the cure that destroys least, asks, and carries it out. It never deletes the last copy
+    /// of a block. If it is interrupted, run it again.
+    #[command(after_help = "Examples:\n  fabkube repair\n  fabkube repair org1-peer0")]
+    Repair(apply::repair::Args),
     /// Print Jobs or Argo Workflows that apply your files from within the cluster
     ///
     /// They run `fabkube apply --skip-manifests`, and need an image of fabkube. Their logs show the
@@ -267,6 +273,7 @@ pub fn main() -> ExitCode {
         Command::Profile(args) => args.run(&project),
         Command::Cluster(args) => args.run(&project),
         Command::Backup(args) => args.run(&project),
+        Command::Repair(args) => args.run(&project),
         Command::Agent(args) => args.run(&project),
         Command::Flow(args) => args.run(&project),
         Command::Templates(args) => args.run(),

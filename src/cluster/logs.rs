@@ -3,6 +3,7 @@
 use super::manifests::collection;
 use super::{Cluster, Error, objects};
 use crate::network::Labels;
+use crate::reconcile::desired::Key;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};
@@ -155,6 +156,9 @@ impl Cluster {
 /// For lines that explain a problem, which are optional. Their machine may be the one that is down.
 const LOG_DEADLINE: Duration = Duration::from_secs(3);
 
+/// Enough for a panic with its stack traces.
+const LAST_LINES: Option<i64> = Some(100);
+
 impl Cluster {
     /// The last warning or error of a peer or an orderer.
     pub async fn last_warning(
@@ -163,7 +167,7 @@ impl Cluster {
         pod: &str,
         container: &str,
     ) -> Option<String> {
-        let lines = self.log(namespace, pod, container).await;
+        let lines = self.log(namespace, pod, container, LAST_LINES).await;
         lines.into_iter().rfind(|line| {
             [" WARN ", " ERRO "]
                 .iter()
@@ -178,17 +182,28 @@ impl Cluster {
         pod: &str,
         container: &str,
     ) -> Vec<String> {
-        let mut lines = self.log(namespace, pod, container).await;
+        let mut lines = self.log(namespace, pod, container, LAST_LINES).await;
         match lines.iter().find(|line| line.starts_with("panic: ")) {
             Some(panic) => vec![panic.clone()],
             None => lines.split_off(lines.len().saturating_sub(3)),
         }
     }
 
-    async fn log(&self, namespace: &str, pod: &str, container: &str) -> Vec<String> {
+    /// What a container has written at its start.
+    pub async fn first_lines(&self, pod: &Key, container: &str) -> Vec<String> {
+        self.log(&pod.namespace, &pod.name, container, None).await
+    }
+
+    async fn log(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+        tail_lines: Option<i64>,
+    ) -> Vec<String> {
         let selection = LogParams {
             container: Some(container.to_owned()),
-            tail_lines: Some(100),
+            tail_lines,
             limit_bytes: Some(1 << 20),
             ..LogParams::default()
         };

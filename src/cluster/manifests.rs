@@ -1,8 +1,10 @@
 //! The rendered objects as Kubernetes' API takes them, and the paths of their kinds.
 
+use crate::crypto::FormerKeys;
 use crate::network::names;
-use crate::reconcile::desired::{Key, ObjectKey};
+use crate::reconcile::desired::{Key, Node, ObjectKey};
 use crate::render::Object;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde::Deserialize;
 use serde_json::Value;
@@ -50,7 +52,7 @@ pub(super) const PRUNED: [(&str, &str); 18] = [
 ];
 
 /// Manifests by their object. They contain private keys, and cannot be printed.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Manifests(pub(super) BTreeMap<ObjectKey, Value>);
 
 #[cfg(test)]
@@ -103,6 +105,38 @@ impl Manifests {
         let parsed =
             manifest.and_then(|manifest| super::objects::Workload::deserialize(manifest).ok());
         parsed.map(|parsed| parsed.settings()).unwrap_or_default()
+    }
+
+    /// Gives an orderer keys that it had before. Its pod template changes too, so that a plan
+    /// replaces them like any old keys.
+    pub fn use_former_keys(&mut self, orderer: &Node, keys: &FormerKeys) {
+        let is_own = |object: &ObjectKey| object.key.namespace == orderer.key.namespace;
+        for (object, manifest) in self.0.iter_mut().filter(|(object, _)| is_own(object)) {
+            if object.kind == "Secret" && orderer.secrets.contains_key(&object.key.name) {
+                for (file, content) in keys.files() {
+                    if let Some(value) = manifest["data"].get_mut(file) {
+                        *value = BASE64_STANDARD.encode(content).into();
+                    }
+                }
+            } else if object.kind == "StatefulSet" && object.key == orderer.key {
+                let template = &mut manifest["spec"]["template"];
+                template["metadata"]["annotations"]["checksum/material"] = "restored".into();
+                // An orderer does not start with a certificate that its own MSP revokes.
+                let volumes = template["spec"]["volumes"]
+                    .as_array_mut()
+                    .into_iter()
+                    .flatten();
+                let lists = volumes
+                    .filter_map(|volume| volume.pointer_mut("/secret/items")?.as_array_mut());
+                for items in lists.filter(|_| keys.has_identity()) {
+                    items.retain(|item| {
+                        !item["path"]
+                            .as_str()
+                            .is_some_and(|path| path.starts_with("crls/"))
+                    });
+                }
+            }
+        }
     }
 
     /// The collection that contains an object.

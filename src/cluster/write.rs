@@ -42,6 +42,25 @@ impl Cluster {
             .map(drop)
     }
 
+    /// Applies a StatefulSet without pods, and the objects that its pods mount. Does nothing if the
+    /// manifests lack it.
+    pub async fn apply_stopped(&self, manifests: &Manifests, set: &Key) -> Result<(), Error> {
+        let mut own = manifests.0.clone();
+        own.retain(|object, manifest| {
+            object.key.namespace == set.namespace
+                && label(manifest, "app") == set.name
+                && ["ConfigMap", "Secret", "StatefulSet"].contains(&&*object.kind)
+        });
+        for (_, manifest) in own.iter_mut().filter(|(object, _)| object.is_workload()) {
+            manifest["spec"]["replicas"] = 0.into();
+        }
+        let own = Manifests(own);
+        for object in own.keys() {
+            self.apply(&own, &object).await?;
+        }
+        Ok(())
+    }
+
     /// Returns the object after a server-side apply.
     pub(super) async fn patch(
         &self,

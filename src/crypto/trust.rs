@@ -1,10 +1,14 @@
 //! Whom an MSP trusts, for people who compare fingerprints and for signatures of other companies.
 
 use super::certificate::{Certificate, fingerprint};
+use super::chains::Authorities;
+use super::key_fingerprint;
 use super::msp::{MspFolder, PemFile};
 use super::plan::Usage;
 use super::revocations::Revocations;
-use fabric_client::proto::msp::FabricMspConfig;
+use crate::network::{MspVersion, PrincipalRole};
+use fabric_client::proto::msp::{FabricMspConfig, FabricOuIdentifier};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// A key that an MSP trusts. It prints as ``CA `ca.example.com` (sha256:…)``.
@@ -115,26 +119,99 @@ impl MspFolder {
     }
 }
 
-/// Whether a channel with this MSP accepts a certificate as an administrator
-/// (`fabric/msp/mspimpl.go`, `satisfiesPrincipalInternalV142`).
-pub fn is_administrator(msp: &FabricMspConfig, certificate: &Certificate) -> bool {
-    let folder = MspFolder::of_channel(msp);
-    let mut listed = folder
-        .admincerts
-        .iter()
-        .filter_map(|file| file.certificate().ok());
-    let node_ous = msp
-        .fabric_node_ous
-        .iter()
-        .filter(|node_ous| node_ous.enable);
-    let mut units = node_ous.flat_map(|node_ous| &node_ous.admin_ou_identifier);
-    let has_role = listed.any(|admin| admin.is_same_as(certificate))
-        || units.any(|unit| {
+/// Decides on certificates as a channel with this MSP does (fabric `msp/mspimplvalidate.go`, and
+/// `satisfiesPrincipalInternalV142` in `msp/mspimpl.go`). Expiry is not its concern.
+pub struct ChannelMsp<'a> {
+    config: &'a FabricMspConfig,
+    folder: MspFolder,
+    authorities: Authorities,
+    revocations: Revocations,
+    /// The NodeOUs that the channel's capabilities let it read. `None` if it has or reads none.
+    node_ous: Option<Vec<(PrincipalRole, &'a FabricOuIdentifier)>>,
+}
+
+impl<'a> ChannelMsp<'a> {
+    pub fn new(config: &'a FabricMspConfig, version: MspVersion) -> Self {
+        use PrincipalRole::{Admin, Client, Orderer, Peer};
+        let node_ous = config.fabric_node_ous.as_ref();
+        let node_ous = node_ous
+            .filter(|ous| ous.enable && version != MspVersion::V1_0)
+            .map(|ous| {
+                let all = [
+                    (Client, &ous.client_ou_identifier),
+                    (Peer, &ous.peer_ou_identifier),
+                    (Admin, &ous.admin_ou_identifier),
+                    (Orderer, &ous.orderer_ou_identifier),
+                ];
+                let read = all
+                    .into_iter()
+                    .take(if version == MspVersion::V1_1 { 2 } else { 4 });
+                let units = read.filter_map(|(role, unit)| Some((role, unit.as_ref()?)));
+                units
+                    .filter(|(_, unit)| !unit.organizational_unit_identifier.is_empty())
+                    .collect::<Vec<_>>()
+            });
+        let parsed = |all: &[Vec<u8>]| all.iter().flat_map(|pem| Certificate::parse(pem)).collect();
+        let folder = MspFolder::of_channel(config);
+        Self {
+            config,
+            authorities: Authorities::new(
+                parsed(&config.root_certs),
+                parsed(&config.intermediate_certs),
+            ),
+            revocations: Revocations::of(&folder),
+            folder,
+            node_ous: node_ous.filter(|units| !units.is_empty()),
+        }
+    }
+
+    /// Whether NodeOUs can give a certificate this role.
+    pub fn defines(&self, role: PrincipalRole) -> bool {
+        self.node_ous
+            .iter()
+            .flatten()
+            .any(|(other, _)| *other == role)
+    }
+
+    /// The roles of a certificate; none if it is invalid here.
+    pub fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
+        let chain = self.authorities.chain(certificate).unwrap_or_default();
+        let Some(issuer) = chain.get(1) else {
+            return BTreeSet::new();
+        };
+        let is_in = |unit: &FabricOuIdentifier| {
+            let certifier = key_fingerprint(&unit.certificate);
             certificate
                 .units
                 .contains(&unit.organizational_unit_identifier)
-        });
-    has_role
-        && folder.has_issued(certificate, Usage::Identity)
-        && !Revocations::of(&folder).has(certificate)
+                && certifier.is_none_or(|key| key == issuer.key_fingerprint)
+        };
+        let of_units = self
+            .node_ous
+            .iter()
+            .flatten()
+            .filter(|(_, unit)| is_in(unit));
+        let mut roles: BTreeSet<_> = of_units.map(|(role, _)| *role).collect();
+        let (required, hash) = (
+            &self.config.organizational_unit_identifiers,
+            &self.config.crypto_config,
+        );
+        let is_valid = (self.node_ous.is_none() || roles.len() == 1)
+            && (required.is_empty() || required.iter().any(is_in))
+            // Nodes and SDKs sign with SHA-256.
+            && hash.iter().all(|hash| ["", "SHA2"].contains(&&*hash.signature_hash_family))
+            && !chain.iter().any(|link| self.revocations.has(link));
+        if !is_valid {
+            return BTreeSet::new();
+        }
+
+        let mut listed = self.folder.admincerts.iter().flat_map(PemFile::certificate);
+        roles.extend(
+            listed
+                .any(|admin| admin.is_same_as(certificate))
+                .then_some(PrincipalRole::Admin),
+        );
+        roles.insert(PrincipalRole::Member);
+        roles
+    }
 }

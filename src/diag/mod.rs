@@ -193,6 +193,13 @@ impl Problems {
         }
     }
 
+    /// Turns the problems with this code into errors.
+    pub fn deny(&mut self, code: Code) {
+        for problem in self.list.iter_mut().filter(|problem| problem.code == code) {
+            problem.severity = Severity::Error;
+        }
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = &Problem> {
         self.list.iter()
     }

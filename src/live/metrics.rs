@@ -62,6 +62,11 @@ impl Metrics {
                 "Differences that need a person.",
                 one(blocked as u64),
             ),
+            (
+                "damaged_ledgers",
+                "Nodes and channels that have forked, or have lost data.",
+                one(plan.damage.len() as u64),
+            ),
             ("lag_blocks", "Blocks that a node lacks.", lags),
             (
                 "last_plan_timestamp_seconds",

@@ -42,7 +42,10 @@ impl Network {
     /// Warns about external state databases, which would be ahead of a restored peer.
     pub fn warn_of_external_databases(&self, problems: &mut Problems) {
         for peer in self.nodes() {
-            if let Some(StateDatabase::External(_)) = peer.state_database {
+            // Later versions empty it after a restore.
+            if let Some(StateDatabase::External(_)) = peer.state_database
+                && !self.fabric_version.features().empties_couchdb
+            {
                 let message = format!(
                     "backups do not contain the external state database of `{}`",
                     peer.name

@@ -61,6 +61,7 @@ pub use external_secrets::ExternalSecrets;
 pub use fabric::features::Features;
 pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
+pub use fabric::units::duration;
 pub use fabric::versions::FabricVersion;
 pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
 pub use forward::{Forward, LOCALHOST, Upstream};

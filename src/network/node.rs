@@ -158,6 +158,8 @@ pub struct Paths {
     pub orderer_data: &'static str,
     /// A peer that starts leaves each channel that has a file in this folder.
     pub unjoin: &'static str,
+    /// A peer that starts with this file empties its external CouchDB.
+    pub rebuild: &'static str,
     /// The programs of the k8s builder for chaincodes.
     pub k8s_builder: &'static str,
 }
@@ -175,6 +177,7 @@ impl Paths {
         operations: "/etc/hyperledger/operations",
         peer_data: "/var/hyperledger/production",
         unjoin: "/var/hyperledger/production/unjoin",
+        rebuild: "/var/hyperledger/production/rebuild",
         orderer_data: "/var/hyperledger/production/orderer",
         k8s_builder: "/opt/hyperledger/k8s_builder",
     };

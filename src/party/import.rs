@@ -290,7 +290,7 @@ impl Import {
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<Option<FirstBlock>, Stop> {
-        let bytes = BASE64_STANDARD.decode(&channel.block).unwrap_or_default();
+        let bytes = channel::as_created(BASE64_STANDARD.decode(&channel.block).unwrap_or_default());
         let Some(first) = first_blocks::check(channel, &bytes, problems) else {
             return Ok(None);
         };

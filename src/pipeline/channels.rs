@@ -49,13 +49,42 @@ pub fn channel_updates(
     form: channel::Form,
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
+    let (wanted, material) = wanted(options, Some(current), extent, problems)?;
+    let target = wanted.target(current, problems)?;
+    current.check_revocations(&target, problems);
+    let updates = current.updates_to(target, form, problems)?;
+    Ok(ChannelUpdates { updates, material })
+}
+
+/// A channel as the files define it, if there is a project with this channel and its keys. Commands
+/// that work without one use it only for its identities.
+pub fn try_channel(project: &Project) -> Option<channel::Wanted> {
+    let options = RunOptions {
+        purpose: Purpose::Channels,
+        ..RunOptions::of_existing(project)
+    };
+    let found = wanted(
+        options,
+        None,
+        channel::Extent::Everything,
+        &mut Problems::new(),
+    );
+    found.ok().map(|(wanted, _)| wanted)
+}
+
+fn wanted(
+    options: RunOptions<'_>,
+    current: Option<&channel::Current>,
+    extent: channel::Extent,
+    problems: &mut Problems,
+) -> Result<(channel::Wanted, Material), Stop> {
     let mut network = network_with_lock(
         options.project,
         options.lock_policy,
         options.purpose,
         problems,
     )?;
-    let foreign = channel::without_foreign(&mut network, Some(current), problems)?;
+    let foreign = channel::without_foreign(&mut network, current, problems)?;
     let KeyedNetwork { network, material } = keys_of(options, network, problems)?;
     let wanted = channel::wanted(
         Encoding {
@@ -67,12 +96,9 @@ pub fn channel_updates(
         foreign,
         problems,
     )?;
-    let target = wanted
+    let first = wanted
         .into_iter()
         .next()
         .ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))?;
-    let target = target.target(current, problems)?;
-    current.check_revocations(&target, problems);
-    let updates = current.updates_to(target, form, problems)?;
-    Ok(ChannelUpdates { updates, material })
+    Ok((first, material))
 }

@@ -2,7 +2,7 @@
 
 use super::{Founding, Generated, RunOptions, bundle, generate, generate_for, objects};
 use crate::cluster::Manifests;
-use crate::crypto::{self, Wallet};
+use crate::crypto::{self, FormerKeys, Wallet};
 use crate::diag::{Code, Problem, Problems, Progress, Stop};
 use crate::fs::Mode;
 use crate::live::Deployment;
@@ -86,6 +86,7 @@ pub fn deployment_of(
         None => generate(run, &mut found),
     };
     let prepared = generated.and_then(|generated| prepare(generated, options, &mut found));
+    found.deny(Code::FK0438);
     problems.append(found);
     problems.stop_on_errors()?;
     prepared
@@ -146,9 +147,9 @@ fn prepare(
     let scope = Scope {
         mode,
         orgs: only.map(|org| [desired.orgs[org.id.index()].name.clone()].into()),
-        chaincodes: None,
         signers: signers.map(|(org, _)| org.msp_id.clone()).collect(),
         checksum: Manifests::bundle_checksum(&all),
+        ..Scope::default()
     };
 
     let mut administrators = crypto::administrators(network, store.dir(), problems)?;
@@ -192,4 +193,10 @@ pub fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), 
     let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
     store.add(Path::new(&format!("{channel}.block")), block, Mode::Public)?;
     Ok(store.keep()?)
+}
+
+/// See [`crypto::former_keys`].
+pub fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    crypto::former_keys(network, store.dir())
 }

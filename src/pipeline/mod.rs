@@ -19,10 +19,11 @@ pub use agents::flow;
 pub use certificates::{
     Signers, administrators, certificates, note_unnamed, renew, replace_keys, revoke, verify,
 };
-pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization};
+pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization, try_channel};
 pub use connect::{LocalUser, WantedUser};
 pub use deployment::{
-    AppliedBy, DeploymentOptions, Prepared, deployment, deployment_of, save_block, unsaved_blocks,
+    AppliedBy, DeploymentOptions, Prepared, deployment, deployment_of, former_keys, save_block,
+    unsaved_blocks,
 };
 pub use first_blocks::{channel_keys, fresh_block, replace_block};
 pub use live::{SelectedCaller, WantedCaller, wallets};

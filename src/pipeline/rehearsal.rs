@@ -3,7 +3,7 @@
 
 use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
 use crate::chaincode;
-use crate::diag::{Problems, Stop};
+use crate::diag::{Code, Problems, Stop};
 use crate::lock::LockPolicy;
 use crate::network::{Content, Network, NodeChanges};
 use crate::output;
@@ -42,6 +42,7 @@ pub fn check(
     problems: &mut Problems,
 ) -> Result<Checked, Stop> {
     let generated = generate_in_memory(project, LockPolicy::Use, Keys::WhereAnyAre, problems)?;
+    problems.deny(Code::FK0438);
     let objects = objects(&generated, templates, Secrets::Redact, problems)?;
     chaincode::check_sources(&generated.network, problems)?;
     note_unnamed(project, &generated.network, problems)?;

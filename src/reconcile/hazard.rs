@@ -11,6 +11,10 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
     Setting(SettingHazard),
+    /// See [`crate::channel::Comparison::doubts`].
+    MayBreakChannel {
+        reason: String,
+    },
     /// Both the channel and the files have changed this value.
     OverwritesChange {
         what: String,
@@ -35,6 +39,9 @@ pub enum Harm {
     DeletesLedgers {
         channels: Vec<String>,
     },
+    LosesPrivateData,
+    /// Before Fabric 2.2, a peer cannot empty its external CouchDB.
+    KeepsState,
     RemovesNode,
     /// This channel still uses a chaincode server.
     RemovesServer {
@@ -82,9 +89,12 @@ impl Harm {
                 "undo-revocation"
             }
             Self::OverwritesChange { .. } | Self::OverwritesUnknown { .. } => "overwrite",
+            Self::MayBreakChannel { .. } => "break-channel",
             Self::Downgrade { .. } => "downgrade",
             Self::SharesData { .. } => "share-data",
             Self::DeletesLedgers { .. } => "delete-ledger",
+            Self::LosesPrivateData => "lose-private-data",
+            Self::KeepsState => "keep-state",
             Self::RemovesNode => "remove-node",
             Self::RemovesServer { .. } => "remove-server",
             Self::DeletesElsewhere { .. } => "delete-elsewhere",
@@ -109,6 +119,7 @@ impl fmt::Display for Harm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Setting(hazard) => hazard.fmt(f),
+            Self::MayBreakChannel { reason } => f.write_str(reason),
             Self::OverwritesChange { what } => {
                 write!(f, "overwrites somebody else's change of `{what}`")
             }
@@ -138,6 +149,10 @@ impl fmt::Display for Harm {
             }
             Self::DeletesLedgers { channels } => {
                 write!(f, "deletes its ledger of `{}`", channels.join("`, `"))
+            }
+            Self::LosesPrivateData => f.write_str("loses the private data that no other peer has"),
+            Self::KeepsState => {
+                f.write_str("forks the peer, unless you have emptied its external CouchDB")
             }
             Self::RemovesNode => f.write_str("removes a node, but keeps its volumes"),
             Self::RemovesServer { channel } => write!(f, "`{channel}` still defines its chaincode"),

@@ -29,6 +29,7 @@ pub enum Command {
     Operator,
     Flow,
     Restore,
+    Repair,
 }
 
 /// How a run has ended, or where an operator is now.

@@ -4,6 +4,7 @@
 pub mod action;
 pub mod backup;
 mod bundle;
+pub mod damage;
 pub mod desired;
 pub mod hazard;
 pub mod history;

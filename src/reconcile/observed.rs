@@ -6,8 +6,8 @@ use super::record::{Record, Signature};
 use crate::channel::{Comparison, Current};
 use crate::diag::Problem;
 use crate::network::names;
-use fabric_client::Approvals;
 use fabric_client::proto::rpc::lifecycle;
+use fabric_client::{Approvals, BlockHashes};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A fact, or why it is unknown.
@@ -28,7 +28,7 @@ pub struct Observed {
     pub channels: BTreeMap<String, Channel>,
     /// The outdated nodes whose Secrets have other certificates than the files.
     pub other_secrets: BTreeSet<Key>,
-    /// For the status, it has only [`Inventory::stopped`].
+    /// For the status, it has only [`Inventory::stopped`] and the records.
     pub inventory: Inventory,
     /// Empty for a plan.
     pub activity: Activity,
@@ -162,8 +162,8 @@ impl Observed {
         ledgers.get(channel)?.as_ref().ok()
     }
 
-    /// The names of the network's peers and orderers that the files lack.
-    pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &String> {
+    /// The network's peers and orderers that the files lack.
+    pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &Key> {
         let known: BTreeSet<_> = desired.nodes.iter().map(|node| &node.key).collect();
         let nodes = self
             .workloads
@@ -171,7 +171,7 @@ impl Observed {
             .filter(|(_, workload)| workload.is_node && workload.network == desired.name);
         nodes
             .filter(move |(key, _)| !known.contains(key))
-            .map(|(key, _)| &key.name)
+            .map(|(key, _)| key)
     }
 
     /// Whether a backup has stopped a StatefulSet, and nobody has changed it since.
@@ -283,6 +283,8 @@ pub struct Node {
     /// Why the admin port of an orderer did not answer. Its ledgers are then those that it
     /// delivers.
     pub admin_error: Option<fabric_client::Error>,
+    /// The channels whose ledgers a peer has failed to load, each with the line of its log.
+    pub unloaded: BTreeMap<String, String>,
     /// Failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
 }
@@ -337,6 +339,9 @@ pub struct Ledger {
     /// The hash of the data in its block 0, if the files have a genesis block and the node has
     /// one.
     pub genesis: Option<Vec<u8>>,
+    /// By number, for the blocks at which nodes are compared: the last one of each node, and those
+    /// at which commit hashes begin to differ. A block that it has not delivered has no entry.
+    pub blocks: BTreeMap<u64, BlockHashes>,
     /// Whether an orderer says that it does not order this channel.
     pub is_passive: bool,
     /// The desired chaincodes that this peer should run, by name.

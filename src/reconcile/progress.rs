@@ -246,7 +246,11 @@ impl Progress {
 
         let is_waiting = plan.waits().next().is_some();
         let has_waited = idle > TIME_TO_FIND_OTHERS;
-        if !plan.obstacles.is_empty() && (!is_waiting || has_waited) {
+        // Whatever else waits now usually waits for a damaged node.
+        let is_starting =
+            |finding: &Finding| matches!(finding.cause, Cause::NotRunning | Cause::NoAnswer);
+        let is_hopeless = !plan.damage.is_empty() && !self.findings.iter().any(is_starting);
+        if !plan.obstacles.is_empty() && (!is_waiting || has_waited || is_hopeless) {
             return Some(Ending::Refused(plan.clone()));
         }
         let needs_others = |step: &Step| !step.others.is_empty();

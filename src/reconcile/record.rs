@@ -36,6 +36,8 @@ pub struct Record {
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
+    /// The names of the peers whose CouchDB has the state of the channel.
+    pub peers: BTreeSet<String>,
     /// The digests of the TLS key and the signing key with which each node was last seen to run,
     /// by its name.
     pub keys: BTreeMap<String, String>,

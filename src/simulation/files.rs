@@ -211,6 +211,7 @@ impl Files {
             signing_key: String::new(),
             has_revoked_key: false,
             channels: self.channels.iter().map(ToString::to_string).collect(),
+            couchdb: None,
             join_by: JoinBy::Genesis,
             host: String::new(),
             ports: Vec::new(),
@@ -338,6 +339,7 @@ impl Config {
             },
             replaced: replaced.map(|(consenter, _)| newest(consenter)).collect(),
             state: ConsensusState::Normal,
+            doubts: Default::default(),
             commit_policy: self.majority(PrincipalRole::Peer),
         }
     }

@@ -381,6 +381,7 @@ impl World {
             ledgers: answer.map(|()| ledgers),
             anonymous: None,
             admin_error: None,
+            unloaded: BTreeMap::new(),
             details: Vec::new(),
         }
     }

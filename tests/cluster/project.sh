@@ -54,7 +54,7 @@ ${BFT:+fabric: {version: 3.1.5\}}
 ${MUTUAL_TLS:+mutualTls: true}
 peer: {stateDatabase: $database, $settings}
 $values
-orgs: {org2.example.com: {peer: {storage: {$storage}}}}
+orgs: {org2.example.com: {peer: {storage: {$storage}, ${of_org2:-}}}}
 END
     cat >"$project/network.yaml" <<END
 network:
@@ -241,6 +241,50 @@ submit() {
 delete_volume() {
     kubectl delete pvc -n "$(ns "$1")" -l "app=$1" --wait=false >/dev/null
     kubectl delete pod -n "$(ns "$1")" "$1-0" >/dev/null
+}
+
+# Deletes one claim of a node: `data` or `couchdb`.
+delete_claim() {
+    kubectl delete -n "$(ns "$2")" "pvc/$1-$2-0" "pod/$2-0" >/dev/null
+}
+
+# Stops some nodes, runs a script in one volume of each, and starts them again.
+offline() {
+    local name where pod
+    for name in $1; do kubectl scale -n "$(ns "$name")" "statefulset/$name" --replicas 0 >/dev/null; done
+    for name in $1; do
+        where=$(ns "$name")
+        kubectl delete pod -n "$where" "$name-0" --grace-period 1 --ignore-not-found >/dev/null
+        pod=$(kubectl get -n "$where" "statefulset/$name" -o json | jq --arg volume "$2" --arg script "$3" '.spec.template.spec as $pod |
+            first($pod.containers[], $pod.initContainers[]? | select(any(.volumeMounts[]; .name == $volume))) as $owner |
+            {apiVersion: "v1", kind: "Pod", metadata: {generateName: "vandal-"}, spec: {
+                restartPolicy: "Never", securityContext: $pod.securityContext,
+                volumes: [{name: "volume", persistentVolumeClaim: {claimName: "\($volume)-\(.metadata.name)-0"}}],
+                containers: [$owner | {name, image, imagePullPolicy, securityContext, command: ["sh", "-ec", $script], workingDir: "/volume",
+                    volumeMounts: [{name: "volume", mountPath: "/volume"}]}]}}' | kubectl create -n "$where" -f - -o name)
+        kubectl wait -n "$where" "$pod" --for=jsonpath='{.status.phase}'=Succeeded --timeout=1m >/dev/null
+        kubectl delete -n "$where" "$pod" >/dev/null
+    done
+    for name in $1; do kubectl scale -n "$(ns "$name")" "statefulset/$name" --replicas 1 >/dev/null; done
+}
+
+# Prints the header and the commit hash of a peer's newest block, or of the one with this number.
+hashes() {
+    timeout 60 kubectl exec -n "$(ns "$1")" "deploy/${1%-*}-cli" -- sh -c "FABRIC_LOGGING_SPEC=error CORE_PEER_ADDRESS=$(address "$1"):7051 \
+        peer channel fetch ${2:-newest} block-$1 -c mychannel && configtxlator proto_decode --type common.Block --input block-$1" |
+        jq -ce '[.header, .metadata.metadata[4]]'
+}
+
+have_same_hashes() {
+    local name first
+    first=$(hashes "$1") || return
+    for name in "${@:2}"; do [ "$(hashes "$name")" = "$first" ] || return; done
+}
+
+# A peer has each asset that the input names.
+has_assets() {
+    timeout 900 kubectl exec -i -n "$(ns "$1")" "deploy/${1%-*}-cli" -- env FABRIC_LOGGING_SPEC=error CORE_PEER_ADDRESS="$(address "$1"):7051" \
+        sh -ec 'while read -r id; do peer chaincode query -C mychannel -n assets -c "{\"Args\": [\"Read\", \"$id\"]}" >/dev/null; done'
 }
 
 first_transaction() {

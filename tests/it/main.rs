@@ -57,6 +57,7 @@ mod network_policies;
 mod nulls;
 mod networks;
 mod live;
+mod lockouts;
 mod messages;
 mod node_ous;
 mod node_ports;

@@ -21,7 +21,8 @@ fn rendered(values: &str) -> (Project, String) {
         .stdout;
     let lines = stream
         .lines()
-        .filter(|line| !line.trim_start().starts_with("checksum/material:"));
+        .filter(|line| !line.trim_start().starts_with("checksum/material:"))
+        .filter(|line| !line.contains("SERVERHOSTOVERRIDE"));
     let stream = lines.map(|line| format!("{line}\n")).collect();
     (project, stream)
 }

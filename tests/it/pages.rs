@@ -35,6 +35,7 @@ pages! {
     channels "docs/channels.md"
     ci "docs/ci.md"
     clients "docs/clients.md"
+    damage "docs/damage.md"
     exposure "docs/exposure.md"
     fabric_ca "docs/fabric-ca.md"
     guides "docs/README.md"
@@ -123,6 +124,7 @@ const LIVE: &[&str] = &[
     "fabkube destroy",
     "fabkube backup create",
     "fabkube backup restore",
+    "fabkube repair",
     "fabkube status",
     "fabkube logs",
     "fabkube connect",

@@ -7,7 +7,7 @@ use crate::variants::{expect, parsed, with_values};
 fn without_removals(changes: &str) -> String {
     changes
         .lines()
-        .filter(|line| !line.starts_with("- "))
+        .filter(|line| !line.starts_with("- ") && !line.ends_with("exec peer node start"))
         .map(|line| format!("{line}\n"))
         .collect()
 }
@@ -98,4 +98,13 @@ fn node_can_override_the_state_database() {
         all.contains("org1-peer1") && !all.contains("org1-peer0"),
         "{all}"
     );
+}
+
+#[test]
+fn a_peer_empties_an_external_couchdb_only_on_request() {
+    let external =
+        "{stateDatabase: external, couchdb: {external: {address: 'db:5984', existingSecret: db}}}";
+    let values = format!("orgs: {{org2.example.com: {{nodes: {{peer1: {external}}}}}}}");
+    assert!(of_node("org2-peer0", &values).contains("if ! ls -d "));
+    assert!(of_node("org2-peer1", &values).contains("/rebuild ]; then"));
 }

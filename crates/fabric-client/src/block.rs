@@ -13,12 +13,14 @@ use crate::proto::peer::{
     ChaincodeInvocationSpec, ChaincodeProposalPayload, ProposalResponsePayload, Transaction,
 };
 use prost::Message;
+use prost::encoding::decode_varint;
 use std::fmt;
 
 /// `common.BlockMetadataIndex`.
 const SIGNATURES: usize = 0;
 const LAST_CONFIG: usize = 1;
 const TRANSACTIONS_FILTER: usize = 2;
+const COMMIT_HASH: usize = 4;
 
 /// A peer's verdict on a transaction. It prints as its name in `protos.TxValidationCode`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +55,44 @@ impl fmt::Display for ValidationCode {
                 .unwrap_or("INVALID_OTHER_REASON"),
         })
     }
+}
+
+/// What shows whether two nodes have the same ledger up to one block.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BlockHashes {
+    /// The hash of its data, followed by that of the previous block.
+    pub header: Vec<u8>,
+    /// A peer's [`ValidationCode`] for each transaction.
+    pub codes: Vec<u8>,
+    /// Covers all that a peer has written to its state so far. Empty if the peer has joined the
+    /// channel before Fabric 1.4.2 (fabric `core/ledger/kvledger/kv_ledger.go`).
+    pub commit_hash: Vec<u8>,
+}
+
+/// The number and the [`BlockHashes::header`] of the last whole block in a node's block files, up
+/// to the first damage (fabric `common/ledger/blkstorage/block_serialization.go`).
+pub fn last_stored_block(mut files: &[u8]) -> Option<(u64, Vec<u8>)> {
+    fn sized<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
+        let size = decode_varint(bytes).ok()?;
+        bytes.split_off(..usize::try_from(size).ok()?)
+    }
+
+    let blocks = std::iter::from_fn(|| {
+        let block = &mut sized(&mut files)?;
+        let number = decode_varint(block).ok()?;
+        Some((number, [sized(block)?, sized(block)?].concat()))
+    });
+    let mut last: Option<(u64, _)> = None;
+    for (number, header) in blocks {
+        if last
+            .as_ref()
+            .is_some_and(|(before, _)| before.checked_add(1) != Some(number))
+        {
+            break;
+        }
+        last = Some((number, header));
+    }
+    last
 }
 
 /// A transaction in a block. Parts that it does not have, or that cannot be decoded, are empty.
@@ -131,6 +171,26 @@ impl Block {
             .unwrap_or_default()
     }
 
+    /// For a comparison with the same block at other nodes.
+    pub fn hashes(&self) -> BlockHashes {
+        let header = self.header.clone().unwrap_or_default();
+        let commit_hash = Metadata::decode(self.metadata_at(COMMIT_HASH)).unwrap_or_default();
+        BlockHashes {
+            header: [header.data_hash, header.previous_hash].concat(),
+            codes: self.metadata_at(TRANSACTIONS_FILTER).to_vec(),
+            commit_hash: commit_hash.value,
+        }
+    }
+
+    /// Removes what a node has added when it stored the block. Returns whether there was anything.
+    pub fn remove_additions(&mut self) -> bool {
+        let entries = self.metadata.iter_mut().flat_map(|all| &mut all.metadata);
+        let sizes = entries
+            .skip(TRANSACTIONS_FILTER)
+            .map(|entry| std::mem::take(entry).len());
+        sizes.sum::<usize>() > 0
+    }
+
     /// The content of a block file.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.encode_to_vec()
@@ -178,5 +238,21 @@ impl Block {
             .as_ref()
             .and_then(|all| all.metadata.get(index));
         entry.map_or(&[], Vec::as_slice)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn block_files_are_read_up_to_the_first_damage() {
+        let block = |number: u8| vec![7, number, 1, 0xd0 + number, 1, 0xa0, 0xff, 0xff];
+        let last = |parts: &[Vec<u8>]| last_stored_block(&parts.concat());
+        assert_eq!(last(&[block(4), block(5)]), Some((5, vec![0xd5, 0xa0])));
+        for damaged in [block(5)[..7].to_vec(), vec![0; 8], block(9)] {
+            assert_eq!(last(&[block(4), damaged]), Some((4, vec![0xd4, 0xa0])));
+        }
+        assert_eq!(last(&[]), None);
     }
 }

@@ -5,7 +5,7 @@ use crate::grpc::{self, Grpc};
 use crate::proto::common::{Block, ChannelHeader, Empty, Header, Payload};
 use crate::proto::rpc::blocks::{DeliverResponse, SeekInfo, SeekPosition, SeekSpecified};
 use crate::signer::{channel_header, signature_header, signed};
-use crate::{Error, Result, Signer, ValidationCode};
+use crate::{BlockHashes, Error, Result, Signer, ValidationCode};
 use futures_util::stream::{self, BoxStream};
 use prost::Message;
 use std::sync::Arc;
@@ -19,6 +19,9 @@ const FAIL_IF_NOT_READY: i32 = 1;
 /// `SeekInfo.SeekErrorResponse`: whether orderers also answer while they have no leader.
 const BEST_EFFORT: i32 = 1;
 const STRICT: i32 = 0;
+/// `SeekInfo.SeekContentType`. Nodes before Fabric 3 always send the whole block.
+const WHOLE_BLOCK: i32 = 0;
+const WITHOUT_DATA: i32 = 1;
 
 /// A block in a ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +63,15 @@ impl Blocks {
             self.one(only(position)).await
         };
         self.grpc.in_time(call).await
+    }
+
+    /// The hashes of one block. Fails like [`Self::get`].
+    pub async fn hashes(&self, number: u64) -> Result<BlockHashes> {
+        let seek = SeekInfo {
+            content_type: WITHOUT_DATA,
+            ..only(at(number))
+        };
+        Ok(self.grpc.in_time(self.one(seek)).await?.hashes())
     }
 
     /// All blocks from number `first` on. The stream ends with an error, which is
@@ -145,6 +157,7 @@ fn only(position: SeekPosition) -> SeekInfo {
         stop: Some(position),
         behavior: FAIL_IF_NOT_READY,
         error_response: BEST_EFFORT,
+        content_type: WHOLE_BLOCK,
     }
 }
 

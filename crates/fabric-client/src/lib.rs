@@ -20,8 +20,9 @@ mod peer;
 mod orderer;
 mod participation;
 mod operations;
+mod symptom;
 
-pub use block::{BlockTransaction, ValidationCode};
+pub use block::{BlockHashes, BlockTransaction, ValidationCode, last_stored_block};
 pub use deliver::{Blocks, Commit, Position};
 pub use endpoint::{Connection, Dialer, Endpoint, Tls, TlsIdentity};
 pub use error::{Error, Result};
@@ -31,3 +32,4 @@ pub use participation::{ChannelStatus, Participation, Relation, State};
 pub use peer::{Approvals, Committed, EndorserGroup, Instantiation, Peer};
 pub use proposal::{Endorsed, Invocation, Proposal, Transaction};
 pub use signer::Signer;
+pub use symptom::{Symptom, unloaded_channels};

@@ -1,6 +1,6 @@
 //! Who takes part in a running channel.
 
-use super::consensus::{BFT, ETCDRAFT, consenters, of_channel};
+use super::consensus::{BFT, ETCDRAFT, KAFKA, consenters, of_channel};
 use crate::crypto::key_fingerprint;
 use crate::network::Role;
 use fabric_client::proto::configtx::{Config, ConfigGroup};
@@ -49,10 +49,20 @@ impl Membership {
         self.consensus == ETCDRAFT
     }
 
+    /// Whether the consensus is Kafka.
+    pub fn is_kafka(&self) -> bool {
+        self.consensus == KAFKA
+    }
+
+    /// Whether the consensus is BFT.
+    pub fn is_bft(&self) -> bool {
+        self.consensus == BFT
+    }
+
     /// How many blocks a working node may lack. A BFT consenter notices a gap only from two blocks
     /// on (SmartBFT `internal/bft/heartbeatmonitor.go`).
     pub fn tolerated_lag(&self, role: Role) -> u64 {
-        u64::from(self.consensus == BFT && role == Role::Orderer)
+        u64::from(self.is_bft() && role == Role::Orderer)
     }
 
     /// How many consenters must agree; `None` for Solo and Kafka. For BFT, see fabric

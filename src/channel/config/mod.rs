@@ -7,4 +7,5 @@ pub mod delta;
 pub mod membership;
 pub mod orgs;
 pub mod policy;
+pub mod trial;
 pub mod update_file;

@@ -1,8 +1,9 @@
 //! Finds the orgs in a configuration, with their MSPs and CAs.
 
 use crate::crypto::{MspFolder, PemFile, key_fingerprint};
-use crate::network::MemberOrg;
+use crate::network::{MemberOrg, MspVersion};
 use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::configuration::Capabilities;
 use fabric_client::proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};
 use prost::Message;
 use std::collections::BTreeSet;
@@ -67,6 +68,12 @@ pub fn known_roots(group: &ConfigGroup) -> Vec<KnownRoots> {
         .filter_map(msp_of)
         .map(KnownRoots::of)
         .collect()
+}
+
+/// How the nodes of a channel read its MSPs.
+pub fn msp_version(root: &ConfigGroup) -> MspVersion {
+    let found: Capabilities = root.value("Capabilities").unwrap_or_default();
+    MspVersion::of(found.capabilities.keys().map(String::as_str))
 }
 
 /// The MSP in an org's group.

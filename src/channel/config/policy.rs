@@ -170,27 +170,30 @@ pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
     }
 }
 
-/// The signatures that satisfy a policy of a configuration. `name` is absolute, or relative to the
-/// group at `path`. Nothing satisfies a missing policy. One that cannot be read needs no signature,
-/// so that orderers decide.
-pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
-    let mut path = match name.strip_prefix("/Channel/") {
-        Some(absolute) => absolute.split('/').collect::<Vec<_>>(),
-        None => path
-            .iter()
-            .copied()
-            .chain(name.split('/'))
-            .collect::<Vec<_>>(),
+/// A policy of a configuration, with the path of its group. `name` is absolute, or relative to the
+/// group at `path`.
+pub fn find<'a>(
+    root: &'a ConfigGroup,
+    path: &[&'a str],
+    name: &'a str,
+) -> Option<(Vec<&'a str>, &'a Policy)> {
+    let mut path: Vec<_> = match name.strip_prefix("/Channel/") {
+        Some(absolute) => absolute.split('/').collect(),
+        None => path.iter().copied().chain(name.split('/')).collect(),
     };
-    let name = path.pop().unwrap_or_default();
+    let name = path.pop()?;
+    let policy = root.at(&path)?.policies.get(name)?.policy.as_ref()?;
+    Some((path, policy))
+}
+
+/// The signatures that satisfy a policy; see [`find`]. Nothing satisfies a missing one. One that
+/// cannot be read needs no signature, so that orderers decide.
+pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
     let out_of = |n: usize, rules| Rule::OutOf {
         n: n.try_into().unwrap_or(u32::MAX),
         rules,
     };
-    let found = root.at(&path).and_then(|group| {
-        let policy = group.policies.get(name)?.policy.as_ref()?;
-        Some((group, read_policy(policy)))
-    });
+    let found = find(root, path, name).map(|(path, policy)| (path, read_policy(policy)));
     match found {
         None => out_of(1, Vec::new()),
         Some((_, None)) => out_of(0, Vec::new()),
@@ -201,10 +204,14 @@ pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
         {
             out_of(1, Vec::new())
         }
-        Some((group, Some(network::Policy::ImplicitMeta { rule, sub_policy }))) => {
+        Some((path, Some(network::Policy::ImplicitMeta { rule, sub_policy }))) => {
             let below = |key: &String| required(root, &[&path[..], &[key]].concat(), &sub_policy);
-            let rules = group.groups.keys().map(below).collect();
-            out_of(rule.needed(group.groups.len()), rules)
+            let groups = root
+                .at(&path)
+                .into_iter()
+                .flat_map(|group| group.groups.keys());
+            let rules: Vec<_> = groups.map(below).collect();
+            out_of(rule.needed(rules.len()), rules)
         }
     }
 }

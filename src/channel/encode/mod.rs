@@ -7,6 +7,7 @@ pub mod deployment;
 pub mod genesis;
 pub mod groups;
 pub mod input;
+pub mod known;
 pub mod organization;
 pub mod preflight;
 mod compatibility;

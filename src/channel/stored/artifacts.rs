@@ -1,14 +1,16 @@
 //! Returns the genesis blocks of a network, and creates and stores the missing ones.
 
 use super::drift;
-use super::genesis::sha256;
+use super::genesis::{as_created, sha256};
 use super::history::History;
 use super::imported;
 use crate::channel::config::block;
+use crate::channel::config::trial::{self, Places};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{Encoding, Hosts};
+use crate::channel::encode::known::known;
 use crate::crypto::PublicMaterial;
-use crate::diag::{Code, Problem, Problems, Stop};
+use crate::diag::{Code, Problem, Problems, Severity, Stop};
 use crate::fs::Mode;
 use crate::lock::{ChannelLock, Lock};
 use crate::network::{Channel, Network};
@@ -57,6 +59,7 @@ pub struct ChannelBlock {
 
 impl ChannelBlock {
     fn new(channel: &Channel, bytes: Vec<u8>) -> Self {
+        let bytes = as_created(bytes);
         Self {
             channel: channel.name.clone(),
             file: channel.file(),
@@ -85,9 +88,23 @@ pub fn encode(
         match stored {
             Some(stored) => {
                 drift::check(stored, channel, encoding, problems);
+                problems
+                    .extend(trial::oddities(&group).problems(&channel.name, &Places::of(channel)));
                 problems.extend(imported::check(stored, channel, network, group));
             }
-            None => missing.push((channel, group)),
+            None => {
+                // After another error, the group can be incomplete.
+                if !problems.has_errors() {
+                    let found = trial::objections(None, &group, &known(channel, encoding));
+                    let found = found.problems(&channel.name, &Places::of(channel));
+                    problems.extend(
+                        found
+                            .into_iter()
+                            .map(|problem| as_warning(problem, channel)),
+                    );
+                }
+                missing.push((channel, group));
+            }
         }
     }
     if let Some(system) = history.former_system {
@@ -126,6 +143,19 @@ pub fn encode(
         blocks.push(ChannelBlock::new(channel, bytes));
     }
     Ok(Artifacts { blocks, made })
+}
+
+/// `render` gives the block that configtxgen would. Only `check`, `plan` and `apply` refuse it.
+fn as_warning(problem: Problem, channel: &Channel) -> Problem {
+    let (help, name) = (problem.help.clone().unwrap_or_default(), &channel.name);
+    let problem = Problem {
+        severity: Severity::Warning,
+        ..problem
+    };
+    problem.help(format!(
+        "{help}; if `render` has already written its genesis block, then run `fabkube channel \
+         genesis --replace --channel {name}`"
+    ))
 }
 
 /// Orderers may have created the channel through a system channel. A second genesis block would

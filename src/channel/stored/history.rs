@@ -2,7 +2,7 @@
 //! files. `drift` checks whether their content still matches the files.
 
 use super::brokers;
-use super::genesis::{Stored, sha256};
+use super::genesis::{Stored, as_created, sha256};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
 use crate::crypto::{Pinned, PinnedKey, Rooted, key_fingerprint};
@@ -129,10 +129,11 @@ fn missing(
             "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
              `{name}`"
         );
-        return Some(Problem::new(Code::FK0401, message).at(&channel.place).help(
-            "restore this file from git or a backup; if it is in another folder, add \
-             `--artifacts-dir DIR`; to start a new network, run `fabkube render --new-network`",
-        ));
+        return Some(Problem::new(Code::FK0401, message).at(&channel.place).help(format!(
+            "restore this file from git, or fetch it from the running channel: `fabkube channel \
+             fetch 0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir \
+             DIR`; to start a new network, run `fabkube render --new-network`",
+        )));
     }
     (generate == Generate::Never).then(|| {
         Problem::new(
@@ -155,10 +156,12 @@ fn stored(
     problems: &mut Problems,
 ) -> Option<Stored> {
     let at = Place::file(&path);
+    // Older lock files have the hash of a block as it was fetched.
+    let (of_file, bytes) = (sha256(&bytes), as_created(bytes));
     let hash = sha256(&bytes);
     if let Some(known) = known
         .map(|locked| &locked.block)
-        .filter(|known| **known != hash)
+        .filter(|known| **known != hash && **known != of_file)
     {
         let message = format!(
             "the genesis block of channel `{}` has changed: its hash is not the one in \

@@ -1,19 +1,18 @@
-//! Checks an update before anybody signs it: what orderers refuse, which orgs leave, and which
-//! policies nobody can satisfy afterwards.
+//! Checks an update before anybody signs it: what orderers refuse, and which orgs leave.
 
 use super::changes;
 use super::current::{Current, Target};
 use crate::channel::config::consensus::of_channel;
 use crate::channel::config::orgs::{msp_id_of, sections};
 use crate::channel::config::policy::read_policy;
-use crate::diag::{Code, Place, Problem, Problems};
+use crate::diag::{Code, Problem, Problems};
 use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::orderer::ConsensusType;
 use std::collections::{BTreeMap, BTreeSet};
 
 fn refusal(from: &Current, to: &Target, message: String, help: &str) -> Problem {
     Problem::new(Code::FK0431, message)
-        .at(&to.place)
+        .at(&to.places.channel)
         .at(&from.place)
         .help(help)
 }
@@ -105,10 +104,14 @@ pub(super) fn report_leaving(from: &Current, to: &Target, problems: &mut Problem
             "the update removes `{name}` from `{section}` of channel `{}`",
             from.channel
         );
-        problems.push(Problem::new(Code::FK0433, message).at(&to.place).help(
-            "to keep the org, add it to the channel's profile in configtx.yaml; if another \
+        problems.push(
+            Problem::new(Code::FK0433, message)
+                .at(&to.places.channel)
+                .help(
+                    "to keep the org, add it to the channel's profile in configtx.yaml; if another \
              company runs the org, also set `SkipAsForeign: true` for it",
-        ));
+                ),
+        );
     }
 }
 
@@ -124,56 +127,18 @@ fn orgs(group: &ConfigGroup) -> BTreeMap<String, Option<String>> {
     orgs.collect()
 }
 
-/// Reports policies that need an MSP that leaves. Policies in the files have already been checked.
-pub(super) fn report_unsatisfiable(
-    current: &ConfigGroup,
-    target: &ConfigGroup,
-    place: &Place,
-    problems: &mut Problems,
-) {
-    let before = msp_ids(current);
-    let after = msp_ids(target);
-    let mut named = Vec::new();
-    policies("/Channel", target, &mut |path, msp_ids| {
-        named.extend(msp_ids.into_iter().map(|id| (path.to_owned(), id)));
-    });
-    for (path, id) in named {
-        if before.contains(&id) && !after.contains(&id) {
-            let message =
-                format!("the policy `{path}` names the MSP `{id}`, which leaves the channel");
-            problems.push(Problem::new(Code::FK0243, message).at(place).help(
-                "change the policy in the same update, because nobody can sign for this MSP \
-                 afterwards",
-            ));
-        }
-    }
-}
-
-fn msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
-    let own = msp_id_of(group);
-    own.into_iter()
-        .chain(group.groups.values().flat_map(msp_ids))
-        .collect()
-}
-
 /// The MSP IDs of all orgs, and those in all policies.
 pub(super) fn named_msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
-    let mut all = msp_ids(group);
-    policies("", group, &mut |_, ids| all.extend(ids));
-    all
-}
-
-fn policies(path: &str, group: &ConfigGroup, found: &mut impl FnMut(&str, BTreeSet<String>)) {
-    for (key, policy) in &group.policies {
-        let read = policy.policy.as_ref().and_then(read_policy);
-        let ids = read
-            .iter()
-            .flat_map(|policy| policy.msp_ids())
-            .map(str::to_owned)
-            .collect();
-        found(&format!("{path} {key}"), ids);
-    }
-    for (key, group) in &group.groups {
-        policies(&format!("{path}/{key}"), group, found);
-    }
+    let policies = group.policies.values();
+    let policies: Vec<_> = policies
+        .filter_map(|policy| read_policy(policy.policy.as_ref()?))
+        .collect();
+    let named = policies
+        .iter()
+        .flat_map(|policy| policy.msp_ids())
+        .map(str::to_owned);
+    named
+        .chain(msp_id_of(group))
+        .chain(group.groups.values().flat_map(named_msp_ids))
+        .collect()
 }

@@ -4,6 +4,7 @@
 use super::changes::{self, Change};
 use super::current::{Current, Target};
 use super::{checks, normalize, steps};
+use crate::channel::config::trial::Places;
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
@@ -57,8 +58,11 @@ impl Current {
             }
         };
         normalize::normalize_values(&self.group, &mut group);
-        checks::report_unsatisfiable(&self.group, &group, &place, problems);
-        Ok(Target { group, place })
+        Ok(Target {
+            group,
+            places: Places::only(&place),
+            known: Default::default(),
+        })
     }
 
     /// The updates that lead to the target. Empty if nothing differs. Reports what orderers would
@@ -71,7 +75,16 @@ impl Current {
     ) -> Result<Vec<Update>, Stop> {
         checks::report_refused(self, &target, problems);
         problems.stop_on_errors()?;
-        let Target { group, place } = target;
+        let Target {
+            group,
+            places,
+            known: users,
+        } = target;
+        problems.extend(
+            self.objections(&group, &users)
+                .problems(&self.channel, &places),
+        );
+        problems.stop_on_errors()?;
         let mut updates = Vec::new();
         let mut known = self.group.clone();
         for step in steps::steps(&self.group, group) {
@@ -93,7 +106,8 @@ impl Current {
         }
         let reached = Target {
             group: known,
-            place,
+            places,
+            known: users,
         };
         checks::report_leaving(self, &reached, problems);
         Ok(updates)

@@ -2,6 +2,7 @@
 
 use crate::channel::config::block;
 use crate::channel::config::orgs::sections;
+use crate::channel::config::trial::{Known, Objections, Places, objections};
 use crate::channel::file::file_bytes;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use fabric_client::proto::configtx::{Config, ConfigGroup};
@@ -24,7 +25,9 @@ pub struct Current {
 #[derive(Clone, Debug)]
 pub struct Target {
     pub(super) group: ConfigGroup,
-    pub(super) place: Place,
+    pub(super) places: Places,
+    /// Empty if it does not come from the files.
+    pub(super) known: Known,
 }
 
 /// `ConsensusType.State`, which configtx.yaml does not have.
@@ -171,7 +174,13 @@ impl Current {
         }
         Ok(Target {
             group,
-            place: self.place.clone(),
+            places: Places::only(&self.place),
+            known: Known::default(),
         })
+    }
+
+    /// What speaks against changing to this configuration.
+    pub(super) fn objections(&self, after: &ConfigGroup, known: &Known) -> Objections {
+        objections(Some(&self.group), after, known)
     }
 }

@@ -6,6 +6,7 @@ use super::signing::valid_signer;
 use super::wanted::Wanted;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
+use crate::channel::config::trial::Places;
 use crate::diag::{Problems, Stop};
 use fabric_client::proto::configtx::{ConfigGroup, ConfigSignature};
 use fabric_client::proto::smartbft::Consenter;
@@ -24,7 +25,7 @@ pub enum Edit {
 }
 
 impl Current {
-    /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing.
+    /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing. Fails if it is fatal.
     pub fn update(
         &self,
         wanted: &Wanted,
@@ -47,6 +48,12 @@ impl Current {
                 keys,
             ),
         };
+        // A plan has tried the whole change, but a part of it can be fatal alone.
+        problems.extend(
+            self.objections(&group, wanted.known())
+                .refusal(&self.channel, &Places::only(&self.place)),
+        );
+        problems.stop_on_errors()?;
         let update = delta::config_update(&self.channel, &self.group, &group);
         Ok(update.map(|update| update.encode_to_vec()))
     }

@@ -7,11 +7,12 @@ use super::current::Current;
 use super::settings::{Setting, settings};
 use super::signing::Signable;
 use super::wanted::Wanted;
-use crate::channel::config::orgs::{msp_of, sections};
+use crate::channel::config::orgs::{msp_of, msp_version, sections};
 use crate::channel::config::policy::required;
-use crate::crypto::{Certificate, is_administrator};
-use crate::diag::{Problems, alike_msp_ids};
-use crate::network::Rule;
+use crate::channel::config::trial::objections;
+use crate::crypto::{Certificate, ChannelMsp};
+use crate::diag::{Code, Problem, Problems, alike_msp_ids};
+use crate::network::{PrincipalRole, Rule};
 use fabric_client::proto::configtx::ConfigGroup;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,6 +36,8 @@ pub struct Review {
     pub deviations: Vec<Change>,
     /// Why it needs consent.
     pub hazards: BTreeSet<String>,
+    /// Why nobody may sign it.
+    pub fatal: Option<String>,
     /// Each must be met by its signatures.
     pub guards: Vec<Rule>,
     /// The MSP IDs of the administrators whose signatures are valid.
@@ -118,7 +121,10 @@ impl Current {
         if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
         }
+        let objections = self.objections(&after, wanted.map_or(&Default::default(), Wanted::known));
+        hazards.extend(objections.doubts.into_values());
         Standing::Open(Review {
+            fatal: objections.fatal,
             signers: proposal.valid_signers(|id, certificate| self.accepts(id, certificate)),
             guards: walk.guards,
             changes,
@@ -134,9 +140,46 @@ impl Current {
             .iter()
             .filter_map(|path| self.group.at(path))
             .flat_map(|section| section.groups.values());
+        let roles = |msp: &_| ChannelMsp::new(msp, msp_version(&self.group)).roles(certificate);
         orgs.filter_map(msp_of)
-            .any(|msp| msp.name == msp_id && is_administrator(&msp, certificate))
+            .any(|msp| msp.name == msp_id && roles(&msp).contains(&PrincipalRole::Admin))
     }
+}
+
+impl Wanted {
+    /// The worst objection to an update, tried on the files in place of the running channel.
+    pub fn doubt(&self, update: &Signable) -> Option<Problem> {
+        let group = self.group();
+        let found = objections(Some(group), &applied(group, update), self.known());
+        let mut all = found.fatal.into_iter().chain(found.doubts.into_values());
+        let warning = |doubt| {
+            let message = format!(
+                "if `{}` is as in your files, then afterwards {doubt}",
+                update.channel
+            );
+            let help = "before you pass it on, try it on the running channel: `fabkube plan \
+                        --proposal FILE`";
+            Problem::new(Code::FK0439, message)
+                .at(update.place())
+                .help(help)
+        };
+        all.next().map(warning)
+    }
+}
+
+/// A configuration with the changes of an update, whatever its versions are.
+fn applied(root: &ConfigGroup, update: &Signable) -> ConfigGroup {
+    let update = update.config_update();
+    let mut walk = Walk {
+        root,
+        guards: Vec::new(),
+        outdated: None,
+    };
+    walk.group(
+        &[],
+        update.read_set.as_ref(),
+        &update.write_set.unwrap_or_default(),
+    )
 }
 
 /// Whether two changes concern the same element, or one a group that contains the other.

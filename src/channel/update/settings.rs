@@ -68,6 +68,8 @@ pub struct Comparison {
     pub state: ConsensusState,
     /// Whose peers must endorse the commit of a chaincode definition.
     pub commit_policy: Rule,
+    /// Why the change to the files needs consent. The keys stay the same across releases.
+    pub doubts: BTreeMap<String, String>,
 }
 
 impl SettingKey {
@@ -201,6 +203,17 @@ impl Current {
             return Err(problems.iter().cloned().collect());
         };
 
+        let objections = self.objections(&target.group, &target.known);
+        if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
+            let lines = changes::between(&self.group, &target.group).into_iter();
+            let lines: String = lines
+                .map(|change| format!("\n{}", change.to_string().trim_start()))
+                .collect();
+            return Err(vec![
+                refusal.help(format!("correct configtx.yaml, which changes:{lines}")),
+            ]);
+        }
+
         let state = consensus::of_channel(&self.group).unwrap_or_default().state;
         let (mut running, mut membership) =
             (settings(&self.group), Membership::of_group(&self.group));
@@ -223,6 +236,7 @@ impl Current {
             replaced: replaced.into_keys().collect(),
             state: state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.group),
+            doubts: objections.doubts,
         })
     }
 

@@ -7,8 +7,10 @@ use super::foreign::{Elsewhere, key_in};
 use super::normalize;
 use crate::channel::config::consensus::{consenters, of_channel, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
+use crate::channel::config::trial::{Known, Places};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
+use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, Usage};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::network::{Beginning, Channel, Network, Node, Role};
@@ -22,7 +24,7 @@ const KIND: &str = "fabkube channel 1";
 #[derive(Clone, Debug)]
 pub struct Wanted {
     content: Content,
-    place: Place,
+    places: Places,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -49,6 +51,8 @@ struct Content {
     /// that.
     #[prost(bytes = "vec", repeated, tag = "8")]
     consenter_keys: Vec<Vec<u8>>,
+    #[prost(message, required, tag = "9")]
+    known: Known,
 }
 
 /// Which part of a channel to change.
@@ -93,6 +97,14 @@ pub fn wanted(
     Ok(all)
 }
 
+impl Target {
+    /// The same, to be tried with the identities and chaincodes in the files, if there are any.
+    pub fn for_users_of(self, files: Option<&Wanted>) -> Self {
+        let known = files.map(Wanted::known).cloned().unwrap_or_default();
+        Self { known, ..self }
+    }
+}
+
 impl Wanted {
     fn new(
         channel: &Channel,
@@ -126,10 +138,11 @@ impl Wanted {
                 .map(|org| org.msp_id.clone())
                 .collect::<Vec<_>>(),
             consenter_keys: orderers.map(key).collect(),
+            known: known(channel, encoding),
         };
         Ok(Self {
             content,
-            place: channel.place.clone(),
+            places: Places::of(channel),
         })
     }
 
@@ -140,7 +153,7 @@ impl Wanted {
             .filter(|content| content.kind == KIND)?;
         Some(Self {
             content,
-            place: place.clone(),
+            places: Places::only(place),
         })
     }
 
@@ -151,6 +164,15 @@ impl Wanted {
 
     pub fn channel(&self) -> &str {
         &self.content.channel
+    }
+
+    /// The group `/Channel`.
+    pub(super) fn group(&self) -> &ConfigGroup {
+        &self.content.group
+    }
+
+    pub(super) fn known(&self) -> &Known {
+        &self.content.known
     }
 
     /// Gives a channel that the system channel creates the parts that it gets from there: the
@@ -199,7 +221,7 @@ impl Wanted {
     /// The configuration that the running channel should get. Unchanged parts keep the channel's
     /// encoding.
     pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
-        let Self { content, place } = self;
+        let Self { content, places } = self;
         let Content {
             kind: _,
             channel,
@@ -209,6 +231,7 @@ impl Wanted {
             is_only_orgs,
             own,
             consenter_keys,
+            known,
         } = content;
         use_names_of_channel(&current.group, &mut group);
         for unknown in elsewhere.put_back(&current.group, &mut group) {
@@ -216,7 +239,7 @@ impl Wanted {
                 "the update cannot add {unknown} to channel `{channel}`: your files do not \
                  contain its certificates"
             );
-            problems.push(Problem::new(Code::FK0409, message).at(&place).help(
+            problems.push(Problem::new(Code::FK0409, message).at(&places.channel).help(
                 "correct their path in configtx.yaml, or import the organization's file with \
                  `fabkube import FILE`, and remove `SkipAsForeign` if it is set",
             ));
@@ -229,7 +252,11 @@ impl Wanted {
         }
         keep_other_companies(&current.group, &mut group, &own, &consenter_keys);
         normalize::normalize(&current.group, &mut group, &own);
-        let target = Target { group, place };
+        let target = Target {
+            group,
+            places,
+            known,
+        };
         Ok(if is_only_orgs {
             target.with_only_orgs(current)
         } else {

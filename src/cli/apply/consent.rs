@@ -23,17 +23,36 @@ impl Args {
         let _ = print(text::text(plan, &target.heading()));
 
         let hazards = plan.hazards();
-        if hazards.is_empty() && !self.is_accepted() && plan.changes().next().is_none() {
+        if hazards.is_empty() && !self.answers().is_accepted() && plan.changes().next().is_none() {
             return Ok(Consent::Nothing);
         }
         let destructive = plan.steps.iter().filter(|step| !step.hazards.is_empty());
-        self.ask(Question::Plan, destructive.count(), args).await?;
+        self.answers()
+            .ask(Question::Plan, destructive.count(), args)
+            .await?;
         Ok(match self.allow_destructive {
             true => Consent::All,
             false => Consent::Only(hazards),
         })
     }
 
+    pub(super) fn answers(&self) -> Answers {
+        Answers {
+            yes: self.yes,
+            allow_destructive: self.allow_destructive,
+            watch: self.watch,
+        }
+    }
+}
+
+/// The options that answer questions in advance.
+pub(super) struct Answers {
+    pub yes: bool,
+    pub allow_destructive: bool,
+    pub watch: bool,
+}
+
+impl Answers {
     fn is_accepted(&self) -> bool {
         self.yes || self.watch
     }
@@ -47,6 +66,7 @@ impl Args {
     ) -> anyhow::Result<()> {
         let (verb, what, step) = match question {
             Question::Plan => ("apply", "plan", "destructive step"),
+            Question::Repair => ("run", "repair", "destructive step"),
             Question::Proposal => ("sign", "proposal", "destructive effect"),
         };
         let refuse = |message: String, help: String| {
@@ -66,6 +86,7 @@ impl Args {
                 };
                 let first = match question {
                     Question::Plan => "update your files if they are outdated",
+                    Question::Repair => "keep the node as it is",
                     Question::Proposal => "to agree, make the same change in your files",
                 };
                 return refuse(
@@ -110,6 +131,7 @@ async fn ask(question: String) -> anyhow::Result<String> {
 pub(super) enum Question {
     Plan,
     Proposal,
+    Repair,
 }
 
 pub fn cancelled() -> anyhow::Error {

@@ -5,44 +5,47 @@ pub mod destroy;
 pub mod plan;
 mod progress;
 mod proposals;
+pub mod repair;
+mod state;
 mod target;
 pub(super) mod text;
 mod watch;
 
 pub(super) use super::terminal::ask;
 pub(super) use consent::cancelled;
+pub(super) use state::finish;
+pub(super) use target::Target;
 
 use super::live_args::{self, ClusterArgs, interrupted};
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::terminal::{Text, one_line};
-use super::{Exit, duration, print, report, status};
+use super::{Exit, duration, report, status};
 use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
-use crate::diag::{Problem, Severity, Stop, count, first};
+use crate::diag::{Problem, Severity, Stop, first};
+use crate::fs;
 use crate::input::watch::Watch;
-use crate::live::{self, Engine, Journal, Proposals, Run};
+use crate::live::{self, Journal, Proposals};
 use crate::lock::LockFile;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Founding, Prepared};
 use crate::project::Project;
 use crate::reconcile::action::{Action, Step, Wait};
 use crate::reconcile::history::{Command, Outcome};
-use crate::reconcile::progress::{Consent, Ending, Progress};
+use crate::reconcile::progress::Ending;
 use crate::reconcile::status::Commands;
 use crate::reconcile::{self, Observed, Plan};
 use crate::render::Templates;
 use crate::store::Generate;
 use anyhow::anyhow;
 use consent::Question;
-use progress::Printer;
 use proposals::Waiting;
+use state::State;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use target::Target;
-use tokio::time::Instant;
 
 /// The options that `plan` and `apply` share.
 #[derive(Debug, clap::Args)]
@@ -97,6 +100,31 @@ struct Files {
 }
 
 impl Scope {
+    /// That of a command that only continues what exists.
+    pub(super) fn of_existing(org: Option<String>, templates: TemplateArgs) -> Self {
+        Self {
+            org,
+            skip_manifests: false,
+            frozen: true,
+            found: false,
+            proposal: Vec::new(),
+            templates,
+            cluster: ClusterArgs::default(),
+        }
+    }
+
+    /// Reads the files. Their warnings are left to `check`.
+    pub(super) fn read_quietly(&self, args: &ProjectArgs) -> anyhow::Result<Prepared> {
+        live_args::quietly(args, |problems| {
+            let (templates, bar) = (self.templates.load(problems)?, Bar::new());
+            let project = &args.project(None);
+            pipeline::deployment(
+                self.options(project, Generate::Never, &templates, &bar),
+                problems,
+            )
+        })
+    }
+
     /// Writes nothing.
     fn read(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Files> {
         args.reported(|problems| {
@@ -179,26 +207,13 @@ impl Args {
         stop: impl Future,
     ) -> anyhow::Result<()> {
         let mut target = Target::new(files.prepared, cluster);
-        let mut state = State {
-            journal: Journal::new(Command::Apply, live_args::commit(args)),
-            progress: Progress::default(),
-            summary: (Outcome::Failed, None),
-        };
+        let mut state = State::new(Command::Apply, args);
         let ended = tokio::select! {
             biased;
             _ = stop => None,
             ended = self.ask_and_apply(&mut target, &files.templates, &mut state, args) => Some(ended),
         };
-
-        let live = &target.live;
-        let Some(ended) = ended else {
-            live.cluster.release(&live.leases()).await;
-            state.journal.end(live, Outcome::Interrupted, None).await;
-            return Err(state.interruption());
-        };
-        let (outcome, reason) = state.summary;
-        state.journal.end(live, outcome, reason).await;
-        ended
+        state.end(&target, ended).await
     }
 
     /// Nothing is written before the plan is accepted.
@@ -214,7 +229,7 @@ impl Args {
         let mut waiting = self.sign(target, given, &state.journal, args).await?;
         let (mut plan, unbuilt) = target.plan().await?;
         let mut consent = self.confirm(target, &plan, args).await?;
-        if !plan.is_empty() {
+        if !plan.is_empty() || !fs::named::exists(&project.lock_file())? {
             self.generate(target, templates, args)?;
             // While the user edits, only errors are of interest.
             target
@@ -232,8 +247,8 @@ impl Args {
 
         let commands = &self.scope.cluster.commands(args);
         while !plan.is_empty() {
-            plan = match self
-                .converge(target, plan, &consent, state, commands)
+            plan = match state
+                .converge(target, plan, &consent, self.timeout, commands)
                 .await?
             {
                 Ending::Done => break,
@@ -273,37 +288,6 @@ impl Args {
         Ok(())
     }
 
-    /// One run of the loop, which begins with a plan that the user has accepted.
-    async fn converge(
-        &self,
-        target: &Target,
-        plan: Plan,
-        consent: &Consent,
-        state: &mut State,
-        commands: &Commands,
-    ) -> anyhow::Result<Ending> {
-        let printer = Printer::new();
-        let run = Run {
-            outside: &Engine {
-                live: &target.live,
-                deployment: &target.deployment,
-                journal: &state.journal,
-            },
-            consent,
-            timeout: self.timeout,
-            begun: Instant::now(),
-            commands,
-            report: &|event| printer.show(event),
-        };
-        state.progress = Progress::new(plan);
-        let ending = run.converge(&mut state.progress).await;
-        state.summary = match &ending {
-            Ok(ending) => live::summary(ending),
-            Err(error) => (Outcome::Failed, Some(error.to_string())),
-        };
-        Ok(ending?)
-    }
-
     /// Shows the proposals of others, and signs them with consent. Returns those that still lack
     /// signatures.
     async fn sign(
@@ -318,8 +302,8 @@ impl Args {
             let observed = target.survey_own(args).await?;
             let proposals = Proposals::new(&target.live, &target.deployment, &observed);
             if let Some(review) = proposals::review(&proposals, &proposal, args).await? {
-                let _ = print(proposals::text(&proposal, &review));
-                self.ask(Question::Proposal, review.hazards.len(), args)
+                self.answers()
+                    .ask(Question::Proposal, review.hazards.len(), args)
                     .await?;
                 waiting.extend(proposals::sign(&proposals, proposal, journal, args).await?);
             }
@@ -360,30 +344,6 @@ impl Args {
             *target = Target::new(prepared, target.live.cluster.clone());
         }
         Ok(())
-    }
-}
-
-/// What is known about a run when it ends or is interrupted.
-struct State {
-    journal: Journal,
-    progress: Progress,
-    /// See [`live::summary`].
-    summary: (Outcome, Option<String>),
-}
-
-impl State {
-    /// Says what is done and what is left, and returns the error for the exit code.
-    fn interruption(&self) -> anyhow::Error {
-        let mut left = text::visible(&self.progress.plan);
-        left.retain(|step| !self.journal.has(step));
-        let done = count(self.journal.count(), "change");
-        let mut text = Text::from(format!("\ninterrupted after {done}"));
-        if !left.is_empty() {
-            text.push("; these steps are left, or were under way:\n")
-                .push(text::steps(&left));
-            text.push("  help: apply again to continue");
-        }
-        live_args::interruption(text)
     }
 }
 

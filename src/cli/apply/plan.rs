@@ -39,9 +39,7 @@ impl Args {
             for proposal in &given {
                 let observed = target.survey_own(args).await?;
                 let proposals = Proposals::new(&target.live, &target.deployment, &observed);
-                if let Some(review) = proposals::review(&proposals, proposal, args).await? {
-                    print(proposals::text(proposal, &review))?;
-                }
+                proposals::review(&proposals, proposal, args).await?;
             }
             let (plan, _) = target.plan().await?;
             let printed = print(match self.output {

@@ -4,6 +4,7 @@
 use super::progress::locked;
 use super::{Target, refuse};
 use crate::channel::{Change, Review, Signable, Standing};
+use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
@@ -37,13 +38,37 @@ pub(super) fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<
     })
 }
 
-/// What a proposal would do; `None` if the channel already has it.
+/// Prints what a proposal would do; `None` if the channel already has it. Fails if it is fatal.
 pub(super) async fn review(
     proposals: &Proposals<'_>,
     proposal: &Signable,
     args: &ProjectArgs,
 ) -> anyhow::Result<Option<Review>> {
-    open(proposals.review(proposal).await?, proposal, args)
+    let review = open(proposals.review(proposal).await?, proposal, args)?;
+    if let Some(review) = &review {
+        // A closed pipe must not end the run with exit code 0.
+        let _ = print(text(proposal, review));
+        check_harmless(proposal, review, args)?;
+    }
+    Ok(review)
+}
+
+fn check_harmless(proposal: &Signable, review: &Review, args: &ProjectArgs) -> anyhow::Result<()> {
+    let Some(reason) = &review.fatal else {
+        return Ok(());
+    };
+    let message = format!(
+        "this proposal would break `{}`: {}",
+        proposal.channel,
+        one_line(reason)
+    );
+    let help = "tell the company that has sent it, and all others that it asks to sign";
+    Err(refuse(
+        args,
+        &[Problem::new(Code::FK0438, message)
+            .at(proposal.place())
+            .help(help)],
+    ))
 }
 
 fn open(
@@ -79,7 +104,7 @@ fn open(
 }
 
 /// A review in the form of a plan.
-pub(super) fn text(proposal: &Signable, review: &Review) -> String {
+fn text(proposal: &Signable, review: &Review) -> String {
     let line = |change: &Change| match change.to_string() {
         line if line.starts_with(' ') => format!("    ~{}", &line[1..]),
         line => format!("    {line}"),
@@ -136,6 +161,8 @@ pub(super) async fn sign(
     let Some(review) = open(proposals.sign(&mut proposal).await?, &proposal, args)? else {
         return Ok(None);
     };
+    // The channel may have changed since the review.
+    check_harmless(&proposal, &review, args)?;
     let Some(missing) = review.missing() else {
         let on_wait = |holder: &str| report::line(locked(holder));
         proposals.submit(&proposal, journal, on_wait).await?;

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
 
-pub(super) struct Target {
+pub struct Target {
     pub network: Network,
     pub live: Rc<Live>,
     pub deployment: Deployment,

@@ -7,6 +7,7 @@ use crate::crypto::{self, SigningIdentity};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Mode};
 use crate::pipeline::{self, Signers};
+use crate::project::ChannelChoice;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -59,6 +60,12 @@ impl Sign {
             msp_ids,
         } = signers?;
         let summary = update.summary(&msp_ids, problems)?;
+        let choice = ChannelChoice {
+            channel: update.channel.clone(),
+            profile: None,
+        };
+        let files = pipeline::try_channel(&project.project(Some(choice)));
+        problems.extend(files.and_then(|files| files.doubt(&update)));
         problems.stop_on_errors()?;
         if self.envelope {
             update.check_roles(&identities, problems)?;

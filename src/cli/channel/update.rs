@@ -137,11 +137,21 @@ impl Update {
             (None, None) => None,
         };
         let updates = match target {
-            Some(target) => current.updates_to(target, form, problems)?,
+            Some(target) => {
+                let files = pipeline::try_channel(&project.project(Some(self.choice(&current))));
+                current.updates_to(target.for_users_of(files.as_ref()), form, problems)?
+            }
             None => self.updates_of_files(project, &current, form, problems)?,
         };
         self.check_output(problems, updates.len())?;
         Ok(Changes { current, updates })
+    }
+
+    fn choice(&self, current: &Current) -> ChannelChoice {
+        ChannelChoice {
+            channel: current.channel.clone(),
+            profile: self.profile.clone(),
+        }
     }
 
     fn updates_of_files(
@@ -151,11 +161,7 @@ impl Update {
         form: Form,
         problems: &mut Problems,
     ) -> Result<Vec<channel::Update>, Stop> {
-        let choice = ChannelChoice {
-            channel: current.channel.clone(),
-            profile: self.profile.clone(),
-        };
-        let project = project.project(Some(choice));
+        let project = project.project(Some(self.choice(current)));
         let hosts = super::hosts(self.as_written);
         let extent = match self.only {
             Some(Only::Orgs) => Extent::Orgs,

@@ -44,5 +44,9 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
 
 pub(super) fn next(project: &ProjectArgs) {
     let apply = deploy::command(&project.repeated());
-    report::next(&[format!("the old keys work until you run {apply}")]);
+    let backup = format!("`fabkube backup create{}`", project.repeated());
+    report::next(&[
+        format!("the old keys work until you run {apply}"),
+        format!("then run {backup}, because older backups still accept them"),
+    ]);
 }

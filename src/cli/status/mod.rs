@@ -120,7 +120,7 @@ impl Monitor {
             && let Some(first) = status.problems.first()
             && !matches!(
                 first.cause,
-                Cause::OtherNetwork | Cause::NoCredentials | Cause::NoAccess
+                Cause::OtherNetwork | Cause::Damaged | Cause::NoCredentials | Cause::NoAccess
             )
         {
             if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {

@@ -140,6 +140,12 @@ impl Store {
         Ok(())
     }
 
+    /// Deletes a backup. The index goes first, so that a partly deleted one counts as incomplete.
+    pub async fn remove(&self, name: &str) -> Result<(), Error> {
+        self.delete(&format!("{name}/{INDEX}")).await?;
+        self.delete(name).await
+    }
+
     /// Deletes the backups whose names begin with `prefix`, except the newest complete ones.
     /// Returns their names. It needs the Lease, because a running backup is incomplete too.
     pub async fn prune(&self, prefix: &str, keep: usize) -> Result<Vec<String>, Error> {
@@ -157,9 +163,7 @@ impl Store {
             if is_unknown || index.is_some() && kept <= keep {
                 continue;
             }
-            // The index goes first, so that a partly deleted backup counts as incomplete.
-            self.delete(&path).await?;
-            self.delete(&name).await?;
+            self.remove(&name).await?;
             deleted.push(name);
         }
         Ok(deleted)

@@ -3,18 +3,16 @@
 
 use super::archive::PART;
 use super::store::script;
-use super::{Error, HELPER_IDLE_LIMIT, INDEX, Run};
-use crate::cluster::{self, Backoff, StatefulSet};
-use crate::diag::{Code, Problem, first};
+use super::{Error, INDEX, Run};
+use crate::cluster;
+use crate::diag::{Code, Problem};
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Part, Volume};
 use crate::reconcile::desired::{Key, Workload};
 use futures_util::stream;
 use rand_core::{OsRng, RngCore};
 use std::cell::Cell;
-use std::time::Duration;
 use time::OffsetDateTime;
-use tokio::time::timeout;
 
 /// `lost+found` belongs to the file system. tar refuses to write an archive without any file.
 const PACK: &str = r#"cd /volume; set --
@@ -23,17 +21,6 @@ const PACK: &str = r#"cd /volume; set --
 
 /// What [`PACK`] prints last. It is in the last part, because tar writes multiples of 512 bytes.
 const END: &[u8] = b"end of volume";
-
-/// How long a failed backup tries to start its node.
-const TIME_TO_RECOVER: Duration = Duration::from_secs(120);
-
-/// One volume of a stopped StatefulSet.
-struct Mounted<'a> {
-    set: &'a StatefulSet,
-    /// Of its claim template.
-    name: &'a str,
-    claim: &'a str,
-}
 
 impl<'a> Run<'a> {
     /// Saves the network under a new name. `stop` interrupts it.
@@ -45,34 +32,13 @@ impl<'a> Run<'a> {
             .until(stop, self.exclusively(Box::pin(self.save(name, run))))
             .await;
         if result.is_err() {
-            if !self.stopped.borrow().is_empty() {
-                self.recover().await;
-            }
+            self.recover().await;
             // The index may have been written, even if the answer was lost.
             if let Err(Error::Refused(_)) = self.store.index(name).await {
                 let _ = self.store.delete(&format!("{name}/{run}")).await;
             }
         }
         result
-    }
-
-    /// Starts the stopped nodes. The Lease may have been lost, and a restore may have begun since.
-    async fn recover(&self) {
-        let start = async || {
-            self.live.check_no_restore().await?;
-            self.start().await
-        };
-        let attempts = async {
-            let backoff = Backoff::new(TIME_TO_RECOVER);
-            while self.exclusively(start()).await.is_err() {
-                backoff.pause().await;
-            }
-        };
-        if timeout(TIME_TO_RECOVER, attempts).await.is_err() {
-            let nodes = first(3, self.stopped.borrow().iter().map(|set| &set.key.name));
-            self.report
-                .note(&format!("cannot start {nodes} again: run `fabkube apply`"));
-        }
     }
 
     async fn save(&self, name: &str, run: &str) -> Result<Index, Error> {
@@ -111,6 +77,7 @@ impl<'a> Run<'a> {
             .wait(|observed| backup::saved_orderer(desired, observed, &goal))
             .await?;
         index.log_users = backup::log_users(desired, &observed);
+        index.describe(desired, &observed);
         self.copy(orderer.as_slice(), run, &mut index).await?;
         self.copy(&backup::saved_last(desired), run, &mut index)
             .await?;
@@ -135,18 +102,19 @@ impl<'a> Run<'a> {
                 for name in set.volumes() {
                     let claim = set.claim(name, ordinal).name;
                     let mut folder = format!("{run}/{}-{claim}", index.volumes.len());
-                    let volume = Mounted {
-                        set: &set,
-                        name,
-                        claim: &claim,
+                    let pack = async |folder: &str| {
+                        let read = async |pod: &Key| {
+                            self.read_archive(pod, &claim, &index.name, folder).await
+                        };
+                        self.with_volume(&set, name, ordinal, read).await
                     };
-                    let mut parts = self.pack(&volume, &index.name, &folder).await;
+                    let mut parts = pack(&folder).await;
                     if let Err(Error::Cluster(error)) = &parts
                         && (error.is_passing() || matches!(error, cluster::Error::NotFound(_)))
                     {
                         self.report.note(&format!("trying again: {error}"));
                         folder += "-again";
-                        parts = self.pack(&volume, &index.name, &folder).await;
+                        parts = pack(&folder).await;
                     }
                     index.volumes.push(Volume {
                         owner: wanted.owner(ordinal),
@@ -161,22 +129,7 @@ impl<'a> Run<'a> {
         self.start().await
     }
 
-    /// Copies a volume into a folder of the backup, through a new helper.
-    async fn pack(
-        &self,
-        volume: &Mounted<'_>,
-        backup: &str,
-        folder: &str,
-    ) -> Result<Vec<Part>, Error> {
-        let (cluster, Mounted { set, name, claim }) = (&self.live.cluster, volume);
-        let pod = cluster
-            .mount(set, name, claim, self.timeout, HELPER_IDLE_LIMIT)
-            .await?;
-        let parts = self.read_archive(&pod, claim, backup, folder).await;
-        cluster.unmount(&pod, self.timeout).await?;
-        parts
-    }
-
+    /// Copies the volume of a helper into a folder of the backup.
     async fn read_archive(
         &self,
         pod: &Key,

@@ -1,22 +1,27 @@
-//! Copies the volumes of stopped pods to a store, and back. [`crate::reconcile::backup`] decides
-//! which.
+//! Works on the volumes of stopped pods: copies them to a store and back, and repairs them.
+//! [`crate::reconcile::backup`] and [`crate::reconcile::damage`] decide which.
 
 mod archive;
 mod create;
+mod repair;
 mod restore;
 mod store;
 
+pub use repair::Cured;
+pub use restore::Restoration;
 pub use store::Store;
 
 use super::Live;
 use crate::cluster::{self, Backoff, Cluster, StatefulSet};
-use crate::diag::{Code, Problem};
+use crate::diag::{Code, Problem, first};
+use crate::network::Paths;
 use crate::reconcile::Observed;
-use crate::reconcile::desired::{Key, Workload};
+use crate::reconcile::desired::{CouchDb, Key, Workload};
 use crate::reconcile::retry::RETRY_LIMIT;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use tokio::time::timeout;
 
 /// The name of a backup's index in its folder.
 const INDEX: &str = "index.json";
@@ -24,7 +29,10 @@ const INDEX: &str = "index.json";
 /// A helper ends after this time without a command, so that a dead run does not hold a volume.
 const HELPER_IDLE_LIMIT: Duration = Duration::from_secs(90);
 
-/// Why a backup or a restore has failed.
+/// How long a failed run tries to start its nodes.
+const TIME_TO_RECOVER: Duration = Duration::from_secs(120);
+
+/// Why a backup, a restore or a repair has failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
@@ -58,7 +66,7 @@ pub trait Progress {
 /// The receiver of progress.
 pub type Report<'a> = &'a dyn Progress;
 
-/// One backup or restore.
+/// One backup, restore or repair.
 pub struct Run<'a> {
     live: &'a Live,
     store: &'a Store,
@@ -208,6 +216,61 @@ impl<'a> Run<'a> {
             }
         }
         Ok(result?)
+    }
+
+    /// Starts the stopped nodes. The Lease may have been lost, and a restore may have begun since.
+    async fn recover(&self) {
+        if self.stopped.borrow().is_empty() {
+            return;
+        }
+        let start = async || {
+            self.live.check_no_restore().await?;
+            self.start().await
+        };
+        let attempts = async {
+            let backoff = Backoff::new(TIME_TO_RECOVER);
+            while self.exclusively(start()).await.is_err() {
+                backoff.pause().await;
+            }
+        };
+        if timeout(TIME_TO_RECOVER, attempts).await.is_err() {
+            let nodes = first(3, self.stopped.borrow().iter().map(|set| &set.key.name));
+            self.report
+                .note(&format!("cannot start {nodes} again: run `fabkube apply`"));
+        }
+    }
+
+    /// Runs `work` with a helper pod that has a volume of a stopped pod at `/volume`.
+    async fn with_volume<T>(
+        &self,
+        set: &StatefulSet,
+        name: &str,
+        ordinal: usize,
+        work: impl AsyncFnOnce(&Key) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let (cluster, claim) = (&self.live.cluster, set.claim(name, ordinal).name);
+        let pod = cluster
+            .mount(set, name, &claim, self.timeout, HELPER_IDLE_LIMIT)
+            .await?;
+        let result = work(&pod).await;
+        cluster.unmount(&pod, self.timeout).await?;
+        result
+    }
+
+    /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.
+    async fn discard_external_state(&self, peer: &Key, pod: &Key) -> Result<(), Error> {
+        let mut nodes = self.live.desired.nodes.iter();
+        if nodes.any(|node| node.key == *peer && node.couchdb == Some(CouchDb::External)) {
+            let Paths {
+                rebuild, peer_data, ..
+            } = Paths::STANDARD;
+            let marker = [rebuild.trim_start_matches(peer_data)];
+            self.live
+                .cluster
+                .exec(store::script(pod, r#"touch "/volume$1"; sync"#, &marker))
+                .await?;
+        }
+        Ok(())
     }
 
     /// Observes the network until `check` has a result. Until then, it returns the reason.

@@ -1,9 +1,10 @@
 //! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
 
 use super::store::script;
-use super::{Error, HELPER_IDLE_LIMIT, Run};
-use crate::cluster::{self, Backoff, Restore};
+use super::{Error, Run};
+use crate::cluster::{self, Backoff, Manifests, Restore};
 use crate::live::{Journal, observe};
+use crate::network::Role;
 use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, Index, Target, Volume};
 use crate::reconcile::desired::Key;
@@ -16,15 +17,31 @@ const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+
     [ "$1" = 0 ] || head -c "$1" | { tar -x -o -f - && cat >/dev/null; }
     shift; for channel; do rm -rf "etcdraft/wal/$channel" "etcdraft/snapshot/$channel"; done; sync"#;
 
+/// What a restore does.
+pub struct Restoration<'r, 'a> {
+    pub index: &'r Index,
+    pub targets: &'r [Target<'a>],
+    /// What the nodes need to start with this backup, if the cluster has something else: another
+    /// version of Fabric, or old keys.
+    pub manifests: &'r Manifests,
+    /// See [`backup::Fit::accepts_old_keys`]. The peers then stay stopped for a plan to start.
+    pub accepts_old_keys: bool,
+}
+
 impl<'a> Run<'a> {
-    /// Replaces the data of `targets`, after it has read the whole backup. `stop` interrupts it.
+    /// The workloads that the cluster has.
+    pub async fn deployed(&self) -> Result<Observed, Error> {
+        Ok(observe::objects(self.live).await?)
+    }
+
+    /// Replaces the data of the targets, after it has read the whole backup. `stop` interrupts it.
     pub async fn restore(
         &self,
-        index: &Index,
-        targets: &[Target<'a>],
+        restoration: &Restoration<'_, 'a>,
         journal: &Journal,
         stop: impl Future,
     ) -> Result<(), Error> {
+        let Restoration { index, targets, .. } = *restoration;
         let restore = Restore {
             backup: index.name.clone(),
             sets: targets
@@ -34,17 +51,13 @@ impl<'a> Run<'a> {
         };
         let work = async {
             self.check_covers(&restore).await?;
-            backup::check_other_nodes(
-                &self.live.desired,
-                &observe::objects(self.live).await?,
-                targets,
-            )?;
+            backup::check_other_nodes(&self.live.desired, &self.deployed().await?, targets)?;
             self.store.verify(index, self.report).await?;
             for target in targets {
                 journal.add(&format!("restore `{}`", index.name), &target.set.key.name);
             }
             journal.begin(self.live).await;
-            self.replace(index, targets, &restore).await
+            self.replace(restoration, &restore).await
         };
         let result = self.until(stop, self.exclusively(Box::pin(work))).await;
         let (outcome, reason) = match &result {
@@ -58,6 +71,9 @@ impl<'a> Run<'a> {
                 .note("the nodes stay stopped until you run the restore again");
         }
         result?;
+        if restoration.accepts_old_keys {
+            return Ok(());
+        }
 
         // Peers that start empty are not ready before they join their channels.
         let waiting = |observed: &Observed| {
@@ -95,10 +111,15 @@ impl<'a> Run<'a> {
 
     async fn replace(
         &self,
-        index: &Index,
-        targets: &[Target<'a>],
+        restoration: &Restoration<'_, 'a>,
         restore: &Restore,
     ) -> Result<(), Error> {
+        let Restoration {
+            index,
+            targets,
+            manifests,
+            ..
+        } = *restoration;
         let (cluster, desired) = (&self.live.cluster, &self.live.desired);
         let namespaces = desired.managed_namespaces();
         self.create_claims(targets).await?;
@@ -108,9 +129,8 @@ impl<'a> Run<'a> {
             .await?;
         // All stop first, so that none receives newer data from another.
         self.report.note("stopping the nodes");
-        let sets = self
-            .stop(&targets.iter().map(|target| target.set).collect::<Vec<_>>())
-            .await?;
+        let workloads: Vec<_> = targets.iter().map(|target| target.set).collect();
+        let sets = self.stop(&workloads).await?;
         for (target, set) in targets.iter().zip(&sets) {
             for ordinal in 0..target.set.stateful_pods {
                 for name in set.volumes() {
@@ -128,12 +148,12 @@ impl<'a> Run<'a> {
                     let volume = volume.unwrap_or(&empty);
                     self.report.begin(&format!("{verb} {claim}"), volume.size());
 
-                    let pod = cluster
-                        .mount(set, name, &claim, self.timeout, HELPER_IDLE_LIMIT)
-                        .await?;
-                    self.unpack(&pod, index, volume, &target.without_logs)
-                        .await?;
-                    cluster.unmount(&pod, self.timeout).await?;
+                    let unpack = async |pod: &Key| {
+                        self.unpack(pod, index, volume, &target.without_logs)
+                            .await?;
+                        self.discard_external_state(&set.key, pod).await
+                    };
+                    self.with_volume(set, name, ordinal, unpack).await?;
                 }
             }
         }
@@ -141,12 +161,24 @@ impl<'a> Run<'a> {
             self.check_untouched(set).await?;
         }
 
+        for set in &workloads {
+            cluster.apply_stopped(manifests, &set.key).await?;
+        }
+        // Their revisions have changed.
+        self.stopped.take();
+        self.stop(&workloads).await?;
+
         if backup::goes_back(targets) {
             self.restore_records(index).await?;
         }
         cluster
             .mark_restore(&desired.name, &namespaces, None)
             .await?;
+        if restoration.accepts_old_keys {
+            self.stopped
+                .borrow_mut()
+                .retain(|set| set.component != Role::Peer.as_str());
+        }
         self.start().await
     }
 

@@ -2,11 +2,17 @@
 
 use super::{Error, Executor, done};
 use crate::cluster::REQUEST_DEADLINE;
-use crate::live::ledger::{Failure, at};
+use crate::live::ledger::{Failure, POLL_PERIOD, at};
 use crate::network::{Listener, Role};
 use crate::reconcile::action::Source;
 use crate::reconcile::desired::Node;
 use fabric_client::{Blocks, Participation, Position};
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// An orderer's pod looks for consensus logs without a ledger once a second. A join before that
+/// would use the old log.
+const TIME_TO_DELETE_LOG: Duration = Duration::from_secs(3);
 
 impl Executor<'_> {
     pub(super) async fn join(
@@ -47,10 +53,23 @@ impl Executor<'_> {
     pub(super) async fn leave(&self, orderer: &Node, channel: &str) -> Result<(), Failure> {
         self.live
             .session(orderer, |session| session.genesis.remove(channel));
-        match self.participation(orderer)?.remove(channel).await {
-            Err(fabric_client::Error::NotFound(_)) => Ok(()),
-            removed => removed.map_err(at(orderer)),
+        let mut admin = self.participation(orderer)?;
+        match admin.remove(channel).await {
+            Err(fabric_client::Error::NotFound(_)) => {}
+            removed => removed.map_err(at(orderer))?,
         }
+        // The orderer deletes the ledger in the background.
+        while admin
+            .channels()
+            .await
+            .map_err(at(orderer))?
+            .iter()
+            .any(|name| name == channel)
+        {
+            sleep(POLL_PERIOD).await;
+        }
+        sleep(TIME_TO_DELETE_LOG).await;
+        Ok(())
     }
 
     pub(super) fn blocks(&self, node: &Node, channel: &str) -> Result<Blocks, Failure> {

@@ -1,6 +1,7 @@
 //! Asks the cluster and all nodes about their state. Changes nothing.
 
 mod channel;
+mod hashes;
 pub(super) mod inventory;
 mod node;
 mod status;
@@ -67,11 +68,13 @@ pub(super) async fn ask_nodes(
     let (heights, until) = (&heights, Instant::now() + TIME_TO_CATCH_UP);
     concurrently(probes.iter_mut().map(|probe| async move {
         probe.catch_up(heights, until).await;
+        probe.ask_unloaded().await;
         probe.ask_genesis().await;
         probe.ask_chaincodes().await;
     }))
     .await;
     probes.extend(of_partners);
+    hashes::compare(&mut probes, heights).await;
 
     let channels = desired.channels.iter().filter_map(|wanted| {
         let (height, config) = (*heights.get(&wanted.name)?, configs.get(&wanted.name));

@@ -8,7 +8,8 @@ use crate::reconcile::observed::{
 };
 use crate::reconcile::{Desired, desired, retry};
 use fabric_client::{
-    Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
+    Blocks, Error, Metrics, Operations, Orderer, Participation, Peer, Position, Relation, State,
+    unloaded_channels,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::Instant;
@@ -113,6 +114,7 @@ impl<'a> Probe<'a> {
                 packages: None,
                 anonymous,
                 admin_error,
+                unloaded: BTreeMap::new(),
                 details,
             },
         }
@@ -144,6 +146,7 @@ impl<'a> Probe<'a> {
             packages: None,
             anonymous: None,
             admin_error: None,
+            unloaded: BTreeMap::new(),
             details: Vec::new(),
         };
         Self {
@@ -195,6 +198,44 @@ impl<'a> Probe<'a> {
             }
             is_last = Instant::now() > until;
         }
+    }
+
+    /// The blocks of a channel, unless no administrator can ask for them.
+    pub fn blocks(&self, channel: &str) -> Option<Blocks> {
+        match self.client.as_ref().ok()? {
+            Client::Peer(peer) => Some(peer.blocks(channel)),
+            // The orderer of a partner can need another caller for each channel.
+            Client::Orderer(..) => {
+                let orderer = self.live.own_orderer(self.node, channel);
+                Some(orderer.ok()?.blocks(channel))
+            }
+            Client::Anonymous(_) => None,
+        }
+    }
+
+    /// A peer does not list a channel whose ledger it has failed to load. Only its log tells that
+    /// from one that it has not joined.
+    pub async fn ask_unloaded(&mut self) {
+        let (live, node) = (self.live, self.node);
+        let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &self.found.ledgers) else {
+            return;
+        };
+        if node
+            .channels
+            .iter()
+            .all(|channel| ledgers.contains_key(channel))
+        {
+            return;
+        }
+        let lines = live
+            .cluster
+            .first_lines(&node.pod(), node.role.as_str())
+            .await;
+        let failures =
+            unloaded_channels(&lines).map(|(channel, line)| (channel.to_owned(), line.clone()));
+        let failures = failures
+            .filter(|(name, _)| node.channels.contains(name) && !ledgers.contains_key(name));
+        self.found.unloaded = failures.collect();
     }
 
     /// Reads block 0 of the channels that have a genesis block in the project.

@@ -91,7 +91,13 @@ impl Live {
                 .operators
                 .extend(last.map(|entry| (namespace, entry)));
             activity.pods.extend(optional(pods)?);
-            observed.inventory.stopped.extend(optional(notes)?.stopped);
+            let notes = optional(notes)?;
+            observed.inventory.stopped.extend(notes.stopped);
+            let own = notes.records.into_iter().filter(|(of, _)| of == network);
+            observed
+                .inventory
+                .records
+                .extend(own.map(|(_, record)| (record.channel.clone(), record)));
         }
         Ok(())
     }

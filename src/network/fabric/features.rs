@@ -47,6 +47,8 @@ pub struct Features {
     pub snapshots: bool,
     /// A stopped peer can leave a channel (`peer node unjoin`, 2.4).
     pub unjoin: bool,
+    /// `peer node rebuild-dbs` also empties CouchDB.
+    pub empties_couchdb: bool,
     /// Peers have the gateway service.
     pub gateway: bool,
     /// Private data can be purged.
@@ -83,6 +85,7 @@ impl FabricVersion {
             limits: since(2, 1),
             snapshots: since(2, 3),
             unjoin: since(2, 4),
+            empties_couchdb: since(2, 2),
             gateway: since(2, 4),
             purge: since(2, 5),
             delivery_policy: since(3, 0),

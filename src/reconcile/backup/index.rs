@@ -1,9 +1,9 @@
 //! The list of a backup's content. It is written last, so a backup without it is incomplete.
 
 use crate::diag::{Code, Problem};
-use crate::reconcile::Desired;
 use crate::reconcile::desired::digest;
 use crate::reconcile::record::Record;
+use crate::reconcile::{Desired, Observed};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,8 +26,25 @@ pub struct Index {
     pub blocks: BTreeMap<String, String>,
     /// See [`super::log_users`].
     pub log_users: BTreeMap<String, BTreeSet<String>>,
+    /// The version of Fabric that the nodes ran. Older backups have it only in their records.
+    #[serde(default)]
+    pub fabric_version: Option<String>,
+    /// By name. Older backups have none.
+    #[serde(default)]
+    pub channels: BTreeMap<String, SavedChannel>,
     pub records: Vec<Record>,
     pub volumes: Vec<Volume>,
+}
+
+/// A channel, as the saved orderer had it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedChannel {
+    /// The number of its blocks.
+    pub height: u64,
+    /// `OrdererType`.
+    pub consensus: String,
+    /// The fingerprints of the consenters' TLS keys.
+    pub consenters: Vec<String>,
 }
 
 /// A tar archive of one volume, in parts.
@@ -91,6 +108,34 @@ impl Index {
         }
     }
 
+    /// Notes what the files must fit at a restore.
+    pub fn describe(&mut self, desired: &Desired, observed: &Observed) {
+        let nodes = desired
+            .nodes
+            .iter()
+            .filter(|node| desired.manages(&node.org));
+        let versions = nodes.filter_map(|node| {
+            observed
+                .nodes
+                .get(&node.key)?
+                .version
+                .as_ref()?
+                .parse()
+                .ok()
+        });
+        self.fabric_version = Some(versions.max().unwrap_or(desired.version).to_string());
+        let channels = observed.channels.iter().filter_map(|(name, found)| {
+            let membership = found.config.as_ref()?.as_ref().ok()?;
+            let saved = SavedChannel {
+                height: found.height,
+                consensus: membership.consensus.clone(),
+                consenters: membership.consenters.clone(),
+            };
+            Some((name.clone(), saved))
+        });
+        self.channels = channels.collect();
+    }
+
     /// JSON, with a checksum.
     pub fn to_bytes(&self) -> Vec<u8> {
         let index = serde_json::json!(self);
@@ -132,14 +177,23 @@ impl Index {
             .orgs
             .iter()
             .filter_map(|org| Some((org, self.authorities.get(&org.name)?)));
-        let shared: Vec<_> = shared
-            .map(|(org, saved)| !saved.is_disjoint(&org.authorities))
-            .collect();
-        if shared.is_empty() || shared.contains(&false) {
+        let shared: Vec<_> = shared.collect();
+        if shared.is_empty()
+            || shared
+                .iter()
+                .any(|(org, saved)| saved.is_disjoint(&org.authorities))
+        {
             return Err(Self::unusable(
                 &self.name,
                 "is from another network, whose CAs have other keys",
             ));
+        }
+        if let Some((org, _)) = shared
+            .iter()
+            .find(|(org, saved)| !saved.is_subset(&org.authorities))
+        {
+            let reason = format!("is from before a CA of `{}` was replaced", org.name);
+            return Err(Self::unusable(&self.name, &reason));
         }
         let own = Self::new("", desired, 0).blocks;
         match self

@@ -5,13 +5,15 @@
 //! different times could not be combined: one would have entries as committed that the others
 //! decide again.
 
+mod fit;
 mod index;
 #[cfg(test)]
 mod tests;
 
-pub use index::{Index, Part, Volume};
+pub use fit::Fit;
+pub use index::{Index, Part, SavedChannel, Volume};
 
-use super::desired::{Channel, Node, Workload};
+use super::desired::{Channel, Key, Node, Workload};
 use super::observed::{PodState, Runnable};
 use super::{Desired, Observed};
 use crate::diag::{Code, Problem, first};
@@ -233,19 +235,44 @@ pub struct Target<'a> {
     pub without_logs: Vec<&'a str>,
 }
 
-/// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup
-/// lacks start empty, because they would be ahead.
-pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<'a>>, Problem> {
-    index.check_network(desired)?;
-    let is_saved = |set: &Workload| {
-        index
-            .volumes
-            .iter()
-            .any(|volume| volume.owner == set.owner(0))
-    };
-    let goes_back = desired
+impl Index {
+    fn has(&self, set: &Workload) -> bool {
+        let owner = set.owner(0);
+        self.volumes.iter().any(|volume| volume.owner == owner)
+    }
+}
+
+/// Whether this run would restore orderers from a backup.
+fn has_orderers(desired: &Desired, index: &Index) -> bool {
+    desired
         .stateful_sets()
-        .any(|set| set.is_orderer() && is_saved(set));
+        .any(|set| set.is_orderer() && index.has(set))
+}
+
+/// The nodes that were added after a backup, and that the files lack because they are of its time.
+pub fn later_nodes(desired: &Desired, observed: &Observed, index: &Index) -> Vec<Workload> {
+    let is_later = |key: &&Key| {
+        let mut records = index.records.iter();
+        !index.records.is_empty() && records.all(|record| !record.nodes.contains(&key.name))
+    };
+    let nodes = observed.removed_nodes(desired).filter(is_later);
+    let workload = |key: &Key| Workload {
+        key: key.clone(),
+        stateful_pods: 1,
+        ..Workload::default()
+    };
+    nodes.map(workload).collect()
+}
+
+/// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup
+/// lacks start empty, because they would be ahead. `later` are the [`later_nodes`].
+pub fn targets<'a>(
+    desired: &'a Desired,
+    index: &'a Index,
+    later: &'a [Workload],
+) -> Result<Vec<Target<'a>>, Problem> {
+    index.check_network(desired)?;
+    let goes_back = has_orderers(desired, index);
     if goes_back {
         check_orderers(desired)?;
     }
@@ -267,7 +294,8 @@ pub fn targets<'a>(desired: &'a Desired, index: &'a Index) -> Result<Vec<Target<
 
     let sets = desired
         .stateful_sets()
-        .filter(|set| is_saved(set) || goes_back && set.component != names::CA);
+        .filter(|set| index.has(set) || goes_back && set.component != names::CA)
+        .chain(later.iter().filter(|_| goes_back));
     let targets: Vec<_> = sets
         .map(|set| {
             let logs = index
@@ -292,13 +320,14 @@ pub fn check_other_nodes(
     observed: &Observed,
     targets: &[Target<'_>],
 ) -> Result<(), Problem> {
-    let others: Vec<_> = observed.removed_nodes(desired).collect();
+    let is_left = |key: &&Key| targets.iter().all(|target| target.set.key != **key);
+    let others: Vec<_> = observed.removed_nodes(desired).filter(is_left).collect();
     if others.is_empty() || !goes_back(targets) {
         return Ok(());
     }
     let message = format!(
         "{} would keep newer blocks, because your files lack them",
-        first(5, others.iter())
+        first(5, others.iter().map(|key| &key.name))
     );
     let help =
         "use the files of the running network, or first remove these nodes with `fabkube apply`";

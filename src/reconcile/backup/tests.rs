@@ -52,18 +52,18 @@ fn next_node_stops_only_after_the_previous_one_is_back() {
 fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
     let (mut case, mut index) = saved();
     index.volumes.retain(|volume| volume.owner != "a/a1-0");
-    assert_eq!(targets(&case.desired, &index).unwrap().len(), 7);
+    assert_eq!(targets(&case.desired, &index, &[]).unwrap().len(), 7);
 
     index.authorities.insert("a".into(), ["ca".into()].into());
     case.desired.scope.orgs = Some(["a".into()].into());
-    assert_eq!(targets(&case.desired, &index).unwrap().len(), 1);
+    assert_eq!(targets(&case.desired, &index, &[]).unwrap().len(), 1);
 }
 
 #[test]
 fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
     index.log_users.get_mut("one").unwrap().remove("o2");
-    let targets = targets(&case.desired, &index).unwrap();
+    let targets = targets(&case.desired, &index, &[]).unwrap();
     let without = targets
         .iter()
         .filter(|target| !target.without_logs.is_empty());
@@ -80,7 +80,7 @@ fn orderers_are_not_restored_without_those_of_other_companies() {
     let (mut case, index) = saved();
     case.desired.channels[0].has_other_consenters = true;
     assert_eq!(
-        targets(&case.desired, &index).unwrap_err().code,
+        targets(&case.desired, &index, &[]).unwrap_err().code,
         Code::FK0764
     );
 }
@@ -95,7 +95,7 @@ fn a_backup_of_another_network_is_refused() {
     blocks.blocks.insert("one".into(), "00".into());
     for index in [keys, blocks] {
         assert_eq!(
-            targets(&case.desired, &index).unwrap_err().code,
+            targets(&case.desired, &index, &[]).unwrap_err().code,
             Code::FK0767
         );
     }
@@ -113,10 +113,51 @@ fn a_changed_or_truncated_index_is_refused() {
 
 #[test]
 fn restore_refuses_to_leave_nodes_ahead_of_the_orderers() {
-    let (mut case, index) = saved();
+    let (mut case, mut index) = saved();
     let removed = case.desired.nodes.pop().unwrap();
+    case.desired.workloads.pop();
     let found = case.observed.workloads.get_mut(&removed.key).unwrap();
     (found.is_node, found.network) = (true, case.desired.name.clone());
-    let targets = targets(&case.desired, &index).unwrap();
+    let targets = targets(&case.desired, &index, &[]).unwrap();
     assert!(check_other_nodes(&case.desired, &case.observed, &targets).is_err());
+
+    // One that was added after the backup starts empty.
+    index.records.push(Default::default());
+    let later = later_nodes(&case.desired, &case.observed, &index);
+    let targets = super::targets(&case.desired, &index, &later).unwrap();
+    assert!(check_other_nodes(&case.desired, &case.observed, &targets).is_ok());
+}
+
+#[test]
+fn restore_needs_the_version_the_consensus_and_a_quorum_of_the_keys() {
+    let (case, mut index) = saved();
+    index.describe(&case.desired, &case.observed);
+    let refusal = |change: fn(&mut Desired)| {
+        let mut desired = case.desired.clone();
+        change(&mut desired);
+        index
+            .fit(&desired, &[])
+            .err()
+            .map(|problem| problem.message)
+            .unwrap_or_default()
+    };
+    assert_eq!(refusal(|desired| desired.nodes[0].tls_key = None), "");
+    assert!(
+        refusal(|desired| desired.nodes[..2]
+            .iter_mut()
+            .for_each(|node| node.tls_key = None))
+        .contains("keys of 2")
+    );
+    assert!(
+        refusal(|desired| desired.version = "3.1.5".parse().unwrap()).contains("Fabric 2.5.16")
+    );
+    assert!(refusal(|desired| desired.channels[0].is_bft = true).contains("etcdraft"));
+}
+
+#[test]
+fn backup_from_before_a_revocation_accepts_old_keys() {
+    let (mut case, index) = saved();
+    assert!(!index.fit(&case.desired, &[]).unwrap().accepts_old_keys);
+    case.desired.orgs[0].revoked.insert("leaked".into());
+    assert!(index.fit(&case.desired, &[]).unwrap().accepts_old_keys);
 }

@@ -1,14 +1,14 @@
 //! Takes from the model what a running network must have.
 
 use super::{
-    Certificate, Chaincode, Channel, Desired, Key, Local, Node, Org, Port, Scope, Security, Volume,
-    Workload,
+    Certificate, Chaincode, Channel, CouchDb, Desired, Key, Local, Node, Org, Port, Scope,
+    Security, Volume, Workload,
 };
 use crate::crypto::{Usage, Wallet};
 use crate::network::populate::chaincodes::{Defined, defined};
 use crate::network::{
-    self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort, Storage,
-    Tls, names,
+    self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort,
+    StateDatabase, Storage, Tls, names,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -232,6 +232,11 @@ fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> 
         has_revoked_key: false,
         channels: channels.map(|channel| channel.name.clone()).collect(),
         join_by: node.join_by,
+        couchdb: match node.state_database {
+            Some(StateDatabase::CouchDb(_)) => Some(CouchDb::InPod),
+            Some(StateDatabase::External(_)) => Some(CouchDb::External),
+            Some(StateDatabase::LevelDb) | None => None,
+        },
         packages: Vec::new(),
         host: node.host.clone(),
         ports: ports(network, node),

@@ -65,6 +65,8 @@ pub struct Scope {
     pub signers: BTreeSet<String>,
     /// Of the [`super::Bundle`] of these files; empty if no pod runs fabkube.
     pub checksum: String,
+    /// The nodes whose databases this run has emptied.
+    pub emptied: BTreeSet<Key>,
 }
 
 /// Who runs fabkube, and who applies the manifests.
@@ -224,6 +226,8 @@ pub struct Node {
     /// The channels that it joins.
     pub channels: Vec<String>,
     pub join_by: JoinBy,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub couchdb: Option<CouchDb>,
     /// The IDs of the packages that it installs.
     pub packages: Vec<String>,
     /// A name in its TLS certificate.
@@ -233,6 +237,14 @@ pub struct Node {
     /// For a plan: the [`digest`] of the certificate in each of its Secrets, by the name of the
     /// Secret.
     pub secrets: BTreeMap<String, String>,
+}
+
+/// Where the CouchDB of a peer runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CouchDb {
+    InPod,
+    External,
 }
 
 impl Node {
@@ -442,6 +454,22 @@ impl Desired {
             .iter()
             .map(|workload| &*workload.key.namespace)
             .collect()
+    }
+
+    /// Whether the state of a peer can outlive its volume. Other peers empty their CouchDB when
+    /// they start without any channel.
+    pub fn keeps_state(&self, peer: &Node) -> bool {
+        match peer.couchdb {
+            Some(CouchDb::InPod) => !self.version.features().empties_couchdb,
+            Some(CouchDb::External) => true,
+            None => false,
+        }
+    }
+
+    /// Whether orderers create channels themselves, and cannot join or leave them on request.
+    pub fn has_system_channel(&self) -> bool {
+        let mut channels = self.channels.iter();
+        channels.any(|channel| channel.beginning == Beginning::SystemBlock)
     }
 
     /// Each chaincode, once for each of its channels.

@@ -124,7 +124,10 @@ impl Planner<'_> {
 
     fn removed_nodes(&self) -> Option<Problem> {
         let removed: Vec<_> = self.observed.removed_nodes(self.desired).collect();
-        let message = format!("your files no longer have {}", first(5, removed.iter()));
+        let message = format!(
+            "your files no longer have {}",
+            first(5, removed.iter().map(|key| &key.name))
+        );
         let help = "to remove these nodes, run `fabkube apply`";
         (!removed.is_empty()).then(|| Problem::new(Code::FK0928, message).help(help))
     }

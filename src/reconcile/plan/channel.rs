@@ -88,6 +88,22 @@ impl<'a> Planner<'a> {
             .iter()
             .filter_map(|node| self.version(node))
             .min();
+        // See `Fault::StaleState`.
+        let has_state = |peer: &&&Node| {
+            let found = self.observed.nodes.get(&peer.key);
+            let is_empty =
+                found.is_some_and(|found| found.ledgers.as_ref().is_ok_and(BTreeMap::is_empty));
+            let has_forgotten = (is_empty || view.is_new) && !self.desired.keeps_state(peer);
+            let has_ledger = self.observed.ledger(peer, view.name()).is_some();
+            peer.couchdb.is_some()
+                && (has_ledger || before.peers.contains(&peer.key.name) && !has_forgotten)
+        };
+        let peers = view
+            .peers
+            .iter()
+            .filter(has_state)
+            .map(|peer| peer.key.name.clone())
+            .collect();
         // A namespace stays until its last object is deleted.
         let objects = self.observed.inventory.objects.iter();
         let extra = objects.filter(|(_, state)| matches!(state, Object::Extra { .. }));
@@ -102,6 +118,7 @@ impl<'a> Planner<'a> {
                 .map(|version| version.to_string())
                 .or(before.fabric_version.clone()),
             values: Default::default(),
+            peers,
             ..before
         }
     }

@@ -9,6 +9,7 @@ use crate::channel::{ConsensusState, Edit, Part, SettingKey};
 use crate::diag::{Code, Problem, first};
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::desired::Node;
+use crate::reconcile::hazard::Harm;
 use crate::reconcile::record::Origin;
 use std::collections::BTreeSet;
 
@@ -306,6 +307,25 @@ impl<'a> Planner<'a> {
             .iter()
             .flat_map(|difference| difference.hazards(view.name()));
         step.hazards = hazards.collect();
+        // The doubts concern all changes together, but a consenter or a revocation must not wait
+        // for consent to the others.
+        let may_cause_doubts = |difference: &&&Difference<'a>| {
+            !matches!(difference.key.part, Part::Consenter(_)) && difference.revoking().is_none()
+        };
+        let causes = differences.iter().filter(may_cause_doubts);
+        let change: String = causes
+            .flat_map(|difference| difference.wanted.or(difference.running))
+            .map(|setting| &*setting.digest)
+            .collect();
+        let doubts = view
+            .comparison
+            .iter()
+            .flat_map(|comparison| &comparison.doubts);
+        for (key, reason) in doubts.filter(|_| !change.is_empty()) {
+            let reason = reason.clone();
+            step.hazards
+                .push(Harm::MayBreakChannel { reason }.of(&[view.name(), key, &change]));
+        }
         let anchors = differences.iter().filter(|difference| {
             difference.key.is_value("AnchorPeers") && difference.wanted.is_some()
         });

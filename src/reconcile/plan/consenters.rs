@@ -79,7 +79,7 @@ impl<'a> Planner<'a> {
         // The removal is an update, which needs a quorum. With a system channel, orderers cannot
         // join on request.
         let can_replace = view.is_raft()
-            && !self.has_system_channel()
+            && !self.desired.has_system_channel()
             && quorum.size - lost.len() >= quorum.needed;
         lost.retain(|node| can_replace && self.desired.manages(&node.org));
         lost
@@ -171,10 +171,10 @@ impl<'a> Planner<'a> {
             first(5, empty.iter().map(|node| &node.key.name))
         );
         let problem = Problem::new(Code::FK0927, message)
-            .help("restore their volumes from a backup (`fabkube explain backup`)");
+            .help("restore their volumes from a backup (`fabkube explain damage`)");
         // If it may be unused, a peer is away. `readiness` waits for that, and then the case is
         // clear.
-        if !may_be_unused && !out.plan.obstacles.contains(&problem) {
+        if !may_be_unused && !view.is_damaged && !out.plan.obstacles.contains(&problem) {
             out.plan.obstacles.push(problem);
         }
         Some(Wait::Earlier)
@@ -286,7 +286,7 @@ impl<'a> Planner<'a> {
                 .zip(goal)
                 .is_some_and(|(ledger, goal)| ledger.height >= *goal);
             // With a system channel, an orderer gets the blocks only as a consenter.
-            if !self.is_ready(node) || !has_blocks && !self.has_system_channel() {
+            if !self.is_ready(node) || !has_blocks && !self.desired.has_system_channel() {
                 let reason = format!("{}: is fetching the blocks of `{}`", node.key, view.name());
                 return Some(Wait::Network(reason));
             }

@@ -2,6 +2,7 @@
 
 use crate::diag::Problem;
 use crate::reconcile::action::{Step, Wait};
+use crate::reconcile::damage::Damage;
 use crate::reconcile::desired::{Key, Node};
 use crate::reconcile::hazard::HazardId;
 use crate::reconcile::record::Record;
@@ -16,6 +17,8 @@ pub struct Plan {
     pub refusals: Vec<Problem>,
     /// Differences that no step resolves. They do not stop the steps.
     pub obstacles: Vec<Problem>,
+    /// Each is also an obstacle.
+    pub damage: Vec<Damage>,
 }
 
 impl Plan {

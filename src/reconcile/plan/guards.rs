@@ -2,7 +2,7 @@
 
 use super::planner::Planner;
 use crate::diag::{Code, Problem};
-use crate::network::{Beginning, FabricVersion, Role};
+use crate::network::{FabricVersion, Role};
 use crate::reconcile::desired::Node;
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
@@ -12,9 +12,10 @@ use std::collections::BTreeSet;
 
 /// Why the cluster has another project's network, if it has.
 pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> {
-    let reason = other_keys(desired, observed)
-        .or_else(|| other_objects(desired, observed))
-        .or_else(|| other_channel(desired, observed))?;
+    let reason = other_keys(desired, observed).or_else(|| other_objects(desired, observed));
+    let Some(reason) = reason else {
+        return other_channel(desired, observed);
+    };
     let remedy = match desired.agent() {
         Some(_) => {
             "restore its keys: in the right project, run `fabkube render | kubectl apply -f -`"
@@ -99,18 +100,24 @@ fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
     })
 }
 
-fn other_channel(desired: &Desired, observed: &Observed) -> Option<String> {
+fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
     desired.channels.iter().find_map(|channel| {
         let own = &channel.genesis.as_ref()?.hash;
         let node = desired.members(channel).find(|node| {
             let ledger = observed.ledger(node, &channel.name);
             ledger.is_some_and(|ledger| ledger.genesis.as_ref().is_some_and(|found| found != own))
         })?;
-        Some(format!(
-            "`{}` has another channel `{}`: its genesis block is not the one in your \
+        let name = &channel.name;
+        let message = format!(
+            "`{}` has another channel `{name}`: its genesis block is not the one in your \
              `channel-artifacts`",
-            node.key, channel.name
-        ))
+            node.key
+        );
+        Some(Problem::new(Code::FK0920, message).help(format!(
+            "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` and \
+             its entry in `fabkube.lock`, and run `fabkube channel fetch 0 --channel {name} -o \
+             channel-artifacts/{name}.block`"
+        )))
     })
 }
 
@@ -172,7 +179,7 @@ impl Planner<'_> {
                     format!("set `fabric.version` to {running} or later in values.yaml")
                 }
                 (1, 3..) => "first upgrade to Fabric 2.5".to_owned(),
-                (1, 2) if !self.has_system_channel() => {
+                (1, 2) if !self.desired.has_system_channel() => {
                     "keep the system channel during the upgrade".to_owned()
                 }
                 (2, 3..) => self.stage_before_fabric_3(node)?.to_owned(),
@@ -212,11 +219,5 @@ impl Planner<'_> {
     pub(super) fn has_former_system_channel(&self, orderer: &Node) -> bool {
         let name = self.desired.former_system_channel.as_ref();
         name.is_some_and(|name| self.observed.ledger(orderer, name).is_some())
-    }
-
-    /// Whether orderers create channels themselves, and cannot join or leave them on request.
-    pub(super) fn has_system_channel(&self) -> bool {
-        let mut channels = self.desired.channels.iter();
-        channels.any(|channel| channel.beginning == Beginning::SystemBlock)
     }
 }

@@ -108,7 +108,7 @@ impl<'a> Planner<'a> {
                     let is_raft = view.is_raft();
                     // It has missed its removal, and would keep using its old Raft ID.
                     let is_stale = is_raft && is_wanted && !is_consenter && !ledger.is_passive;
-                    if is_stale && !self.has_system_channel() {
+                    if is_stale && !self.desired.has_system_channel() {
                         let step = leave(node, name).because("it joins again as a new consenter");
                         out.plan
                             .add_for(node, step.later_if(!view.takes_transactions()));
@@ -117,7 +117,7 @@ impl<'a> Planner<'a> {
                 }
                 Presence::Lacks | Presence::New => {}
             }
-            if self.has_system_channel() {
+            if self.desired.has_system_channel() {
                 if is_consenter && view.found.is_some() {
                     let reason = format!("has not received `{name}` from the other orderers");
                     out.plan.add_for(node, Step::waiting(&node.key, reason));
@@ -145,7 +145,7 @@ impl<'a> Planner<'a> {
             }
             if view
                 .recorded
-                .is_some_and(|record| record.orderers.contains(&node.key.name))
+                .is_some_and(|record| !view.is_new && record.orderers.contains(&node.key.name))
             {
                 step = step.because("it has lost its ledger");
             }
@@ -273,7 +273,7 @@ impl<'a> Planner<'a> {
                         Some(Problem::new(Code::FK0923, message).help(help))
                     }
                     // Fabric lets orderers keep all channels that the system channel has created.
-                    Role::Orderer if self.has_system_channel() => None,
+                    Role::Orderer if self.desired.has_system_channel() => None,
                     Role::Orderer => {
                         let view = views.iter().find(|view| view.name() == name);
                         let is_needed = view.is_some_and(|view| {

@@ -7,6 +7,7 @@
 use super::draft::Draft;
 use super::planner::{Planner, Rotation};
 use super::view::View;
+use crate::channel::Setting;
 use crate::network::Role;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::desired::{Key, Node, ObjectKey, digest};
@@ -132,11 +133,43 @@ impl<'a> Planner<'a> {
         held.retain(|&node| {
             turn.is_none_or(|chosen| chosen.key != node.key) || !restarts_now(node)
         });
+        held.extend(
+            self.managed_nodes()
+                .filter(|node| self.stays_stopped(node, views)),
+        );
         Rotation {
             turn: turn.map(|node| &node.key),
             has_begun,
             held,
         }
+    }
+
+    /// After a restore, channels accept the keys that were replaced or revoked since the backup.
+    /// Peers start only when that has ended, so that nobody can use such a key.
+    fn stays_stopped(&self, node: &Node, views: &[View<'a>]) -> bool {
+        let accepts_old_keys = |view: &View<'a>| {
+            let mut orderers = view
+                .orderers
+                .iter()
+                .filter(|orderer| self.desired.manages(&orderer.org));
+            let Some(comparison) = view.comparison else {
+                return !view.is_new && orderers.next().is_some();
+            };
+            let lacks_revocation = |(key, wanted): (_, &Setting)| {
+                let running = comparison.running.get(key);
+                running.is_some_and(|running| {
+                    running.lacks_revocations_of(wanted) && self.can_sign(&running.guard)
+                })
+            };
+            orderers.any(|orderer| view.has_old_key(orderer))
+                || comparison.wanted.iter().any(lacks_revocation)
+        };
+        let mut own = views
+            .iter()
+            .filter(|view| node.channels.contains(&view.desired.name));
+        node.role == Role::Peer
+            && self.observed.is_stopped_by_backup(&node.key)
+            && own.any(accepts_old_keys)
     }
 
     /// Whether a consenter has no vote left to lose, usually because it already runs with its new

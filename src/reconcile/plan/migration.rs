@@ -75,7 +75,9 @@ impl<'a> Planner<'a> {
                     "first change the type with the system channel, and remove that afterwards"
                         .to_owned()
                 }
-                ("solo" | "kafka", "etcdraft", Some((other, _))) if self.has_system_channel() => {
+                ("solo" | "kafka", "etcdraft", Some((other, _)))
+                    if self.desired.has_system_channel() =>
+                {
                     format!(
                         "also change it in the profile of `{}`, because all channels change \
                          together",

@@ -34,6 +34,7 @@ pub(super) mod tests;
 pub use draft::Plan;
 pub use guards::other_network;
 
+use super::damage::Damage;
 use super::{Desired, Observed};
 use planner::Planner;
 use restarts::Reasons;
@@ -64,6 +65,9 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
     };
 
     let mut plan = Plan::refused(planner.unusable_keys());
+    plan.obstacles
+        .extend(planner.damage.iter().map(Damage::problem));
+    plan.damage.clone_from(&planner.damage);
     plan.append(objects.plan);
     plan.refusals.extend(planner.version_jump());
     plan.append(planner.starts());

@@ -198,7 +198,7 @@ impl<'a> Planner<'a> {
             if let Some(node) = nodes.iter().find(|node| node.key == *workload)
                 && nodes.iter().filter(|other| other.org == node.org).count()
                     > 1 + usize::from(node.role == Role::Orderer)
-                && (node.role == Role::Peer || !self.has_system_channel())
+                && (node.role == Role::Peer || !self.desired.has_system_channel())
             {
                 help += &format!(
                     "; or change one node at a time, and let it fetch its ledgers again: `kubectl \

@@ -1,5 +1,6 @@
 //! The input of a plan, and the questions about nodes that all stages ask.
 
+use crate::reconcile::damage::{Damage, diagnose};
 use crate::reconcile::desired::{Key, Node, ObjectKey, Workload};
 use crate::reconcile::observed::{Ledger, Object, Pod, PodState};
 use crate::reconcile::{Desired, Observed};
@@ -18,6 +19,7 @@ pub(super) struct Planner<'a> {
     /// The workloads that do not run as the files say yet, by org.
     pub starting: BTreeMap<&'a str, Vec<&'a Key>>,
     pub rotation: Rotation<'a>,
+    pub damage: Vec<Damage>,
 }
 
 /// The consenters whose new keys a channel does not have yet. See [`Planner::rotation`].
@@ -27,7 +29,7 @@ pub(super) struct Rotation<'a> {
     pub turn: Option<&'a Key>,
     /// Whether that has begun, so that waiting helps nobody.
     pub has_begun: bool,
-    /// Those that must keep their old keys for now.
+    /// Those that must keep their old keys for now, and the peers that stay stopped.
     pub held: Vec<&'a Node>,
 }
 
@@ -81,6 +83,7 @@ impl<'a> Planner<'a> {
             unapplied: unapplied.map(|workload| &workload.key).collect(),
             starting: BTreeMap::new(),
             rotation: Rotation::default(),
+            damage: diagnose(desired, observed),
         };
 
         let mut starting = BTreeMap::<_, Vec<_>>::new();
@@ -128,6 +131,10 @@ impl<'a> Planner<'a> {
         self.pod(node).is_some() && !self.is_outdated(node) && !self.unapplied.contains(&node.key)
     }
 
+    pub fn is_damaged(&self, node: &Node) -> bool {
+        self.damage.iter().any(|damage| damage.is_of(&node.key))
+    }
+
     pub fn is_new(&self, node: &Node) -> bool {
         let observed = self.observed;
         !observed.nodes.contains_key(&node.key)
@@ -145,6 +152,7 @@ impl<'a> Planner<'a> {
             Some(Some(Ok(ledger))) => Presence::Has(ledger),
             // Only its own agent can tell a follower from an empty orderer.
             _ if self.desired.is_partner(&node.key.namespace) => Presence::Unknown,
+            Some(None) if self.is_damaged(node) => Presence::Unknown,
             Some(None) => Presence::Lacks,
             None if self.is_new(node) => Presence::New,
             Some(Some(Err(_))) | None => Presence::Unknown,

@@ -8,8 +8,8 @@ use crate::reconcile::desired::Workload;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
-    /// A backup holds the Lease until it has started its nodes. So these steps only run if it has
-    /// died.
+    /// A backup, a restore or a repair holds the Lease until it has started its nodes. So these
+    /// steps only run if it has died, or if a restore has left the peers to this plan.
     pub(super) fn starts(&self) -> Plan {
         let mut plan = Plan::default();
         for Workload {
@@ -22,9 +22,16 @@ impl Planner<'_> {
                     pods: *stateful_pods,
                 };
                 let step = Step::new(action, Effect::Change, "start", key);
+                let is_held = self
+                    .rotation
+                    .held
+                    .iter()
+                    .any(|node| node.key == *key && node.role == Role::Peer);
                 plan.add(Step {
                     explains: Some(key.clone()),
-                    ..step.because("a backup has stopped it")
+                    ..step
+                        .because("a backup, a restore or a repair has stopped it")
+                        .later_if(is_held)
                 });
             }
         }

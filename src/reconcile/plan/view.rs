@@ -29,6 +29,8 @@ pub(super) struct View<'a> {
     /// The record in the cluster.
     pub recorded: Option<&'a Record>,
     pub quorum: Quorum<'a>,
+    /// Whether its orderers have lost their quorum or some blocks.
+    pub is_damaged: bool,
 }
 
 impl<'a> View<'a> {
@@ -78,7 +80,10 @@ impl<'a> View<'a> {
 
     /// Whether a transaction would get into a block now. If not, [`Planner::health`] says why.
     pub fn takes_transactions(&self) -> bool {
-        self.found.is_some() && self.comparison.is_some() && self.quorum.can_order()
+        self.found.is_some()
+            && self.comparison.is_some()
+            && self.quorum.can_order()
+            && !self.is_damaged
     }
 
     /// The wait of a step that would cost the channel its quorum.
@@ -153,7 +158,7 @@ impl<'a> Planner<'a> {
         let height_of = |node: &Node| {
             let ledger = self.observed.ledger(node, name);
             ledger
-                .filter(|ledger| !ledger.is_passive)
+                .filter(|ledger| !ledger.is_passive && !self.is_damaged(node))
                 .map(|ledger| ledger.height)
         };
         View {
@@ -167,16 +172,17 @@ impl<'a> Planner<'a> {
             comparison,
             recorded,
             quorum: Quorum::new(self.desired, self.observed, desired, membership),
+            is_damaged: self.damage.iter().any(|damage| damage.stops(name)),
             orderers,
             peers,
         }
     }
 
-    /// A node's ledger, if it has all blocks and keeps running.
+    /// A node's ledger, if it has all the right blocks and keeps running.
     pub(super) fn synced(&self, node: &Node, view: &View<'_>) -> Option<&'a Ledger> {
-        let is_stopping = self.pod(node)?.state == PodState::Stopping;
+        let is_unusable = self.pod(node)?.state == PodState::Stopping || self.is_damaged(node);
         match self.presence(node, view.name()) {
-            Presence::Has(ledger) if !view.lags(node, ledger) && !is_stopping => Some(ledger),
+            Presence::Has(ledger) if !view.lags(node, ledger) && !is_unusable => Some(ledger),
             _ => None,
         }
     }

@@ -71,8 +71,7 @@ impl<'a> Diagnosis<'a> {
                 "the operator is blocked, and waiting will not help",
                 format!(
                     "do what it says; {} shows all that is left",
-                    self.commands
-                        .fabkube(&format!("plan{}", self.commands.kubectl_options))
+                    self.commands.on_cluster("plan")
                 ),
             ),
             Outcome::Failed => Cause::OperatorBlocked.finding(

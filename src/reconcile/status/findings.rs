@@ -1,6 +1,7 @@
 //! Problems of a running network, with their causes and remedies.
 
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// One problem, with everything that has it.
 #[derive(Clone, Debug, Serialize)]
@@ -32,6 +33,8 @@ pub enum Severity {
 pub enum Cause {
     OtherNetwork,
     NotDeployed,
+    /// A ledger has forked, or has lost data.
+    Damaged,
     OperatorBlocked,
     CertificateExpired,
     NoQuorum,
@@ -99,19 +102,30 @@ impl Finding {
 }
 
 #[derive(Default)]
-pub(super) struct Findings(Vec<Finding>);
+pub(super) struct Findings {
+    all: Vec<Finding>,
+    /// Damage explains all other errors of these subjects.
+    pub damaged: BTreeSet<String>,
+}
 
 impl Findings {
     /// Findings with the same message become one.
     pub fn add(&mut self, subject: &impl ToString, finding: Finding) {
         let subject = subject.to_string();
+        if finding.severity == Severity::Error && self.damaged.contains(&subject) {
+            return;
+        }
         let is_same = |other: &&mut Finding| {
-            other.message == finding.message && other.severity == finding.severity
+            // The remedy for damage deletes the data of one node.
+            let has_other_remedy = other.cause == Cause::Damaged && other.help != finding.help;
+            other.message == finding.message
+                && other.severity == finding.severity
+                && !has_other_remedy
         };
-        match self.0.iter_mut().find(is_same) {
+        match self.all.iter_mut().find(is_same) {
             Some(known) if known.subjects.contains(&subject) => {}
             Some(known) => known.subjects.push(subject),
-            None => self.0.push(Finding {
+            None => self.all.push(Finding {
                 subjects: vec![subject],
                 ..finding
             }),
@@ -121,16 +135,16 @@ impl Findings {
     /// Whether an error is about this subject.
     pub fn has_error(&self, subject: &String) -> bool {
         let mut errors = self
-            .0
+            .all
             .iter()
             .filter(|finding| finding.severity == Severity::Error);
-        errors.any(|finding| finding.subjects.contains(subject))
+        self.damaged.contains(subject) || errors.any(|finding| finding.subjects.contains(subject))
     }
 
     pub fn into_sorted(mut self) -> Vec<Finding> {
-        self.0
+        self.all
             .sort_by_key(|finding| (finding.severity, finding.cause));
-        self.0
+        self.all
     }
 }
 
@@ -148,14 +162,19 @@ impl Commands {
         format!("`fabkube {arguments}{}`", self.fabkube_options)
     }
 
-    /// `fabkube status`, which shares the option `--context` with kubectl.
+    /// The same for one that shares the option `--context` with kubectl.
+    pub fn on_cluster(&self, arguments: &str) -> String {
+        self.fabkube(&format!("{arguments}{}", self.kubectl_options))
+    }
+
+    /// `fabkube status`.
     pub fn status(&self) -> String {
-        self.fabkube(&format!("status{}", self.kubectl_options))
+        self.on_cluster("status")
     }
 
     /// `fabkube logs` for a node, a chaincode or an org.
     pub fn logs(&self, name: &str) -> String {
-        self.fabkube(&format!("logs {name}{}", self.kubectl_options))
+        self.on_cluster(&format!("logs {name}"))
     }
 
     /// A command of kubectl in a namespace, in backticks.
@@ -168,6 +187,6 @@ impl Commands {
 
     /// `fabkube apply`.
     pub fn deploy(&self) -> String {
-        self.fabkube(&format!("apply{}", self.kubectl_options))
+        self.on_cluster("apply")
     }
 }

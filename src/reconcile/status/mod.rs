@@ -5,6 +5,7 @@ mod activity;
 mod certificates;
 mod chaincodes;
 mod channels;
+mod damage;
 mod findings;
 mod nodes;
 mod workloads;
@@ -82,6 +83,7 @@ impl Status {
         };
 
         if diagnosis.is_deployed() {
+            diagnosis.damage();
             diagnosis.activity();
             diagnosis.workloads();
             status.nodes = desired

@@ -5,7 +5,7 @@ use crate::diag::first;
 use crate::network::Role;
 use crate::reconcile::desired::Node;
 use crate::reconcile::history::Outcome;
-use crate::reconcile::observed::Workload;
+use crate::reconcile::observed::{PodState, Workload};
 use fabric_client::Error;
 use serde::Serialize;
 
@@ -125,6 +125,10 @@ impl Diagnosis<'_> {
                 .kubectl(&node.key.namespace, &format!("{verb} {}-0", node.key))
         };
         let details = [error.to_string()];
+        let is_starting = self
+            .observed
+            .pod(node)
+            .is_some_and(|pod| pod.state == PodState::NotReady);
         let finding = match error {
             Error::NoRoute(_) => Cause::Unreadable
                 .finding(
@@ -151,6 +155,10 @@ impl Diagnosis<'_> {
             Error::CertificateExpired => Cause::CertificateExpired.finding(
                 "the pod still uses an expired TLS certificate",
                 format!("run {}", self.commands.deploy()),
+            ),
+            Error::Timeout(_) if node.role == Role::Peer && is_starting => Cause::NoAnswer.finding(
+                "the peer does not answer yet, and may be rebuilding its databases",
+                format!("wait, or see {}", kubectl("logs")),
             ),
             Error::Timeout(_) => Cause::NoAnswer.finding(
                 error.to_string(),

@@ -49,6 +49,7 @@ fn desired() -> Desired {
         signing_key: String::new(),
         has_revoked_key: false,
         channels: vec!["trade".into()],
+        couchdb: None,
         join_by: JoinBy::Genesis,
         host: String::new(),
         ports: Vec::new(),
@@ -124,6 +125,7 @@ fn healthy() -> Case {
             ledgers,
             packages: None,
             anonymous: None,
+            unloaded: Default::default(),
             admin_error: None,
             details: Vec::new(),
         };

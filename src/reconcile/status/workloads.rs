@@ -119,10 +119,13 @@ impl Diagnosis<'_> {
             let holder = self.observed.activity.holders.get(&key.namespace);
             let (message, help) = match (self.observed.is_stopped_by_backup(key), holder) {
                 (true, Some(_)) => (
-                    "stopped for a backup or a restore",
+                    "stopped for a backup, a restore or a repair",
                     "wait until that has ended".to_owned(),
                 ),
-                (true, None) => ("stopped by a backup or a restore that has died", deploy()),
+                (true, None) => (
+                    "stopped by a backup, a restore or a repair that has not finished",
+                    deploy(),
+                ),
                 (false, _) => ("scaled to 0 pods", deploy()),
             };
             return vec![Cause::NotRunning.finding(message, help)];
@@ -212,13 +215,17 @@ impl Diagnosis<'_> {
             PodState::Crashing {
                 container,
                 exit_code,
-            } => Cause::Crashing.finding(
-                format!("the container `{container}` crashes with exit code {exit_code}"),
-                format!(
-                    "correct what its log reports ({}), and run {deploy}",
-                    kubectl(&format!("logs -c {container}"))
-                ),
-            ),
+            } => {
+                let logs = kubectl(&format!("logs -c {container}"));
+                let mut help = format!("correct what its log reports ({logs}), and run {deploy}");
+                if self.desired.nodes.iter().any(|node| node.key == *key) {
+                    let repair = self.commands.on_cluster(&format!("repair {key}"));
+                    help += &format!("; if its data is damaged, run {repair}");
+                }
+                let message =
+                    format!("the container `{container}` crashes with exit code {exit_code}");
+                Cause::Crashing.finding(message, help)
+            }
             PodState::OutOfMemory { container } => Cause::Crashing.finding(
                 format!("the container `{container}` ran out of memory"),
                 format!("raise its `resources.limits.memory`, and run {deploy}"),

@@ -751,6 +751,14 @@ spec:
   groups:
     - name: ord/apart-operator
       rules:
+        - alert: FabkubeLedgerDamaged
+          expr: max_over_time(fabkube_operator_damaged_ledgers{network="apart",namespace="ord"}[1m]) > 0
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: A ledger has forked, is damaged, or has lost blocks
+            description: "`fabkube status` names the node and the remedy."
         - alert: FabkubeActionBlocked
           expr: fabkube_operator_blocked_actions{network="apart",namespace="ord"} > 0
           for: 5m
@@ -840,6 +848,14 @@ spec:
   groups:
     - name: org1/apart-operator
       rules:
+        - alert: FabkubeLedgerDamaged
+          expr: max_over_time(fabkube_operator_damaged_ledgers{network="apart",namespace="org1"}[1m]) > 0
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: A ledger has forked, is damaged, or has lost blocks
+            description: "`fabkube status` names the node and the remedy."
         - alert: FabkubeActionBlocked
           expr: fabkube_operator_blocked_actions{network="apart",namespace="org1"} > 0
           for: 5m

@@ -37,6 +37,7 @@ mod process;
 mod programs;
 mod sources;
 mod system_channel;
+mod trial;
 mod updates;
 
 use crate::authorities::{P384, company_ca};

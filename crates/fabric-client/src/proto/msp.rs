@@ -9,7 +9,7 @@ use prost::Message;
 pub const PRINCIPAL_ROLE: i32 = 0;
 
 /// `MSPPrincipal.Classification.ORGANIZATION_UNIT`.
-const PRINCIPAL_ORGANIZATION_UNIT: i32 = 1;
+pub const PRINCIPAL_ORGANIZATION_UNIT: i32 = 1;
 
 /// `MSPPrincipal.Classification.IDENTITY`.
 pub const PRINCIPAL_IDENTITY: i32 = 2;

@@ -341,17 +341,6 @@ fn a_configuration_from_a_file_is_used_unchanged() {
         changes[1].contains("0/server_tls_cert has more than certificates"),
         "{changes:?}"
     );
-    // An org leaves, but a policy still needs its signature.
-    let mut other = known.clone();
-    let org2 = at(&mut other, &["Application"])
-        .groups
-        .remove("Org2MSP")
-        .unwrap();
-    let admins = org2.policies["Admins"].clone();
-    at(&mut other, &["Application"])
-        .policies
-        .insert("Admins".into(), admins);
-    assert_eq!(target(other).1, [Code::FK0243, Code::FK0433]);
 }
 
 /// For example truncated files, or files with changed bytes.

@@ -168,3 +168,22 @@ fn the_administrator_is_never_locked_out() {
     case.desired.orgs[0].is_locked_out = true;
     assert_eq!(case.refusals(), [Code::FK0370]);
 }
+
+#[test]
+fn restored_peers_start_only_after_the_channel_has_the_new_keys() {
+    let starts = |change: fn(&mut World)| {
+        let mut case = Case::new(change);
+        case.observed
+            .workloads
+            .get_mut(&key("a0"))
+            .unwrap()
+            .replicas = 0;
+        case.observed
+            .inventory
+            .stopped
+            .insert(key("a0"), Default::default());
+        case.ready().contains(&"start: a0".to_owned())
+    };
+    assert!(starts(|_| {}));
+    assert!(!starts(|world| world.files.renew("o1")));
+}

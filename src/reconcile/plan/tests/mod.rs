@@ -73,7 +73,7 @@ impl Case {
             .collect()
     }
 
-    fn ready(&mut self) -> Vec<String> {
+    pub fn ready(&mut self) -> Vec<String> {
         self.plan().ready().map(Step::label).collect()
     }
 

@@ -145,7 +145,7 @@ spec:
           command:
             - sh
             - -c
-            - trap 'kill $!; wait; sleep 8; exit 0' TERM; orderer & wait $!
+            - (cd /var/hyperledger/production/orderer && while sleep 1; do for log in etcdraft/*/*; do blocks=chains/${log##*/}; [ ! -e "$log" ] || [ ! -d chains ] || [ -d "$blocks" ] || [ -d "${blocks%.tmp}" ] || rm -rf "$log"; done; done) & trap 'kill $!; wait $!; sleep 8; exit 0' TERM; orderer & wait $!
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

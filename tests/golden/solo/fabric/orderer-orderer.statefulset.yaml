@@ -127,7 +127,7 @@ spec:
           command:
             - sh
             - -c
-            - trap 'kill $!; wait; sleep 8; exit 0' TERM; orderer & wait $!
+            - trap 'kill $!; wait $!; sleep 8; exit 0' TERM; orderer & wait $!
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

@@ -21,6 +21,8 @@ pub struct SeekInfo {
     pub behavior: i32,
     #[prost(int32, tag = "4")]
     pub error_response: i32,
+    #[prost(int32, tag = "5")]
+    pub content_type: i32,
 }
 
 /// Only one field is set.

@@ -121,7 +121,7 @@ spec:
           command:
             - sh
             - -c
-            - find /var/hyperledger/production/unjoin -type f -mmin +3 -delete 2>/dev/null; for file in /var/hyperledger/production/unjoin/*; do [ ! -e "$file" ] || { peer node unjoin -c "${file##*/}"; rm "$file"; }; done; exec peer node start
+            - if ! ls -d /var/hyperledger/production/ledgersData/chains/chains/* >/dev/null 2>&1; then mkdir -p /var/hyperledger/production/ledgersData/chains/chains; peer node rebuild-dbs || exit; fi; find /var/hyperledger/production/unjoin -type f -mmin +3 -delete 2>/dev/null; for file in /var/hyperledger/production/unjoin/*; do [ ! -e "$file" ] || { peer node unjoin -c "${file##*/}"; rm "$file"; }; done; exec peer node start
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
@@ -200,8 +200,9 @@ spec:
               command:
                 - sh
                 - -c
-                - while read -r folder; do ls -d /var/hyperledger/production/"$folder"/* >/dev/null 2>&1 || exit 1; done </etc/hyperledger/config/awaited
+                - while read -r folder; do ls -d /var/hyperledger/production/"$folder"/* >/dev/null 2>&1 || exit 1; done </etc/hyperledger/config/awaited; CORE_PEER_ADDRESS=127.0.0.1:7051 CORE_PEER_TLS_SERVERHOSTOVERRIDE=harbor-peer1.fabric.svc.cluster.local CORE_PEER_TLS_CLIENTCERT_FILE=$CORE_PEER_TLS_CERT_FILE CORE_PEER_TLS_CLIENTKEY_FILE=$CORE_PEER_TLS_KEY_FILE CORE_PEER_CLIENT_CONNTIMEOUT=30s FABRIC_LOGGING_SPEC=error exec peer channel list
             periodSeconds: 2
+            timeoutSeconds: 90
             failureThreshold: 1000000000
           readinessProbe:
             httpGet:

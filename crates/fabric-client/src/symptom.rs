@@ -1,0 +1,130 @@
+//! Recognizes damaged data in the panics, log lines and errors of nodes.
+
+use crate::Error;
+
+/// What is wrong with the data on a node's volume.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Symptom {
+    /// A database or a block file cannot be read, or does not fit the others.
+    Database,
+    /// An orderer's Raft or BFT log is damaged, or older than the others expect.
+    ConsensusLog,
+    /// The orderers' next block does not follow the node's last one.
+    OtherBlocks,
+}
+
+/// Failures of the machine, which Fabric reports in the same words as damage.
+const OF_THE_MACHINE: [&str; 7] = [
+    "no space left",
+    "disk quota exceeded",
+    "permission denied",
+    "read-only file system",
+    "temporarily unavailable",
+    "too many open files",
+    "connection refused",
+];
+
+/// In lower case. The first match counts.
+const PHRASES: [(Symptom, &[&str]); 3] = [
+    (Symptom::OtherBlocks, &["previous block hash"]),
+    (
+        Symptom::ConsensusLog,
+        &[
+            // etcd `raft/log.go`.
+            "is out of range [",
+            "conflict with committed entry",
+            // fabric `orderer/consensus/etcdraft`.
+            "persisted raft data",
+            "expect block [",
+            // fabric `orderer/consensus/smartbft/chain.go`.
+            "failed to initialize a wal",
+        ],
+    ),
+    (
+        Symptom::Database,
+        &[
+            "leveldb:",
+            "leveldb/",
+            "file_corruption",
+            // CouchDB cannot open one of its files.
+            "status code:500",
+            // fabric `common/ledger/blkstorage`.
+            "block file",
+            "blockfile",
+            "block index",
+            "block store",
+            "current file",
+            "last block",
+            "varint",
+            "error decoding the",
+        ],
+    ),
+];
+
+impl Symptom {
+    /// The symptom that a text of a node describes, if any.
+    pub fn of(text: &str) -> Option<Self> {
+        let text = text.to_lowercase();
+        let has = |phrases: &[&str]| phrases.iter().any(|phrase| text.contains(phrase));
+        let (symptom, _) = PHRASES.into_iter().find(|(_, phrases)| has(phrases))?;
+        (!has(&OF_THE_MACHINE)).then_some(symptom)
+    }
+}
+
+impl Error {
+    /// The damage that this answer of a node shows.
+    pub fn symptom(&self) -> Option<Symptom> {
+        // These repeat what was asked.
+        let is_own = !matches!(
+            self,
+            Self::Denied(_) | Self::NotFound(_) | Self::NoEndorsers(_)
+        );
+        Symptom::of(&self.to_string()).filter(|symptom| is_own && *symptom == Symptom::Database)
+    }
+}
+
+/// The channels whose ledgers a peer has failed to load at its start, each with the line of its log
+/// (fabric `core/peer/peer.go`, Initialize). Later lines can quote what clients have sent.
+pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, &String)> {
+    let start = log
+        .iter()
+        .take_while(|line| !line.contains("Started peer with ID"));
+    start.filter_map(|line| {
+        let (_, message) = line.split_once(" -> ").or(line.split_once(r#""msg":""#))?;
+        let (channel, _) = message
+            .strip_prefix("Failed to load ledger ")?
+            .split_once('(')?;
+        Some((channel, line))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_disk_is_not_damage() {
+        let opening = |reason| Symptom::of(&format!("panic: Error opening leveldb: {reason}"));
+        assert_eq!(
+            opening("leveldb: manifest corrupted"),
+            Some(Symptom::Database)
+        );
+        assert_eq!(opening("write LOG: no space left on device"), None);
+    }
+
+    #[test]
+    fn a_client_cannot_claim_that_a_ledger_is_damaged() {
+        let log = [
+            "ERRO [peer] Initialize -> Failed to load ledger one(the state database is ahead)",
+            "WARN [endorser] ProcessProposal -> chaincode=Failed to load ledger two(",
+            "INFO [nodeCmd] serve -> Started peer with ID=[peer0]",
+            "ERRO [peer] Initialize -> Failed to load ledger three(",
+        ];
+        let log = log.map(str::to_owned);
+        assert!(
+            unloaded_channels(&log)
+                .map(|(channel, _)| channel)
+                .eq(["one"])
+        );
+    }
+}
