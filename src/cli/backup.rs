@@ -146,8 +146,8 @@ impl Command {
                     .warn_of_external_databases(problems)
             })
         })?;
-        let former = args.reported(|_| pipeline::former_keys(project, &generated.network))?;
-        let settings = match generated.network.agents.backups.store {
+        let former = || args.reported(|_| pipeline::former_keys(project, &generated.network));
+        let settings = match generated.network.agents.backups.store.clone() {
             settings::Store::Folder { path } => settings::Store::Folder {
                 path: project.dir.join(path),
             },
@@ -177,9 +177,11 @@ impl Command {
                         Ok(create(&live(cluster)?, &store, &name, options.timeout).await?)
                     }
                     Self::List(_) => list(&desired, &store).await,
-                    Self::Verify { name, .. } => Ok(verify(&desired, &former, &store, name).await?),
+                    Self::Verify { name, .. } => {
+                        Ok(verify(&desired, &former()?, &store, name).await?)
+                    }
                     Self::Restore(restore) => {
-                        restore.run(&live(cluster)?, &former, &store, args).await
+                        restore.run(&live(cluster)?, &former()?, &store, args).await
                     }
                     Self::Delete { name, yes, .. } => {
                         let index = find(&store, name).await?;
@@ -189,7 +191,9 @@ impl Command {
                         // A complete backup in a folder needs no cluster.
                         let is_needed = cluster.is_ok() || index.is_none();
                         let live = is_needed.then(|| live(cluster)).transpose()?;
-                        Ok(delete(live.as_ref(), &store, name, index.as_ref()).await?)
+                        delete(live.as_ref(), &store, name, index.as_ref()).await?;
+                        report::line(format!("deleted `{name}`"));
+                        Ok(())
                     }
                 }
             };
@@ -387,14 +391,12 @@ async fn delete(
             return Err(cluster::Error::Restoring(restore.backup).into());
         }
         if index.is_none() {
-            cluster
+            return cluster
                 .exclusively(&namespaces, POD_DEADLINE, |_| {}, store.remove(name))
-                .await??;
+                .await?;
         }
     }
-    store.remove(name).await?;
-    report::line(format!("deleted `{name}`"));
-    Ok(())
+    store.remove(name).await
 }
 
 /// Fails unless the user accepts. `what` begins with a verb.

@@ -5,7 +5,7 @@ use super::history;
 use super::record::{Record, Signature};
 use crate::channel::{Comparison, Current};
 use crate::diag::Problem;
-use crate::network::names;
+use crate::network::{FabricVersion, names};
 use fabric_client::proto::rpc::lifecycle;
 use fabric_client::{Approvals, BlockHashes};
 use std::collections::{BTreeMap, BTreeSet};
@@ -154,6 +154,11 @@ impl Observed {
     /// The only pod of a node.
     pub fn pod(&self, node: &desired::Node) -> Option<&Pod> {
         self.workloads.get(&node.key)?.pods.first()
+    }
+
+    /// The version of Fabric that a node reports.
+    pub fn version(&self, node: &desired::Node) -> Option<FabricVersion> {
+        self.nodes.get(&node.key)?.version.as_ref()?.parse().ok()
     }
 
     /// A node's ledger of a channel, if it was seen.

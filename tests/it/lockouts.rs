@@ -41,7 +41,7 @@ fn fatal_updates_are_refused() {
         (
             "ApplicationDefaults\n  Org",
             acls,
-            "nobody could send a transaction",
+            "users could not send a transaction",
         ),
         (
             "10 MB\n    PreferredMaxBytes: 2 MB",

@@ -36,7 +36,7 @@ pub struct Review {
     pub deviations: Vec<Change>,
     /// Why it needs consent.
     pub hazards: BTreeSet<String>,
-    /// Why nobody may sign it.
+    /// Why it must not be signed.
     pub fatal: Option<String>,
     /// Each must be met by its signatures.
     pub guards: Vec<Rule>,

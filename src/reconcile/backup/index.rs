@@ -114,15 +114,7 @@ impl Index {
             .nodes
             .iter()
             .filter(|node| desired.manages(&node.org));
-        let versions = nodes.filter_map(|node| {
-            observed
-                .nodes
-                .get(&node.key)?
-                .version
-                .as_ref()?
-                .parse()
-                .ok()
-        });
+        let versions = nodes.filter_map(|node| observed.version(node));
         self.fabric_version = Some(versions.max().unwrap_or(desired.version).to_string());
         let channels = observed.channels.iter().filter_map(|(name, found)| {
             let membership = found.config.as_ref()?.as_ref().ok()?;

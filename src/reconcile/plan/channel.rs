@@ -86,7 +86,7 @@ impl<'a> Planner<'a> {
             .desired
             .nodes
             .iter()
-            .filter_map(|node| self.version(node))
+            .filter_map(|node| self.observed.version(node))
             .min();
         // See `Fault::StaleState`.
         let has_state = |peer: &&&Node| {

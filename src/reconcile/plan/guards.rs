@@ -2,7 +2,7 @@
 
 use super::planner::Planner;
 use crate::diag::{Code, Problem};
-use crate::network::{FabricVersion, Role};
+use crate::network::Role;
 use crate::reconcile::desired::Node;
 use crate::reconcile::observed::Object;
 use crate::reconcile::record::Record;
@@ -151,17 +151,6 @@ impl Planner<'_> {
         refusals
     }
 
-    /// The version of Fabric that a node reports.
-    pub(super) fn version(&self, node: &Node) -> Option<FabricVersion> {
-        self.observed
-            .nodes
-            .get(&node.key)?
-            .version
-            .as_ref()?
-            .parse()
-            .ok()
-    }
-
     /// Why a node cannot change to the version of Fabric in the files.
     pub(super) fn version_jump(&self) -> Option<Problem> {
         let wanted = self.desired.version;
@@ -173,7 +162,7 @@ impl Planner<'_> {
             // After `destroy`, only the volumes and the record are left.
             let has_pod = self.pod(node).is_some();
             let recorded = recorded.filter(|_| !has_pod && !self.is_new(node));
-            let running = self.version(node).or(recorded)?;
+            let running = self.observed.version(node).or(recorded)?;
             let stage = match (running.major, wanted.major) {
                 (old, new) if old > new && (self.is_outdated(node) || !has_pod) => {
                     format!("set `fabric.version` to {running} or later in values.yaml")

@@ -243,7 +243,8 @@ impl<'a> Planner<'a> {
         };
         // An old version crashes on new capabilities.
         let is_old = self.is_outdated(node)
-            && (node.role == Role::Peer || self.version(node) != Some(self.desired.version));
+            && (node.role == Role::Peer
+                || self.observed.version(node) != Some(self.desired.version));
         let is_away = !matches!(self.presence(node, name), Presence::Lacks);
         Step::new(action, Effect::Add, format!("join `{name}`"), &node.key)
             .after(is_away.then(|| Wait::Network(format!("{}: the pod does not run", node.key))))

@@ -145,7 +145,7 @@ impl<'a> Planner<'a> {
     }
 
     /// After a restore, channels accept the keys that were replaced or revoked since the backup.
-    /// Peers start only when that has ended, so that nobody can use such a key.
+    /// Peers start only when that has ended, so that these keys cannot be used.
     fn stays_stopped(&self, node: &Node, views: &[View<'a>]) -> bool {
         let accepts_old_keys = |view: &View<'a>| {
             let mut orderers = view

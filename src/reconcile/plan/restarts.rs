@@ -191,6 +191,7 @@ impl<'a> Planner<'a> {
             ),
         };
         if self
+            .observed
             .version(node)
             .is_some_and(|running| running.major == 1 && self.desired.version.major > 1)
         {

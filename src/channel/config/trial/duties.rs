@@ -65,7 +65,7 @@ impl Duty {
 pub(super) fn all(cast: &Cast<'_>, known: &Known, undo: &Undo) -> Vec<Duty> {
     let mut all = of_orderers(cast);
     all.extend(of_administrators(cast, undo));
-    // Nobody transacts in a system channel.
+    // A system channel has no transactions.
     if cast.root.groups.contains_key("Application") && !cast.root.groups.contains_key("Consortiums")
     {
         all.extend(of_peers(cast));
@@ -215,7 +215,7 @@ fn of_orderers(cast: &Cast<'_>) -> Vec<Duty> {
     for certificate in certificates {
         let name = &certificate.common_name;
         let failure =
-            format!("nobody could connect to `{name}`: no ordering organization has its TLS CA");
+            format!("`{name}` would be unreachable: no ordering organization has its TLS CA");
         let holds = folders
             .iter()
             .any(|folder| folder.has_issued(&certificate, Usage::Tls));
@@ -365,12 +365,16 @@ fn of_peers(cast: &Cast<'_>) -> Vec<Duty> {
     all
 }
 
+fn acls(root: &ConfigGroup) -> Acls {
+    let section = root.at(&["Application"]);
+    section
+        .and_then(|section| section.value("ACLs"))
+        .unwrap_or_default()
+}
+
 /// The policy for a resource of peers (fabric `core/aclmgmt`).
 fn acl(root: &ConfigGroup, resource: &str, default: &str) -> String {
-    let acls = root
-        .at(&["Application"])
-        .and_then(|section| section.value::<Acls>("ACLs"));
-    let found = acls.and_then(|mut all| all.acls.remove(resource));
+    let found = acls(root).acls.remove(resource);
     absolute(
         &["Application"],
         found.as_ref().map_or(default, |found| &found.policy_ref),
@@ -382,7 +386,7 @@ fn of_clients(cast: &Cast<'_>, known: &Known) -> Vec<Duty> {
     let members: Vec<_> = orgs(root, "Application").filter_map(msp_id_of).collect();
     let anyone = |weight, key: &str, task: &str, policies: &[&str]| {
         let failure = format!(
-            "nobody could {task}: no user satisfies `{}`",
+            "users could not {task}: none satisfies `{}`",
             policies.join("` and `")
         );
         Duty::new(weight, key.to_owned(), failure, |assumption| {
@@ -471,15 +475,12 @@ fn of_clients(cast: &Cast<'_>, known: &Known) -> Vec<Duty> {
 /// Likely mistakes, as duties that fail.
 pub(super) fn oddities(root: &ConfigGroup) -> Vec<Duty> {
     let failed = |key, failure| Duty::new(Weight::Useful, key, failure, |_| false);
-    let acls = root
-        .at(&["Application"])
-        .and_then(|section| section.value::<Acls>("ACLs"));
     let mut all = Vec::new();
-    for (resource, acl) in acls.iter().flat_map(|all| &all.acls) {
+    for (resource, acl) in acls(root).acls {
         let policy = absolute(&["Application"], &acl.policy_ref);
         if find(root, &[], &policy).is_none() {
             let failure = format!(
-                "nobody could use `{resource}`: its ACL names `{policy}`, which does not exist"
+                "`{resource}` would be unusable: its ACL names `{policy}`, which does not exist"
             );
             all.push(failed(format!("ACL {resource} {policy}"), failure));
         }

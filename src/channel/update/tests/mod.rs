@@ -343,6 +343,29 @@ fn a_configuration_from_a_file_is_used_unchanged() {
     );
 }
 
+#[test]
+fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
+    let mut group = group(&raft_two_orgs(), Hosts::AsWritten);
+    let current = running(group.clone());
+    let application = at(&mut group, &["Application"]);
+    let org2 = application.groups.remove("Org2MSP").unwrap();
+    application
+        .policies
+        .insert("Admins".into(), org2.policies["Admins"].clone());
+    let target = super::current::Target {
+        group,
+        places: Default::default(),
+        known: Default::default(),
+    };
+    let mut problems = Problems::new();
+    assert!(
+        current
+            .updates_to(target, Form::Bare, &mut problems)
+            .is_err()
+    );
+    assert_eq!(codes(&problems), [Code::FK0438]);
+}
+
 /// For example truncated files, or files with changed bytes.
 #[test]
 fn arbitrary_bytes_do_not_panic() {
