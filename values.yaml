@@ -26,6 +26,11 @@ clusterDomain: cluster.local
 # Whether peers and orderers accept only clients with a TLS certificate from a member of their channels (`fabkube explain security`).
 mutualTls: false
 
+# The certificates that fabkube issues (`fabkube explain keys`).
+certificates:
+  # How long new certificates of nodes and users are valid, such as `90d` or `1y`. CAs are valid for at least ten years.
+  lifetime: 10y
+
 # The namespaces of the network (`fabkube explain namespaces`).
 namespaces:
   # `single`: all objects are in one namespace. `per-org`: each org has its own. After a change, all nodes start with empty volumes.

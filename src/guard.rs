@@ -1,6 +1,6 @@
 //! The one check for private keys in everything that leaves fabkube without being a Secret.
 //!
-//! It finds keys in DER and in PEM, also inside one or two more layers of base64: a key in a block
+//! It finds keys of age, in DER and in PEM, also inside one or two more layers of base64: a key in a block
 //! in an export, or in the manifest of a Secret. It is a net for mistakes, and cannot find a key
 //! that somebody has scrambled.
 
@@ -32,6 +32,9 @@ const BEGINNINGS: [&[u8]; 10] = [
 
 /// The end of the first line of a key's PEM, whatever its type.
 const LABEL: &[u8] = b"PRIVATE KEY-----";
+
+/// What precedes the 59 characters of an age identity, which look like base64.
+const AGE_LABEL: &[u8] = b"AGE-SECRET-KEY-";
 
 /// How far before its base64 a key's label can be, in bytes. Encrypted keys have two headers.
 const LABEL_DISTANCE: usize = 120;
@@ -102,7 +105,9 @@ fn is_key(bytes: &[u8], run: &Range<usize>, layers: usize) -> bool {
             && (memmem::find(&before[label..], b"Proc-Type").is_some()
                 || between.all(|byte| b" \t\r\n\\nr\"'+,".contains(byte)))
     });
-    is_labelled || decodings(&bytes[run.clone()]).any(|inner| holds_key_within(&inner, layers - 1))
+    is_labelled
+        || before.ends_with(AGE_LABEL)
+        || decodings(&bytes[run.clone()]).any(|inner| holds_key_within(&inner, layers - 1))
 }
 
 /// Whether `test` accepts these bytes, or anything that base64 in them decodes to.
@@ -218,6 +223,7 @@ mod tests {
             encoded("ab", &encoded("", &key)),
             pem("ENCRYPTED PRIVATE KEY", &[1; 90]),
             pem("OPENSSH PRIVATE KEY", &[1; 90]),
+            format!("AGE-SECRET-KEY-1{}", "Q".repeat(58)),
         ];
         for form in forms {
             assert!(holds_key(form.as_bytes()), "{form}");

@@ -5,7 +5,7 @@ use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, Mode};
 use crate::yaml::{self, Dialect, Rules};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Whether the existing lock file is used.
@@ -29,6 +29,9 @@ pub enum LockFile {
 pub struct Lock {
     /// By folder in `crypto-config`: `peerOrganizations/org1.example.com`.
     pub orgs: BTreeMap<String, OrgLock>,
+    /// The orgs whose running network still has a CA that the files have replaced.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub replacing: Replacements,
     /// By channel name.
     pub channels: BTreeMap<String, ChannelLock>,
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
@@ -53,6 +56,33 @@ pub struct Lock {
     /// by common name.
     #[serde(rename = "externalNodes", skip_serializing_if = "BTreeMap::is_empty")]
     pub external_nodes: BTreeMap<String, BTreeMap<String, ToldNode>>,
+}
+
+/// By the folder of an org in `crypto-config`.
+pub type Replacements = BTreeMap<String, Replacing>;
+
+/// The unfinished replacement of an org's CAs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Replacing {
+    /// The fingerprints of the old keys.
+    pub former: BTreeSet<String>,
+    /// Those of them whose successors are not completely written yet.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unfinished: BTreeSet<String>,
+    pub stage: Stage,
+}
+
+/// How far the replacement of a CA has come. The last stage, which drops the old CA, needs no
+/// entry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Stage {
+    /// Channels and nodes get the new CA beside the old one.
+    #[default]
+    Trust,
+    /// Nodes and users get their new keys.
+    Switch,
 }
 
 /// A deployed chaincode server.

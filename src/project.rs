@@ -1,6 +1,7 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
 //! nothing.
 
+use crate::lock::Replacements;
 use crate::yaml::SetKind;
 use std::path::{Path, PathBuf};
 
@@ -30,6 +31,8 @@ pub struct Project {
     pub fabric_version: Option<String>,
     /// The only channel of this command, instead of those in network.yaml.
     pub channel: Option<ChannelChoice>,
+    /// The stages of CAs that are being replaced, instead of those in the lock file.
+    pub replacing: Option<Replacements>,
 }
 
 /// One `--set`, `--set-string` or `--set-file`.

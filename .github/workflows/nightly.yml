@@ -20,17 +20,17 @@ jobs:
           - tests/cluster/apply kills
           - tests/cluster/apply adoption
           - tests/cluster/journeys upgrade takeover parties snapshot
-          - tests/cluster/keys revoke new_keys
-          - BFT=yes tests/cluster/keys revoke new_keys
-          - KILLS=yes tests/cluster/keys revoke new_keys
-          - NODE_OUS=false tests/cluster/keys revoke new_keys
-          - tests/cluster/consortium found chaincode upgrade stale admit revoke expel
-          - MUTUAL_TLS=yes tests/cluster/consortium found chaincode upgrade stale admit revoke expel
+          - tests/cluster/keys revoke new_keys new_cas
+          - BFT=yes tests/cluster/keys revoke new_keys new_cas
+          - KILLS=yes tests/cluster/keys revoke new_keys new_cas
+          - NODE_OUS=false tests/cluster/keys revoke new_keys new_cas
+          - tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
+          - MUTUAL_TLS=yes tests/cluster/consortium found chaincode upgrade stale admit revoke expel new_cas
           - tests/cluster/develop watch connect debug logs invoke
           - tests/cluster/chaos 30
           - tests/cluster/damage rows
           - BFT=yes tests/cluster/damage rows
-          - tests/cluster/backup folder refusals interruption large schedule
+          - tests/cluster/backup folder lost_laptop refusals interruption large schedule
           - tests/cluster/speed small large
     uses: ./.github/workflows/cluster.yml
     with:

@@ -84,7 +84,7 @@ impl Args {
                     }
                 }
                 Task::Backup { keep, store } => {
-                    backup::scheduled(&loaded.live, store, *keep, project).await
+                    backup::scheduled(&loaded.live, &self.bundle, store, *keep, project).await
                 }
             }
         })

@@ -9,14 +9,14 @@ use super::template_args::TemplateArgs;
 use super::{duration, print, report};
 use crate::cli::terminal::one_line;
 use crate::cluster::{self, Cluster, Manifests};
-use crate::crypto::FormerKeys;
-use crate::diag::{Code, Problem, Severity, Silent, count, first};
+use crate::crypto::{BackupKey, FormerKeys, Recipient, Wallet};
+use crate::diag::{Code, Problem, Severity, Silent, Stop, count, first};
 use crate::live::backup::{Error, Restoration, Run, Store};
 use crate::live::{Journal, Live};
 use crate::network::backup as settings;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Prepared};
-use crate::reconcile::backup::{self, Index};
-use crate::reconcile::desired::{CouchDb, digest};
+use crate::reconcile::backup::{self, Index, IndexFile};
+use crate::reconcile::desired::{CouchDb, Key, Org, digest};
 use crate::reconcile::{Desired, history};
 use crate::render::Templates;
 use crate::store::Generate;
@@ -34,7 +34,8 @@ pub enum Command {
     /// Save the volumes of all peers, Fabric CAs and one orderer
     ///
     /// One node stops at a time. Backups go to the store in `backup` in values.yaml; by default, to
-    /// the folder `backups`. They do not include `crypto-config`.
+    /// the folder `backups`. They are encrypted with `crypto-config/backup.key`, and do not include
+    /// `crypto-config`.
     #[command(after_help = "Examples:\n  fabkube backup create friday")]
     Create {
         /// A new name for the backup (default: the current time)
@@ -49,9 +50,8 @@ pub enum Command {
     /// Read a whole backup, and check that it is intact and fits your files
     #[command(after_help = "Examples:\n  fabkube backup verify friday")]
     Verify {
-        /// The name of the backup
-        #[arg(value_parser = name)]
-        name: String,
+        #[command(flatten)]
+        source: Source,
         #[command(flatten)]
         cluster: ClusterArgs,
     },
@@ -73,13 +73,44 @@ pub enum Command {
         #[command(flatten)]
         cluster: ClusterArgs,
     },
+    /// Confirm the key for backups, after you have replaced an administrator's key by hand
+    #[command(
+        after_help = "Examples:\n  fabkube backup trust age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
+    )]
+    Trust {
+        /// The last line of `crypto-config/backup.pub`, from a commit that you trust
+        key: Recipient,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Source {
+    /// The name of the backup
+    #[arg(value_parser = name)]
+    name: String,
+    /// Accept a backup from before fabkube encrypted them, which anybody with access to the store
+    /// can have changed
+    #[arg(long)]
+    allow_unencrypted: bool,
+}
+
+impl Source {
+    async fn index(&self, store: &Store) -> Result<Index, Error> {
+        let file = store.index_file(&self.name).await?;
+        if file.is_plain() && !self.allow_unencrypted {
+            let problem = Index::unusable(&self.name, "is neither encrypted nor authenticated");
+            let help = "if an older fabkube has saved it, and nobody else could write to the store \
+                        since, add `--allow-unencrypted`";
+            return Err(problem.help(help).into());
+        }
+        Ok(file.open(&self.name, store.key.as_ref())?)
+    }
 }
 
 #[derive(Debug, clap::Args)]
 pub struct Restore {
-    /// The name of the backup
-    #[arg(value_parser = name)]
-    name: String,
+    #[command(flatten)]
+    source: Source,
     /// Do not ask before deleting the current data
     #[arg(short, long)]
     yes: bool,
@@ -119,6 +150,12 @@ impl Command {
             Self::List(cluster) | Self::Verify { cluster, .. } | Self::Delete { cluster, .. } => {
                 (None, cluster)
             }
+            Self::Trust { key } => {
+                let project = &args.project(None);
+                args.reported(|problems| pipeline::trust_backup_key(project, key, problems))?;
+                report::next(&["commit `backup.pub`".to_owned()]);
+                return Ok(());
+            }
         };
         let project = &args.project(None);
         let Prepared {
@@ -146,6 +183,15 @@ impl Command {
                     .warn_of_external_databases(problems)
             })
         })?;
+        let key = args.reported(|_| {
+            if matches!(self, Self::Create { .. } | Self::Restore(_)) {
+                check_administrators(&desired, &wallets)?;
+            }
+            match self {
+                Self::Delete { .. } => Ok(None),
+                _ => pipeline::backup_key(project, &generated.network),
+            }
+        })?;
         let former = || args.reported(|_| pipeline::former_keys(project, &generated.network));
         let settings = match generated.network.agents.backups.store.clone() {
             settings::Store::Folder { path } => settings::Store::Folder {
@@ -155,7 +201,7 @@ impl Command {
         };
 
         cluster.run_optional(args, async |cluster| {
-            let store = match &settings {
+            let mut store = match &settings {
                 settings::Store::Folder { path }
                     if !matches!(self, Self::Create { .. }) && !path.exists() =>
                 {
@@ -165,6 +211,7 @@ impl Command {
                     .await
                     .map_err(|error| explained(error, args))?,
             };
+            store.key = key;
             let live = |cluster: Result<Cluster, cluster::Error>| {
                 let cluster = cluster?;
                 report::line(text::heading(&desired, &cluster.context));
@@ -174,11 +221,16 @@ impl Command {
                 match self {
                     Self::Create { name, options } => {
                         let name = name.clone().unwrap_or_else(duration::timestamp);
-                        Ok(create(&live(cluster)?, &store, &name, options.timeout).await?)
+                        let live = live(cluster)?;
+                        if store.key.is_none() {
+                            store.key = Some(first_key(&store, args).await?);
+                        }
+                        Ok(create(&live, &store, &name, options.timeout).await?)
                     }
                     Self::List(_) => list(&desired, &store).await,
-                    Self::Verify { name, .. } => {
-                        Ok(verify(&desired, &former()?, &store, name).await?)
+                    Self::Trust { .. } => Ok(()),
+                    Self::Verify { source, .. } => {
+                        Ok(verify(&desired, &former()?, &store, source).await?)
                     }
                     Self::Restore(restore) => {
                         restore.run(&live(cluster)?, &former()?, &store, args).await
@@ -216,8 +268,8 @@ impl Restore {
         store: &Store,
         args: &ProjectArgs,
     ) -> anyhow::Result<()> {
-        let Self { name, options, .. } = self;
-        let (desired, index, bar) = (&live.desired, store.index(name).await?, Bytes::new());
+        let (name, options) = (&self.source.name, &self.options);
+        let (desired, index, bar) = (&live.desired, self.source.index(store).await?, Bytes::new());
         let fit = index.fit(desired, former).map_err(Error::from)?;
         let deployed = Run::new(live, store, options.timeout, &bar)
             .deployed()
@@ -282,6 +334,43 @@ impl Restore {
     }
 }
 
+/// Only the administrators' keys tie the key for backups to the network. A pull request could
+/// remove their sealed copies, and add an org of its own.
+fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Stop> {
+    let mut orgs = desired.orgs.iter().zip(wallets);
+    let lacks_key = |(org, wallet): &(&Org, &Wallet)| {
+        desired.manages(&org.name) && !wallet.users.contains_key(&org.admin)
+    };
+    orgs.find(lacks_key).map_or(Ok(()), |(org, _)| {
+        let message = format!("the private key of `{}` was not found", org.admin);
+        let help = "run `fabkube crypto unseal`, or select another organization with `--org`";
+        Err(Problem::new(Code::FK0307, message).help(help).into())
+    })
+}
+
+/// Generates the project's key for backups. In CI, it could be lost after each run: then the store
+/// has encrypted backups, and the project has no key.
+async fn first_key(store: &Store, args: &ProjectArgs) -> anyhow::Result<BackupKey> {
+    let all = store.list().await?;
+    let mut encrypted = all
+        .iter()
+        .flat_map(|(name, file)| Some(name).zip(file.as_ref().ok()));
+    if let Some((name, _)) = encrypted.find(|(_, file)| !file.is_plain()) {
+        let message = format!("the project has no key for backups, but `{name}` is encrypted");
+        let help = "get `backup.key` and `backup.pub` from whoever has saved it; if it is of \
+                    another network, `fabkube crypto seal` generates a key for this one";
+        return Err(Error::from(Problem::new(Code::FK0377, message).help(help)).into());
+    }
+    let project = &args.project(None);
+    let key = args.reported(|problems| pipeline::generate_backup_key(project, problems))?;
+    report::line(format!(
+        "note: generated `{}`; without it, nobody can read your backups: keep it with `fabkube \
+         crypto seal`",
+        project.crypto_store().join("backup.key").display()
+    ));
+    Ok(key)
+}
+
 /// What a restore does and loses.
 fn loss(desired: &Desired, index: &Index, targets: &[backup::Target<'_>]) -> String {
     let nodes = first(4, targets.iter().map(|target| &target.set.key.name));
@@ -302,26 +391,24 @@ fn loss(desired: &Desired, index: &Index, targets: &[backup::Target<'_>]) -> Str
     format!("{text}, and lose {}", first(4, blocks))
 }
 
-/// The command of the CronJob.
+/// The command of the CronJob. `secret` has its keys.
 pub async fn scheduled(
     live: &Live,
+    secret: &Key,
     settings: &settings::Store,
     keep: usize,
     args: &ProjectArgs,
 ) -> anyhow::Result<()> {
     let run = async {
-        let store = Store::open(settings, &live.desired, &Ok(live.cluster.clone())).await?;
+        let mut keys = live.cluster.secret(secret).await?;
+        let [recipient, hmac_key] = [settings::RECIPIENT, settings::HMAC_KEY]
+            .map(|name| keys.remove(name).unwrap_or_default());
+        let key = BackupKey::for_writing(&recipient, &hmac_key);
+        let key = key.ok_or_else(|| Error::Store(format!("the Secret `{secret}` has no key")))?;
+        let mut store = Store::open(settings, &live.desired, &Ok(live.cluster.clone())).await?;
+        store.key = Some(key);
         // Networks can share a store, and even a name.
-        let key = live
-            .desired
-            .orgs
-            .iter()
-            .flat_map(|org| &org.authorities)
-            .next();
-        let prefix = format!(
-            "scheduled-{:.6}-",
-            digest(key.map_or(&[], |key| key.as_bytes()))
-        );
+        let prefix = format!("scheduled-{:.6}-", digest(&recipient));
         let prune = async || {
             let (namespaces, work) = (
                 live.desired.managed_namespaces(),
@@ -361,7 +448,7 @@ async fn create(live: &Live, store: &Store, name: &str, timeout: Duration) -> Re
 }
 
 /// The index of a backup in the store; `None` if it is incomplete or damaged.
-async fn find(store: &Store, name: &str) -> Result<Option<Index>, Error> {
+async fn find(store: &Store, name: &str) -> Result<Option<IndexFile>, Error> {
     let found = store
         .list()
         .await?
@@ -369,7 +456,8 @@ async fn find(store: &Store, name: &str) -> Result<Option<Index>, Error> {
         .find(|(other, _)| other == name);
     Ok(found
         .ok_or_else(|| Index::unusable(name, "was not found"))?
-        .1)
+        .1
+        .ok())
 }
 
 /// Keeps a backup that is still being written or restored.
@@ -377,7 +465,7 @@ async fn delete(
     live: Option<&Live>,
     store: &Store,
     name: &str,
-    index: Option<&Index>,
+    index: Option<&IndexFile>,
 ) -> Result<(), Error> {
     if let Some(Live {
         cluster, desired, ..
@@ -413,34 +501,44 @@ async fn verify(
     desired: &Desired,
     former: &[FormerKeys],
     store: &Store,
-    name: &str,
+    source: &Source,
 ) -> Result<(), Error> {
-    let index = store.index(name).await?;
-    index.check_network(desired)?;
+    let index = source.index(store).await?;
     store.verify(&index, &Bytes::new()).await?;
-    let fit = index.fit(desired, former)?;
-    report::line(format!("`{name}` is intact: {}", content(&index)));
-    if fit.accepts_old_keys {
+    let verdict = match index.is_plain {
+        true => "matches its own checksums",
+        false => "is intact",
+    };
+    report::line(format!("`{}` {verdict}: {}", index.name, content(&index)));
+    if index.fit(desired, former)?.accepts_old_keys {
         report::line("note: you have replaced or revoked keys since; a restore does that again");
     }
     Ok(())
 }
 
 async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
-    let mut all = store.list().await?;
+    let all = store.list().await?.into_iter().map(|(name, file)| {
+        let index = file.and_then(|file| file.open(&name, store.key.as_ref()));
+        (name, index)
+    });
+    let mut all: Vec<_> = all.collect();
     if all.is_empty() {
         report::line("the store has no backups");
         return Ok(());
     }
-    all.sort_by_key(|(_, index)| index.as_ref().map(|index| index.created));
+    all.sort_by_key(|(_, index)| index.as_ref().map(|index| index.created).ok());
     let mut table = Table::new(&["NAME", "CREATED", "CONTENT"]);
     for (name, index) in &all {
-        let (created, content) = match index {
-            None => (String::new(), "incomplete or damaged".to_owned()),
-            Some(index) if index.check_network(desired).is_err() => {
-                (time(index), "another network".to_owned())
-            }
-            Some(index) => (time(index), content(index)),
+        let created = index.as_ref().map(time).unwrap_or_default();
+        let usable = index
+            .clone()
+            .and_then(|index| index.check_network(desired).map(|()| index));
+        let content = match usable {
+            Ok(index) if index.is_plain => format!("{}, not encrypted", content(&index)),
+            Ok(index) => content(&index),
+            Err(problem) => problem
+                .message
+                .replace(&format!("the backup `{name}` "), ""),
         };
         table.row(&[name.clone(), created, content]);
     }

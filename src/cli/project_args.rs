@@ -164,6 +164,7 @@ impl ProjectArgs {
             namespace: self.namespace.clone(),
             fabric_version: self.fabric_version.clone(),
             channel: None,
+            replacing: None,
         };
         project.crypto_dir = find::crypto_dir(&project).or(project.crypto_dir);
         project

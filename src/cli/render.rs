@@ -251,7 +251,7 @@ impl Args {
         }
         if generated.lock == LockFile::Renewed {
             next.push(format!(
-                "commit `{}` to git, but never the private keys",
+                "commit `{}` to git, and private keys only with `fabkube crypto seal`",
                 project.lock_file().display()
             ));
         }

@@ -114,6 +114,12 @@ pub fn ask(question: &str) -> io::Result<String> {
     Ok(answer.trim().to_owned())
 }
 
+/// Asks for a text without showing it; `None` without a terminal.
+pub fn ask_secret(question: &str) -> Option<String> {
+    io::stderr().is_terminal().then(|| eprint(question))?;
+    console::Term::stderr().read_secure_line().ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

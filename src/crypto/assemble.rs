@@ -9,21 +9,26 @@ use super::material::{
 use super::plan::Usage;
 use super::revocations::Revocations;
 use super::secret::Secret;
+use super::{Request, backup_key, stages};
 use crate::diag::Stop;
-use crate::network::{Network, Org};
+use crate::network::Org;
 use rayon::prelude::*;
 
 pub(super) fn assemble(
-    network: &Network,
-    found: Vec<FoundOrg>,
-    made: Vec<String>,
+    request: &Request<'_>,
+    mut found: Vec<FoundOrg>,
+    mut made: Vec<String>,
 ) -> Result<Material, Stop> {
-    let orgs = network.orgs.par_iter().zip(found);
+    stages::rewind(request, &mut found)?;
+    let orgs = request.network.orgs.par_iter().zip(found);
     let orgs: Vec<_> = orgs.map(|(org, found)| of_org(org, found)).collect();
     let (orgs, keys) = orgs.into_iter().collect::<Result<_, Stop>>()?;
+    let schedule = request.network.agents.backups.schedule.as_ref();
+    let backup = schedule.map(|_| backup_key::secret(request, &mut made));
     Ok(Material {
         public: PublicMaterial { orgs },
         keys,
+        backup: backup.transpose()?.flatten(),
         made,
     })
 }
@@ -59,7 +64,17 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
     }
     let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
-    let (fabric_ca, tls) = fabric_ca.unzip();
+    let (mut fabric_ca, tls) = fabric_ca.unzip();
+    let former = found.former.iter().filter(|ca| ca.usage == Usage::Tls);
+    let successors = former.filter_map(|former| former.successor.as_ref());
+    let chain: String = successors.map(Certificate::block).collect();
+    for server in nodes
+        .iter_mut()
+        .map(|node| &mut node.tls)
+        .chain(&mut fabric_ca)
+    {
+        server.chain.clone_from(&chain);
+    }
     let names = org.nodes.iter().map(|node| &node.common_name);
     let revoked = names.filter(|name| !found.revoked.of_holder(name).is_empty());
     let public = OrgPublic {
@@ -71,6 +86,7 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
         nodes,
         users,
         authorities,
+        former: found.former,
         fabric_ca,
         chaincodes,
     };
@@ -109,6 +125,7 @@ fn tls_pair(found: FoundPair, ca: Option<Vec<u8>>) -> Result<(TlsPublic, Secret)
     Ok((
         TlsPublic {
             certificate,
+            chain: String::new(),
             ca: ca.unwrap_or_default(),
         },
         key,

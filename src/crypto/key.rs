@@ -139,6 +139,24 @@ impl PrivateKey {
         }
     }
 
+    /// A value that can be published, and that only this key can derive for `purpose`.
+    pub fn proof(&self, purpose: &str) -> Option<String> {
+        let kind = match self.public()?.algorithm {
+            Algorithm::EcdsaP256 => KeyKind::Ecdsa("P-256".to_owned()),
+            _ => KeyKind::Other(String::new()),
+        };
+        Some(self.derive(&kind, purpose)?.to_string())
+    }
+
+    /// See [`password`].
+    fn derive(&self, kind: &KeyKind, purpose: &str) -> Option<Zeroizing<String>> {
+        let mut derived = Zeroizing::new([0u8; 16]);
+        Hkdf::<Sha256>::new(None, &self.material(kind))
+            .expand(purpose.as_bytes(), derived.as_mut_slice())
+            .ok()?;
+        Some(Zeroizing::new(hex::encode(derived.as_slice())))
+    }
+
     /// The secret to derive passwords from: the scalar of a P-256 key, whatever its file format,
     /// otherwise the DER.
     fn material(&self, kind: &KeyKind) -> Zeroizing<Vec<u8>> {
@@ -174,14 +192,7 @@ pub fn password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
     let value = key
         .expose()
         .and_then(|text| PrivateKey::without_public(text.as_bytes()))
-        .and_then(|key| {
-            let mut derived = Zeroizing::new([0u8; 16]);
-            let expanded = Hkdf::<Sha256>::new(None, &key.material(&identity.key_kind))
-                .expand(purpose.as_bytes(), derived.as_mut_slice());
-            expanded
-                .ok()
-                .map(|()| Zeroizing::new(hex::encode(derived.as_slice())))
-        });
+        .and_then(|key| key.derive(&identity.key_kind, purpose));
     Secret::new(
         &identity.key_fingerprint,
         &format!("password {purpose}"),

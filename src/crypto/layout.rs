@@ -1,7 +1,9 @@
 //! The paths in cryptogen's folder layout. No other module defines them.
 
 use super::plan::{Member, Usage};
+use crate::fs::{self, Mode};
 use crate::network::{Node, Org, Role, User};
+use crate::store::Store;
 use std::path::{Path, PathBuf};
 
 /// The folder of the ordering orgs.
@@ -27,15 +29,67 @@ pub(super) const KEY: &str = "priv_sk";
 
 /// A `.gitignore` for the files that [`KEY`] and [`key`] name, for keys from cfssl, and for the
 /// unfinished files of a killed run.
-pub(super) const GITIGNORE: &str =
+const GITIGNORE: &str =
     "# Private keys. Commit the other files.\n*_sk\n*.key\n*-key.pem\n.fabkube-*\n";
+
+/// The age identity for backups, and its public key.
+pub(super) const BACKUP_KEY: &str = "backup.key";
+pub(super) const BACKUP_PUBLIC: &str = "backup.pub";
+
+/// The folder of encrypted keys.
+pub(super) const SEALED: &str = "sealed";
+
+/// The prefix of folders with old certificates and keys.
+pub(super) const RENEWED: &str = "renewed";
+
+/// Adds [`GITIGNORE`], unless the store has such a file. Call it before the first key is written.
+pub(super) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
+    let path = Path::new(".gitignore");
+    match store.has(path)? {
+        true => Ok(()),
+        false => store.add(path, GITIGNORE.as_bytes(), Mode::Public),
+    }
+}
+
+/// Whether this is the name of a folder with old certificates.
+pub(super) fn is_kept(name: &str) -> bool {
+    name.strip_prefix(RENEWED)
+        .is_some_and(|rest| rest.starts_with('-'))
+}
+
+/// Whether whoever deploys may have the key at this path: it belongs to a member, or to backups.
+pub(super) fn is_deployed(key: &Path) -> bool {
+    let section = key.iter().nth(2).and_then(|section| section.to_str());
+    key == Path::new(BACKUP_KEY) || section.is_some_and(|name| MEMBER_SECTIONS.contains(&name))
+}
+
+/// The folders that can contain the certificate of the key at this path, the most likely first.
+pub(super) fn certificate_dirs(key: &Path) -> [PathBuf; 2] {
+    let dir = key.parent().unwrap_or(key);
+    let other = match dir.file_name().and_then(|name| name.to_str()) {
+        Some("ca") => "msp/cacerts",
+        Some("tlsca") => "msp/tlscacerts",
+        _ => "signcerts",
+    };
+    [dir.to_owned(), dir.with_file_name(other)]
+}
+
+/// The name of a CA's folder.
+pub(super) fn authority_folder(authority: Usage) -> &'static str {
+    match authority {
+        Usage::Identity => "ca",
+        Usage::Tls => "tlsca",
+    }
+}
 
 /// `ca` and `tlsca`.
 pub(super) fn authority_dir(org: &Org, authority: Usage) -> PathBuf {
-    org.dir().join(match authority {
-        Usage::Identity => "ca",
-        Usage::Tls => "tlsca",
-    })
+    org.dir().join(authority_folder(authority))
+}
+
+/// The file of [`super::FormerCa::successor`] in a folder `renewed-…`.
+pub(super) fn successor(kept: &Path, authority: Usage) -> PathBuf {
+    kept.join(format!("{}-successor.pem", authority_folder(authority)))
 }
 
 /// `<name>-cert.pem`.

@@ -1,8 +1,10 @@
 //! The keys and certificates of a network. Private keys are separate from the public material,
 //! which is all that blocks need.
 
+use super::backup_key::BackupSecret;
 use super::certificate::Certificate;
 use super::chains::upwards;
+use super::former::FormerCa;
 use super::msp::MspFolder;
 use super::plan::Usage;
 use super::reissue::with_name_of_issuer;
@@ -17,6 +19,7 @@ use sha2::{Digest, Sha256};
 pub struct Material {
     pub(super) public: PublicMaterial,
     pub(super) keys: Vec<OrgKeys>,
+    pub(super) backup: Option<BackupSecret>,
     pub(super) made: Vec<String>,
 }
 
@@ -44,6 +47,8 @@ pub struct OrgPublic {
     pub users: Vec<IdentityPublic>,
     /// In the order of [`Usage::BOTH`]: all certificates that count as the org's CA.
     pub authorities: [Vec<Certificate>; 2],
+    /// The CAs that were replaced, the newest first.
+    pub former: Vec<FormerCa>,
     /// The TLS certificate of the org's Fabric CA, if it has one.
     pub fabric_ca: Option<TlsPublic>,
     /// Those of `Org::chaincodes` with TLS, in the same order.
@@ -63,8 +68,17 @@ pub struct IdentityPublic {
 #[derive(Debug)]
 pub struct TlsPublic {
     pub certificate: Certificate,
+    /// For a node or a Fabric CA: each [`FormerCa::successor`] of TLS, as PEM.
+    pub chain: String,
     /// The file `tls/ca.crt`.
     pub ca: Vec<u8>,
+}
+
+impl TlsPublic {
+    /// The certificates that it sends to the other side, as PEM.
+    pub fn served(&self) -> Vec<u8> {
+        [&self.certificate.pem, self.chain.as_bytes()].concat()
+    }
 }
 
 /// The private keys of a node or a user, as PEM.
@@ -174,6 +188,11 @@ impl OrgPublic {
         blocks.collect::<String>().into_bytes()
     }
 
+    /// The fingerprints of the CAs that it has replaced.
+    pub fn former_keys(&self) -> Vec<String> {
+        self.former.iter().map(FormerCa::key).cloned().collect()
+    }
+
     /// The public material of its `Admin`.
     pub fn admin(&self, org: &Org) -> Option<&IdentityPublic> {
         self.users
@@ -257,6 +276,11 @@ impl Material {
         self.keys[org.index()].fabric_ca.as_ref()
     }
 
+    /// The keys for scheduled backups, if there are any.
+    pub fn backup_secret(&self) -> Option<&BackupSecret> {
+        self.backup.as_ref()
+    }
+
     /// The folders in which this run generated something:
     /// `peerOrganizations/org1.example.com/peers/peer0.org1.example.com`.
     pub fn made(&self) -> &[String] {
@@ -268,6 +292,10 @@ impl Material {
     /// blocks may still name it.
     pub fn remember(&self, network: &Network, lock: &mut Lock) {
         for (org, public) in network.orgs.iter().zip(&self.public.orgs) {
+            // The lock file already has the new keys.
+            if public.former.iter().any(|former| former.is_in_use) {
+                continue;
+            }
             let known = lock.orgs.entry(lock::key(&org.dir())).or_default();
             for (authority, pinned) in [
                 (Usage::Identity, &mut known.ca),

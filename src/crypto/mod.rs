@@ -4,11 +4,13 @@
 
 mod armor;
 mod assemble;
+mod backup_key;
 mod bundle;
 mod certificate;
 mod chains;
 mod check;
 mod der;
+mod encryption;
 mod former;
 mod found;
 mod generate;
@@ -25,11 +27,13 @@ mod recorded;
 mod reissue;
 mod renew;
 mod revocations;
+mod sealed;
 mod secret;
 mod shape;
 mod signature;
 mod signer;
 mod signing_identity;
+mod stages;
 #[cfg(test)]
 pub(crate) mod tests;
 mod trace;
@@ -39,9 +43,13 @@ mod unnamed;
 mod verify;
 mod wallet;
 
+pub use backup_key::{
+    BackupKey, BackupSecret, backup_key, generate_backup_key, keeping_proofs, trust_backup_key,
+};
 pub use certificate::{Certificate, KeyKind, key_fingerprint};
 pub use check::check_of_others;
-pub use former::{FormerKeys, former_keys};
+pub use encryption::{Identities, Recipient};
+pub use former::{FormerCa, FormerKeys, former_keys};
 pub use inventory::{Entry, EntryRole, list};
 pub use key::password;
 pub use layout::{tls_root, user_dir};
@@ -54,12 +62,14 @@ pub use ou_config::{NodeOus, OuConfig, OuIdentifier};
 pub use plan::Usage;
 pub use reissue::OldNames;
 pub use renew::{
-    Choice, Holder, NewKeys, Renewed, Revoked, later, newer, renew, retire_admincerts, revoke,
-    take_renewed,
+    Choice, Holder, NewAuthorities, NewAuthority, NewKeys, Renewed, Revoked, later, newer, renew,
+    retire_admincerts, revoke, take_renewed,
 };
 pub use revocations::Revocations;
+pub use sealed::{Audience, Sealed, Unsealed, seal, unseal, warn_of_unsealed};
 pub use secret::Secret;
 pub use signing_identity::{SigningIdentity, administrators, former_administrators};
+pub use stages::stage_in_cluster;
 pub use trace::{issued, names_hosts_alone};
 pub use trust::{ChannelMsp, Trusted};
 pub use unignored::warn_of_unignored;
@@ -224,20 +234,25 @@ impl Checked<'_> {
 
     /// Generates what is missing. The new material is not checked.
     pub fn generate(self, progress: &dyn Progress) -> Result<Material, Stop> {
+        let request = &self.request;
+        let Request { network, store, .. } = *request;
         if !self.lacks_keys() {
-            return assemble::assemble(self.request.network, self.found, Vec::new());
+            return assemble::assemble(request, self.found, Vec::new());
         }
-        let network = self.request.network;
-        let generate = || generate::generate(&self.request, self.found, &self.missing, progress);
+        let generate = || {
+            keeping_proofs(network, store, || {
+                generate::generate(request, self.found, &self.missing, progress)
+            })
+        };
         let assemble = |Completed { found, made }| {
             if !missing_of(network, &found).iter().all(Missing::is_empty) {
                 return Err(Stop::Internal(
                     "the generated keys are not in the store".to_owned(),
                 ));
             }
-            assemble::assemble(network, found, made)
+            assemble::assemble(request, found, made)
         };
-        self.request.store.keeping(generate, assemble)
+        store.keeping(generate, assemble)
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
 use serde::Deserialize;
+use serde_json::json;
 use std::path::Path;
 
 /// The file (fabric `msp/configbuilder.go`, `Configuration`).
@@ -71,6 +72,30 @@ impl OuConfig {
         .filter_map(|(role, identifier)| Some((role, identifier.as_ref()?)))
         .filter(|(_, identifier)| !identifier.name().is_empty())
         .collect()
+    }
+}
+
+impl OuConfig {
+    /// The file for an MSP in which the CA at this path issues identities too. A role can name only
+    /// one CA, so it names none.
+    pub(super) fn with_second_ca(&self, path: &str) -> Vec<u8> {
+        let units = self.organizational_unit_identifiers.iter().flatten();
+        let units = units.flat_map(|unit| {
+            [unit.path(), path].map(
+                |path| json!({"Certificate": path, "OrganizationalUnitIdentifier": unit.name()}),
+            )
+        });
+        let mut roles = json!({"Enable": self.has_node_ous()});
+        for (role, unit) in self.roles() {
+            roles[format!("{role:?}OUIdentifier")] =
+                json!({"OrganizationalUnitIdentifier": unit.name()});
+        }
+        let units: Vec<_> = units.collect();
+        format!(
+            "OrganizationalUnitIdentifiers: {}\nNodeOUs: {roles}\n",
+            json!(units)
+        )
+        .into_bytes()
     }
 }
 

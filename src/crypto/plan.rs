@@ -5,6 +5,10 @@ use crate::network::{
 };
 use rcgen::DnType;
 use std::collections::BTreeMap;
+use time::Duration;
+
+/// How long a CA is valid at least, as in cryptogen.
+pub(super) const CA_LIFETIME: Duration = Duration::days(3650);
 
 /// The purpose of a certificate: signing messages, or TLS connections. An org has a CA for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,7 +171,7 @@ pub(super) enum Purpose {
     Tls,
 }
 
-/// The contents of a certificate, except keys, serial number and dates.
+/// The contents of a certificate, except keys, serial number and start date.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Profile {
     /// In order, without empty ones.
@@ -175,6 +179,7 @@ pub(super) struct Profile {
     pub purpose: Purpose,
     pub sans: Vec<String>,
     pub attributes: BTreeMap<String, String>,
+    pub lifetime: Duration,
 }
 
 impl Profile {
@@ -193,6 +198,7 @@ impl Profile {
             purpose: Purpose::Authority,
             sans: Vec::new(),
             attributes: BTreeMap::new(),
+            lifetime: org.ca.lifetime.max(CA_LIFETIME),
         }
     }
 
@@ -229,6 +235,7 @@ impl Profile {
             attributes: named
                 .map(|user| user.attributes.clone())
                 .unwrap_or_default(),
+            lifetime: org.ca.lifetime,
         }
     }
 }

@@ -79,6 +79,20 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
         return true;
     };
     let place = |below: &Path| Place::file(&request.store.path(below));
+    let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
+    if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
+        let message = format!("a CA of `{}` was only partly replaced", org.domain);
+        let help = format!(
+            "finish that with `fabkube crypto renew --new-key --ca {}`, whichever CA it was",
+            Usage::Identity.ca_name(org)
+        );
+        problems.push(
+            Problem::new(Code::FK0378, message)
+                .at(&lock::place())
+                .help(help),
+        );
+        return false;
+    }
     for authority in Usage::BOTH {
         let (what, remembered) = match authority {
             Usage::Identity => ("CA", &known.ca),

@@ -99,11 +99,16 @@ impl Revocations {
 
     /// A text for each: `4f2a… of ca.org1.example.com`, with the whole serial number in hex.
     pub fn names(&self) -> impl Iterator<Item = String> {
+        self.with_authorities().map(|(name, _)| name)
+    }
+
+    /// The same, each with the CA that has revoked it.
+    pub fn with_authorities(&self) -> impl Iterator<Item = (String, &Certificate)> {
         self.serials.iter().flat_map(|(serial, authorities)| {
-            let name = move |authority: &Certificate| {
-                format!("{} of {}", hex::encode(serial), authority.common_name)
-            };
-            authorities.iter().map(name)
+            authorities.iter().map(move |authority| {
+                let name = format!("{} of {}", hex::encode(serial), authority.common_name);
+                (name, authority)
+            })
         })
     }
 }

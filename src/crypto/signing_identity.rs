@@ -2,12 +2,12 @@
 
 use super::certificate::Certificate;
 use super::key::{Fit, PrivateKey};
-use super::layout;
-use super::plan::Member;
-use super::renew::is_kept;
+use super::plan::{Member, Usage};
 use super::signer::MessageSigner;
+use super::{Request, former, layout, stages};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::Dir;
+use crate::lock::Stage;
 use crate::network::Network;
 use fabric_client::proto::msp::SerializedIdentity;
 use std::fmt;
@@ -127,23 +127,28 @@ impl fabric_client::Signer for SigningIdentity {
     }
 }
 
-/// The administrators of a network's orgs whose keys are in its store.
+/// The administrators of a network's orgs whose keys are in its store. Until channels trust a new
+/// CA, they sign with their old keys.
 pub fn administrators(
-    network: &Network,
-    store: &Dir,
+    request: &Request<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<SigningIdentity>, Stop> {
+    let Request { network, store, .. } = *request;
     let mut found = Vec::new();
     for org in &network.orgs {
         let Some(admin) = org.admin() else { continue };
         let member = Member::User(admin);
-        if !files(store, &layout::keystore(org, member))?.is_empty() {
-            found.extend(SigningIdentity::read_below(
-                store,
-                &layout::member_msp(org, member),
-                &org.msp_id,
-                problems,
-            )?);
+        let mut dir = layout::member_msp(org, member);
+        let former = former::kept_authorities(store, org)?;
+        if let Some((pending, Stage::Trust)) = stages::pending(request.lock, org, &former)
+            && let Some(former) = pending.iter().find(|ca| ca.usage == Usage::Identity)
+            && let Some(kept) = former::kept_by(store, org, member, former)?
+        {
+            dir = kept.dir.join("msp");
+        }
+        if !files(store.dir(), &dir.join("keystore"))?.is_empty() {
+            let read = SigningIdentity::read_below(store.dir(), &dir, &org.msp_id, problems);
+            found.extend(read?);
         }
     }
     Ok(found)
@@ -160,7 +165,11 @@ pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<Signi
     {
         let Some(admin) = org.admin() else { continue };
         let dir = layout::member_dir(org, Member::User(admin));
-        for name in store.list(&dir)?.into_iter().filter(|name| is_kept(name)) {
+        for name in store
+            .list(&dir)?
+            .into_iter()
+            .filter(|name| layout::is_kept(name))
+        {
             // A renewal keeps no key.
             let former = SigningIdentity::read_below(
                 store,

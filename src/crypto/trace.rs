@@ -3,7 +3,6 @@
 use super::certificate::Certificate;
 use super::layout;
 use super::plan::{Member, Usage};
-use super::renew::is_kept;
 use crate::diag::Stop;
 use crate::network::addresses::is_service;
 use crate::network::{Network, Node, Org};
@@ -57,7 +56,11 @@ fn first_certificate(org: &Org, node: &Node, store: &Store) -> Result<PathBuf, S
     let current = layout::certificate(org, member, Usage::Tls);
     let below = current.strip_prefix(&dir).unwrap_or(Path::new(""));
 
-    for folder in store.list(&dir)?.iter().filter(|name| is_kept(name)) {
+    for folder in store
+        .list(&dir)?
+        .iter()
+        .filter(|name| layout::is_kept(name))
+    {
         let kept = dir.join(folder).join(below);
         if store.has(&kept)? {
             return Ok(kept);

@@ -6,11 +6,9 @@ use super::inventory::{self, Entry};
 use super::key::PrivateKey;
 use super::plan::{Member, Usage};
 use super::signer::MessageSigner;
-use super::{Certificate, OrgPublic, SigningIdentity};
+use super::{Certificate, FormerCa, OrgPublic, Request, Revocations, SigningIdentity, stages};
 use crate::diag::{Problems, Stop};
 use crate::fs::Dir;
-use crate::network::Network;
-use crate::store::Store;
 use fabric_client::proto::msp::SerializedIdentity;
 use fabric_client::{Error, Signer, TlsIdentity};
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +23,10 @@ pub struct Wallet {
     pub authorities: BTreeSet<String>,
     /// The certificates of its TLS CAs, as PEM.
     pub tls_roots: Vec<u8>,
+    /// The CAs that it has replaced.
+    pub former: Vec<FormerCa>,
+    /// Those in its MSP.
+    pub revocations: Revocations,
     pub certificates: Vec<Entry>,
     /// The users who have a certificate and its key, by common name.
     pub users: BTreeMap<String, Arc<Credentials>>,
@@ -39,12 +41,10 @@ pub struct Credentials {
 }
 
 /// The wallets of all orgs, in their order. Generates nothing.
-pub fn wallets(
-    network: &Network,
-    store: &Store,
-    problems: &mut Problems,
-) -> Result<Vec<Wallet>, Stop> {
-    let found = found::read(network, store, problems)?;
+pub fn wallets(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Wallet>, Stop> {
+    let Request { network, store, .. } = *request;
+    let mut found = found::read(network, store, problems)?;
+    stages::rewind(request, &mut found)?;
     let wallets = network.orgs.iter().zip(&found).map(|(org, found)| {
         let users = Member::all(org)
             .zip(&found.members)
@@ -68,6 +68,8 @@ pub fn wallets(
                 .iter()
                 .flat_map(|authority| authority.block().into_bytes())
                 .collect(),
+            former: found.former.clone(),
+            revocations: Revocations::of(&found.msp),
             certificates: inventory::entries(org, found, store),
             users: users.collect(),
         }
@@ -87,6 +89,7 @@ impl Wallet {
                 .iter()
                 .flat_map(|authority| authority.block().into_bytes())
                 .collect(),
+            former: org.former.clone(),
             ..Self::default()
         }
     }

@@ -8,10 +8,20 @@ use std::process::{Command, Output, Stdio};
 impl Dir {
     /// The files in it that git tracks or does not ignore, sorted. None without git.
     pub fn committable(&self) -> Vec<PathBuf> {
+        self.listed("--cached")
+    }
+
+    /// The files in it that git ignores, sorted. None without git.
+    pub fn ignored(&self) -> Vec<PathBuf> {
+        self.listed("--ignored")
+    }
+
+    fn listed(&self, option: &str) -> Vec<PathBuf> {
         let Some(prefix) = self.below_work_tree() else {
             return Vec::new();
         };
-        let arguments = "--literal-pathspecs ls-files -z --cached --others --exclude-standard";
+        let arguments =
+            &format!("--literal-pathspecs ls-files -z {option} --others --exclude-standard");
         let listed = self.git(arguments, self.real().as_os_str());
         let names = listed.map(|ended| ended.stdout).unwrap_or_default();
         let names = String::from_utf8_lossy(&names);

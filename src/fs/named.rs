@@ -23,6 +23,13 @@ pub fn exists(path: &Path) -> Result<bool> {
     Ok(if_there(path, "access", fs::metadata(path))?.is_some())
 }
 
+/// Whether others can change a file: it is in a repository or a project, or a link there leads to
+/// it.
+pub fn is_shared(path: &Path) -> Result<bool> {
+    let located = locate(path, Follow::Inside)?;
+    Ok(located.is_shared || located.link.is_some())
+}
+
 /// Writes a new file, atomically. Fails if it exists.
 pub fn write_new(path: &Path, bytes: &[u8], mode: Mode) -> Result<()> {
     Dir::named(parent(path))?.write_new(file_name(path)?, bytes, mode)

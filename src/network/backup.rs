@@ -5,6 +5,10 @@ use crate::diag::{Code, Problem, Problems};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
+/// The keys in the Secret of scheduled backups. See `crypto::BackupSecret`.
+pub const RECIPIENT: &str = "recipient";
+pub const HMAC_KEY: &str = "hmacKey";
+
 /// The section `backup` of values.yaml.
 #[derive(Clone, Debug)]
 pub struct Backups {

@@ -28,6 +28,7 @@ mod node_changes;
 mod operations;
 mod org;
 mod overrides;
+mod period;
 pub mod pod;
 pub mod populate;
 mod resolve;
@@ -82,6 +83,7 @@ pub use org::{
     OrgSecrets, Service, SessionAffinity, Subject, User,
 };
 pub use overrides::Overrides;
+pub use period::Period;
 pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
 pub use resolve::{Purpose, cluster_domain, named_version, organization, resolve};
 pub use roots::OrgRoot;
@@ -282,6 +284,8 @@ impl Network {
     /// Removes the nodes and users whose certificates are in no block. An org without NodeOUs keeps
     /// its users, because blocks list the certificates of its administrators.
     pub fn leave_out_what_no_block_names(&mut self) {
+        // It would need the key for backups.
+        self.agents.backups.schedule = None;
         for org in &mut self.orgs {
             if org.kind == OrgKind::Peer {
                 org.nodes.clear();

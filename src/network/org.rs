@@ -186,6 +186,9 @@ pub struct CertificateAuthority {
     /// What every certificate of the org inherits from `CA:`.
     pub subject: Subject,
     pub key_algorithm: KeyAlgorithm,
+    /// Of the certificates that fabkube issues with it.
+    #[serde(skip)]
+    pub lifetime: time::Duration,
 }
 
 /// The algorithm of a new key (`PublicKeyAlgorithm`).

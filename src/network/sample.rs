@@ -15,6 +15,7 @@ use std::path::Path;
 /// The lock file of a new network.
 pub(crate) const NO_LOCK: &Lock = &Lock {
     orgs: BTreeMap::new(),
+    replacing: BTreeMap::new(),
     channels: BTreeMap::new(),
     deployed: BTreeMap::new(),
     node_ports: BTreeMap::new(),

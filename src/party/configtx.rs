@@ -13,6 +13,7 @@ pub fn entry(organization: &Organization) -> String {
         role: _,
         files: _,
         nodes,
+        former_cas: _,
     } = organization;
     let is_orderer = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());

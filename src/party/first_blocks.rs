@@ -70,9 +70,12 @@ pub(super) fn check_roots(
 ) -> Result<Vec<Problem>, Stop> {
     let mut found = Vec::new();
     for org in &first.orgs {
+        // This is only their word, so [`trust::check_block`] still asks.
+        let same = imported.iter().filter(|other| other.msp_id == org.msp_id);
+        let former: Vec<_> = same.flat_map(|other| other.former_cas.clone()).collect();
         for kind in trust::known(&org.msp_id, local, imported)?
             .iter()
-            .flat_map(|known| org.others_than(known))
+            .flat_map(|known| org.others_than(known, &former))
         {
             let message = format!(
                 "the genesis block of channel `{}` contains another {kind} for `{}` than your \

@@ -208,16 +208,14 @@ pub fn read(
         warnings.extend(first_blocks::check_members(first, local));
         problems.extend(warnings.into_iter().map(|found| found.at(place)));
 
+        // Members may have replaced their CAs since this party has accepted the block.
+        let known = local.lock.channels.get(&first.channel);
+        let new = import.begun.get(&first.channel);
+        let Some(new) = new.filter(|new| known.is_none_or(|known| known.block != new.block)) else {
+            continue;
+        };
         let mut found = first_blocks::check_roots(first, local, organizations)?;
-        if let Some(new) = import.begun.get(&first.channel).filter(|begun| {
-            begun.unchecked
-                && found.is_empty()
-                && local
-                    .lock
-                    .channels
-                    .get(&first.channel)
-                    .is_none_or(|known| known.block != begun.block)
-        }) {
+        if new.unchecked && found.is_empty() {
             found.extend(trust::check_block(first, &new.block, local, organizations)?);
         }
         problems.extend(found.into_iter().map(|problem| problem.at(place)));
@@ -255,7 +253,7 @@ impl Import {
                 )
             });
             let has_holder = path.starts_with("orderers/") || path.starts_with("msp/admincerts/");
-            let later = if has_holder {
+            let later = if has_holder || !organization.former_cas.is_empty() {
                 crypto::newer
             } else {
                 crypto::later

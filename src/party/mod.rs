@@ -196,6 +196,7 @@ fn organization(
         role: role_name(org.kind).to_owned(),
         files,
         nodes,
+        former_cas: of_org.former_keys(),
     }
 }
 

@@ -22,6 +22,9 @@ pub struct Organization {
     /// Public files by their paths in the org's folder, in cryptogen's layout.
     pub files: BTreeMap<String, String>,
     pub nodes: Vec<PartyNode>,
+    /// The fingerprints of the CAs that it has replaced, which genesis blocks can still contain.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub former_cas: Vec<String>,
 }
 
 impl Organization {
@@ -97,6 +100,7 @@ pub fn check(
         role,
         files,
         nodes,
+        former_cas: _,
     } = &organization.value;
     let mut refused = |message: String, help: &str| {
         problems.push(

@@ -4,7 +4,7 @@ use super::Generated;
 use crate::chaincode;
 use crate::channel::{self, Encoding, Extent, Hosts, Signable, Wanted};
 use crate::cluster::Manifests;
-use crate::crypto::Wallet;
+use crate::crypto::{FormerCa, Revocations, Wallet};
 use crate::diag::{Problem, Problems, Severity, Stop};
 use crate::guard;
 use crate::network::Beginning;
@@ -30,16 +30,16 @@ pub(super) fn bundle(
         wanted.has_revoked_key = org.revoked_nodes.contains(&node.common_name);
         wanted.secrets = [
             (node.secrets.msp.clone(), digest(&public.certificate.pem)),
-            (
-                node.secrets.tls.clone(),
-                digest(&public.tls.certificate.pem),
-            ),
+            (node.secrets.tls.clone(), digest(&public.tls.served())),
         ]
         .into();
     }
     for (org, wanted) in network.orgs.iter().zip(&mut desired.orgs) {
         let public = generated.material.public().org(org.id);
-        wanted.revoked = public.revocations.names().collect();
+        // Those of a dropped CA are not undone.
+        let former: Vec<_> = public.former.iter().map(FormerCa::revocations).collect();
+        let all = former.iter().chain([&public.revocations]);
+        wanted.revoked = all.flat_map(Revocations::names).collect();
         wanted.is_locked_out = public
             .admin(org)
             .is_some_and(|admin| public.revocations.has(&admin.certificate));

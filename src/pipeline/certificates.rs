@@ -1,10 +1,10 @@
-//! Lists, checks, renews and revokes the certificates of a network.
+//! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
 
-use super::network;
+use super::{lock_file, network};
 use crate::channel;
-use crate::crypto;
-use crate::diag::{Problems, Progress, Stop};
-use crate::fs::{self, Dir};
+use crate::crypto::{self, BackupKey};
+use crate::diag::{Problems, Progress, Silent, Stop};
+use crate::fs;
 use crate::lock::{Lock, LockPolicy};
 use crate::network::{Network, Purpose};
 use crate::project::Project;
@@ -21,10 +21,12 @@ pub struct Signers {
 /// Reads the keys of the project's administrators.
 pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
-    let keys = Dir::named(&project.crypto_store())?;
-    crypto::warn_of_unignored(&keys, problems);
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let lock = lock_file::load(project, LockPolicy::Use, problems)?;
+    crypto::warn_of_unignored(store.dir(), problems);
+    let request = crypto::Request::new(&network, &store, &lock);
     Ok(Signers {
-        identities: crypto::administrators(&network, &keys, problems)?,
+        identities: crypto::administrators(&request, problems)?,
         msp_ids: network.msp_ids().map(str::to_owned).collect(),
     })
 }
@@ -111,6 +113,76 @@ pub fn replace_keys(
     })
 }
 
+/// Replaces CAs and all keys that they have certified, and updates the lock file.
+pub fn replace_authorities(
+    project: &Project,
+    choice: crypto::NewAuthorities<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::NewAuthority>, Stop> {
+    let save = |lock: &Lock| lock.save(&project.lock_file());
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
+}
+
+/// Seals all private keys. A project without a key for backups gets one first, so that later
+/// backups need no further commit.
+pub fn seal(
+    project: &Project,
+    audience: crypto::Audience<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<crypto::Sealed, Stop> {
+    changing(project, problems, progress, |request, _| {
+        let crypto::Request { network, store, .. } = *request;
+        if crypto::backup_key(network, store)?.is_none() {
+            crypto::generate_backup_key(network, store)?;
+        }
+        crypto::seal(store, audience)
+    })
+}
+
+/// See [`crypto::unseal`].
+pub fn unseal(
+    project: &Project,
+    identities: &crypto::Identities,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<crypto::Unsealed, Stop> {
+    exclusively(project, problems, progress, |request, problems| {
+        crypto::unseal(request.network, request.store, identities, problems)
+    })
+}
+
+/// See [`crypto::backup_key`].
+pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    crypto::backup_key(network, &store)
+}
+
+/// Gives a project a key for backups, unless another run has just done so.
+pub fn generate_backup_key(project: &Project, problems: &mut Problems) -> Result<BackupKey, Stop> {
+    changing(project, problems, &Silent, |request, _| {
+        let known = crypto::backup_key(request.network, request.store)?;
+        known.map_or_else(
+            || crypto::generate_backup_key(request.network, request.store),
+            Ok,
+        )
+    })
+}
+
+/// See [`crypto::trust_backup_key`].
+pub fn trust_backup_key(
+    project: &Project,
+    key: &crypto::Recipient,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    exclusively(project, problems, &Silent, |request, _| {
+        crypto::trust_backup_key(request.network, request.store, key)
+    })
+}
+
 /// See [`crypto::revoke`].
 pub fn revoke(
     project: &Project,
@@ -123,8 +195,23 @@ pub fn revoke(
     })
 }
 
-/// Prevents other runs from writing keys at the same time.
+/// Runs a change that can add private keys.
 fn changing<T>(
+    project: &Project,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    exclusively(project, problems, progress, |request, problems| {
+        let crypto::Request { network, store, .. } = *request;
+        let changed = crypto::keeping_proofs(network, store, || change(request, problems))?;
+        crypto::warn_of_unsealed(store, problems)?;
+        Ok(changed)
+    })
+}
+
+/// Prevents other runs from writing keys at the same time.
+fn exclusively<T>(
     project: &Project,
     problems: &mut Problems,
     progress: &dyn Progress,
@@ -136,6 +223,7 @@ fn changing<T>(
     store.clean()?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
     fs::named::check_writable(&project.lock_file())?;
+    let changed = change(&crypto::Request::new(&network, &store, &lock), problems);
     crypto::warn_of_unignored(store.dir(), problems);
-    change(&crypto::Request::new(&network, &store, &lock), problems)
+    changed
 }

@@ -99,7 +99,9 @@ fn prepare(
 ) -> Result<Prepared, Stop> {
     let network = &generated.network;
     let store = Store::open(&options.project.crypto_store(), Generate::Never)?;
-    let wallets = crypto::wallets(network, &store, problems)?;
+    let keys = crypto::Request::new(network, &store, &generated.previous);
+    let wallets = crypto::wallets(&keys, problems)?;
+    crypto::warn_of_unsealed(&store, problems)?;
     let only = options
         .org
         .map(|name| network.select_org(name, problems))
@@ -152,11 +154,12 @@ fn prepare(
         ..Scope::default()
     };
 
-    let mut administrators = crypto::administrators(network, store.dir(), problems)?;
+    let mut administrators = crypto::administrators(&keys, problems)?;
     administrators.extend(crypto::former_administrators(network, store.dir())?);
     let locked = generated.previous.orgs.values();
     let locked = locked.flat_map(|org| [&org.ca, &org.tlsca]);
-    let current = wallets.iter().flat_map(|wallet| &wallet.authorities);
+    let current = desired.orgs.iter();
+    let current = current.flat_map(|org| org.authorities.iter().chain(org.former.keys()));
     let deployment = Deployment {
         authorities: locked.chain(current).cloned().collect(),
         administrators,
@@ -198,5 +201,5 @@ pub fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), 
 /// See [`crypto::former_keys`].
 pub fn former_keys(project: &Project, network: &Network) -> Result<Vec<FormerKeys>, Stop> {
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
-    crypto::former_keys(network, store.dir())
+    crypto::former_keys(network, &store)
 }

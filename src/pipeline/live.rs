@@ -1,8 +1,9 @@
 //! Prepares commands that talk to the running network. Generates nothing.
 
-use super::network;
+use super::{lock_file, network};
 use crate::crypto::{self, Credentials, Wallet};
 use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use crate::lock::LockPolicy;
 use crate::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Purpose, User};
 use crate::project::Project;
 use crate::reconcile::desired::joins;
@@ -13,7 +14,8 @@ use std::sync::Arc;
 pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
     let network = network(project, Purpose::Deployment, problems)?;
     let store = Store::open(&project.crypto_store(), Generate::Never)?;
-    let wallets = crypto::wallets(&network, &store, problems)?;
+    let lock = lock_file::lock(project, LockPolicy::Use, problems)?;
+    let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
     Ok((network, wallets))
 }
 
@@ -86,8 +88,8 @@ impl WantedCaller<'_> {
         });
         with_key.ok_or_else(|| {
             let message = format!("the private key of `{}` was not found", first.common_name);
-            let help = "copy it into `crypto-config`; for a new network or user, `fabkube crypto \
-                        generate` generates it";
+            let help = "run `fabkube crypto unseal`, or copy it into `crypto-config`; for a new \
+                        network or user, `fabkube crypto generate` generates it";
             Problem::new(Code::FK0307, message).help(help).into()
         })
     }

@@ -11,6 +11,38 @@ use crate::network::{self, Addressing, Beginning, Network, Purpose};
 use crate::project::Project;
 use crate::store::{Generate, Store};
 
+/// The lock file, with the stages in [`Project::replacing`].
+pub(super) fn load(
+    project: &Project,
+    lock_policy: LockPolicy,
+    problems: &mut Problems,
+) -> Result<Lock, Stop> {
+    let mut lock = Lock::load(&project.lock_file(), lock_policy, problems)?;
+    if let Some(replacing) = &project.replacing {
+        lock.replacing.clone_from(replacing);
+    }
+    Ok(lock)
+}
+
+/// Writes the stages in [`Project::replacing`] into the lock file, so that commands without access
+/// to the cluster use the same keys.
+pub fn save_stages(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
+    match project.replacing {
+        Some(_) => load(project, LockPolicy::Use, problems)?.save(&project.lock_file()),
+        None => Ok(()),
+    }
+}
+
+/// Only `plan` and `apply` can see whether the cluster is in the same stage.
+pub(super) fn warn_of_stages(lock: &Lock, problems: &mut Problems) {
+    for org in lock.replacing.keys() {
+        let message = format!("a CA of `{org}` is being replaced, so old keys are still in use");
+        let help = "run `fabkube apply` until it has dropped the old CA, and commit `fabkube.lock`";
+        let problem = Problem::new(Code::FK0379, message).at(&crate::lock::place());
+        problems.push(problem.help(help));
+    }
+}
+
 /// The lock file. If it cannot be read, reports this together with the problems of the network.
 pub(super) fn lock(
     project: &Project,

@@ -17,7 +17,8 @@ mod transactions;
 
 pub use agents::flow;
 pub use certificates::{
-    Signers, administrators, certificates, note_unnamed, renew, replace_keys, revoke, verify,
+    Signers, administrators, backup_key, certificates, generate_backup_key, note_unnamed, renew,
+    replace_authorities, replace_keys, revoke, seal, trust_backup_key, unseal, verify,
 };
 pub use channels::{ChannelUpdates, WantedOrg, channel_updates, organization, try_channel};
 pub use connect::{LocalUser, WantedUser};
@@ -27,6 +28,7 @@ pub use deployment::{
 };
 pub use first_blocks::{channel_keys, fresh_block, replace_block};
 pub use live::{SelectedCaller, WantedCaller, wallets};
+pub use lock_file::save_stages;
 pub use packages::{OrgPackage, WantedPackages, packages};
 pub use parties::{Imported, export, import};
 pub use populate::populate;
@@ -46,7 +48,7 @@ use crate::crypto::{self, Material, Names};
 use crate::diag::{Code, Place, Problem, Problems, Progress, Silent, Stop};
 use crate::fs::{self, Claim};
 use crate::input;
-use crate::lock::{Lock, LockFile, LockPolicy};
+use crate::lock::{Lock, LockFile, LockPolicy, Replacing};
 use crate::network::{self, Network, NodeChanges, Purpose};
 use crate::project::{ChannelChoice, Project};
 use crate::render::{self, Object, Secrets, Templates};
@@ -237,6 +239,7 @@ fn generate_for(
     let node_changes = network.node_changes(&lock);
     if options.purpose != Purpose::Apply {
         network.check_volumes(&lock, problems);
+        lock_file::warn_of_stages(&lock, problems);
     }
     if options.purpose.is_deployment() {
         network.check_renamed(&lock, problems);
@@ -333,7 +336,7 @@ fn provision<'a>(
     let claim = store.claim(problems, progress)?;
     store.clean()?;
     blocks.clean()?;
-    let lock = Lock::load(&project.lock_file(), lock_policy, problems)?;
+    let lock = lock_file::load(project, lock_policy, problems)?;
     let history = channel::history(network, blocks, &lock, problems)?;
     // Missing certificates of other members come first.
     let lacks_member = |problem: &Problem| matches!(problem.code, Code::FK0408 | Code::FK0409);
@@ -346,10 +349,16 @@ fn provision<'a>(
         // Before generating keys: if the folder of blocks is not writable, generates nothing.
         blocks.try_adding()?;
     }
+    // An export describes the new CAs, whatever the stage.
+    let mut staged = lock.clone();
+    if purpose == Purpose::Keys {
+        let is_interrupted = |replacing: &Replacing| !replacing.unfinished.is_empty();
+        staged.replacing.retain(|_, stage| is_interrupted(stage));
+    }
     let request = crypto::Request {
         network,
         store: &store,
-        lock: &lock,
+        lock: &staged,
         pinned,
         rooted,
         policy,

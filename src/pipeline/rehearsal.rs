@@ -3,13 +3,14 @@
 
 use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
 use crate::chaincode;
+use crate::crypto;
 use crate::diag::{Code, Problems, Stop};
 use crate::lock::LockPolicy;
 use crate::network::{Content, Network, NodeChanges};
 use crate::output;
 use crate::project::Project;
 use crate::render::{Object, Secrets, Templates};
-use crate::store::{Generate, Keys, Policy};
+use crate::store::{Generate, Keys, Policy, Store};
 use std::collections::BTreeSet;
 
 /// Runs all stages without writing. Missing keys and blocks are generated in memory, so that later
@@ -46,6 +47,8 @@ pub fn check(
     let objects = objects(&generated, templates, Secrets::Redact, problems)?;
     chaincode::check_sources(&generated.network, problems)?;
     note_unnamed(project, &generated.network, problems)?;
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    crypto::warn_of_unsealed(&store, problems)?;
     Ok(Checked {
         objects: objects.len(),
         node_changes: generated.node_changes,

@@ -84,6 +84,7 @@ impl Harm {
             Self::Setting(SettingHazard::RemovesMember(_)) => "remove-member",
             Self::Setting(SettingHazard::RemovesConsenter) => "remove-consenter",
             Self::Setting(SettingHazard::AddsRoot(_)) => "add-root",
+            Self::Setting(SettingHazard::DropsRoot(_)) => "drop-root",
             Self::Setting(SettingHazard::ChangesCapabilities) => "capabilities",
             Self::Setting(SettingHazard::UndoesRevocation(_)) | Self::UndoesRevocations { .. } => {
                 "undo-revocation"

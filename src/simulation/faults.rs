@@ -163,7 +163,8 @@ async fn status(fake: &Fake) -> Result<Status, String> {
 }
 
 async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
-    let ((live, _), store) = (fake.process(Some(Mode::WithoutManifests)), Store::empty());
+    let ((live, _), mut store) = (fake.process(Some(Mode::WithoutManifests)), Store::empty());
+    store.key = Some(crate::crypto::BackupKey::random());
     let saved = backup::Run::new(&live, &store, TIMEOUT, &())
         .create("one", stop)
         .await;

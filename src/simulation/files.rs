@@ -312,7 +312,7 @@ impl Config {
         Membership {
             consensus: self.consensus.into(),
             consenters: self.keys.values().cloned().collect(),
-            anchor_peers: BTreeMap::new(),
+            ..Membership::default()
         }
     }
 
@@ -374,6 +374,7 @@ impl Config {
                 facts: [(name.into(), fact.into())].into(),
                 digest: fact.into(),
                 roots: BTreeSet::new(),
+                revokers: BTreeMap::new(),
                 guard,
             };
             all.insert(SettingKey::new(group, part), setting);

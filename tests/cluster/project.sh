@@ -35,7 +35,7 @@ start() {
     clean
     mkdir -p "$project"
     orderers=(0 1 2) peers=([1]=2 [2]=2) channels=(mychannel) anchors=yes batch=500
-    version=1.0 image=assets:1.0 collection="'Org1MSP.member', 'Org2MSP.member'" settings='' storage='' database=leveldb values='' chaincodes=''
+    version=1.0 image=assets:1.0 collection="'Org1MSP.member', 'Org2MSP.member'" settings='' storage='' database=leveldb values='' chaincodes='' of_org1=''
     [ -z "${BFT:-}" ] || orderers+=(3)
 }
 
@@ -43,7 +43,7 @@ write() {
     local n tls folder file=$here/../../samples/configtx.yaml
     local namespaces="name: $network"
     [ -z "${PER_ORG:-}" ] || namespaces="mode: per-org, of: {Orderer: $(ns orderer)$(for n in "${!peers[@]}"; do printf ', Org%s: %s' "$n" "$(ns "org$n")"; done)}"
-    declare -p orderers peers channels anchors batch version image collection settings storage database values chaincodes | sed 's/^declare/& -g/' >"$work/state"
+    declare -p orderers peers channels anchors batch version image collection settings storage database values chaincodes of_org1 | sed 's/^declare/& -g/' >"$work/state"
     cat >"$project/values.yaml" <<END
 network: {name: $network}
 namespaces: {$namespaces}
@@ -54,7 +54,7 @@ ${BFT:+fabric: {version: 3.1.5\}}
 ${MUTUAL_TLS:+mutualTls: true}
 peer: {stateDatabase: $database, $settings}
 $values
-orgs: {org2.example.com: {peer: {storage: {$storage}, ${of_org2:-}}}}
+orgs: {org1.example.com: {${of_org1:-}}, org2.example.com: {peer: {storage: {$storage}, ${of_org2:-}}}}
 END
     cat >"$project/network.yaml" <<END
 network:
@@ -232,6 +232,11 @@ orders() {
     for n; do
         is "$(config '[.Orderer.values.ConsensusType.value.metadata.consenters[].host | scan("[0-9]+")] | sort | join(" ")' "$n")" "${orderers[*]}"
     done
+}
+
+# A peer has the private data of the chaincode `store`.
+reveals() {
+    [ "$(peer "$1" chaincode query -C mychannel -n store -c '{"Args": ["reveal", "deals", "price"]}')" = 42 ]
 }
 
 submit() {

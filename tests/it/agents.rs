@@ -81,7 +81,9 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
         ("job", "chaincode", &job, pod),
         ("workflow", "chaincode", &workflow, "/spec/templates/0"),
     ] {
-        let stream = stream(&Project::other_sample_with_stores(sample), command, &[]);
+        let project = Project::other_sample_with_stores(sample);
+        project.add_backup_key();
+        let stream = stream(&project, command, &[]);
         let is_own = |text: &&str| {
             let object: Value = serde_yaml::from_str(text).unwrap();
             let component = object["metadata"]["labels"]["app.kubernetes.io/component"].as_str();

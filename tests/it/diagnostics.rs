@@ -16,6 +16,9 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0363, "needs a certificate that is about to expire"),
     (Code::FK0808, "needs a symlink to a folder"),
     (Code::FK0915, "needs two files from other parties"),
+    (Code::FK0375, "needs keys that were sealed"),
+    (Code::FK0377, "needs a key for backups"),
+    (Code::FK0378, "needs an interrupted run"),
     (Code::FK0604, "needs a git repository"),
     (
         Code::FK0603,

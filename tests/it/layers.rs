@@ -44,6 +44,7 @@ const ALLOWED_MODULES: &[(&str, &[&str])] = &[
     ("p256", &["crypto"]),
     ("p384", &["crypto"]),
     ("ring", &["crypto"]),
+    ("age", &["crypto"]),
     ("prost", &["channel"]),
     ("tracing_subscriber", &["cli"]),
     ("minijinja", &["render"]),

@@ -6,6 +6,7 @@ use crate::support::{OWN_IMAGE, Project};
 /// The manifests of a sample with its Jobs and agents.
 fn manifests(sample: &str, settings: &str) -> String {
     let project = Project::other_sample_with_stores(sample);
+    project.add_backup_key();
     let printed = |args: &[&str]| {
         let set = [
             "--set",

@@ -51,6 +51,7 @@ pages! {
     populate "docs/populate.md"
     production "docs/production.md"
     reconciler "docs/reconciler.md"
+    sealing "docs/sealing.md"
     security "docs/security.md"
     settings "docs/settings.md"
     takeover "docs/takeover.md"
@@ -102,6 +103,7 @@ enum Target {
 
 /// External programs that the pages use.
 const OUTSIDE: &[&str] = &[
+    "age",
     "argo",
     "cargo",
     "curl",
@@ -192,6 +194,7 @@ fn run_page(file: &str, target: Target) {
         .args(["-c", &script])
         .current_dir(project.path())
         .env("PATH", path)
+        .env("FIXTURES", root().join("tests/fixtures"))
         .stdin(Stdio::null())
         .output()
         .unwrap();

@@ -108,6 +108,13 @@ impl Project {
         }
     }
 
+    /// Gives it a test-only key for backups.
+    pub fn add_backup_key(&self) {
+        let fixture = |name| read(&root().join("tests/fixtures/age").join(name));
+        self.write("crypto-config/backup.key", &fixture("owner.txt"));
+        self.run(&["backup", "trust", &fixture("owner.pub")]).ok();
+    }
+
     /// Runs fabkube in the folder.
     pub fn run(&self, args: &[&str]) -> Ran {
         self.run_in("", args)

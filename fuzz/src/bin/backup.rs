@@ -2,22 +2,25 @@
 
 #![no_main]
 
-use fabkube::reconcile::backup::{self, Index, Volume};
+use fabkube::crypto::BackupKey;
+use fabkube::reconcile::backup::{self, Index, IndexFile, Volume};
 use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    let _ = Index::from_bytes("backup", bytes);
-    // Whoever can write the file can also write its checksum.
+    let key = BackupKey::random();
+    let open = |bytes: &[u8]| IndexFile::parse("", bytes)?.open("", Some(&key));
+    let _ = open(bytes);
+    // Whoever can write the file of an unencrypted backup can also write its checksum.
     let file = serde_json::from_slice::<serde_json::Value>(bytes).unwrap_or_default();
     let Ok(index) = serde_json::from_value::<Index>(file["index"].clone()) else {
         return;
     };
-    assert!(Index::from_bytes("backup", &index.to_bytes()).is_ok());
+    assert!(index.to_bytes(&key).is_ok_and(|bytes| open(&bytes).is_ok()));
     let _: Vec<_> = index.volumes.iter().map(Volume::size).collect();
     SAMPLE.with(|sample| {
         drop((
             index.check_network(&sample.desired),
-            backup::targets(&sample.desired, &index),
+            backup::targets(&sample.desired, &index, &[]),
         ))
     });
 });

@@ -1,11 +1,12 @@
 //! Who takes part in a running channel.
 
 use super::consensus::{BFT, ETCDRAFT, KAFKA, consenters, of_channel};
-use crate::crypto::key_fingerprint;
+use super::orgs::{msp_of, sections};
+use crate::crypto::{MspFolder, Revocations, key_fingerprint};
 use crate::network::Role;
 use fabric_client::proto::configtx::{Config, ConfigGroup};
 use fabric_client::proto::peer::AnchorPeers;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The consenters and the peer organizations in a channel's configuration.
 #[derive(Clone, Debug, Default)]
@@ -16,6 +17,8 @@ pub struct Membership {
     pub consenters: Vec<String>,
     /// The number of anchor peers, by the name of the organization.
     pub anchor_peers: BTreeMap<String, usize>,
+    /// The [`Revocations::names`] of each member, by MSP ID.
+    pub revoked: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Membership {
@@ -37,7 +40,15 @@ impl Membership {
             let found: AnchorPeers = org.value("AnchorPeers").unwrap_or_default();
             (name.clone(), found.anchor_peers.len())
         });
+        let sections = sections(group);
+        let members = sections.iter().filter_map(|path| group.at(path));
+        let members = members.flat_map(|section| section.groups.values().filter_map(msp_of));
+        let revoked = members.map(|msp| {
+            let revocations = Revocations::of(&MspFolder::of_channel(&msp));
+            (msp.name, revocations.names().collect())
+        });
         Self {
+            revoked: revoked.collect(),
             consensus: of_channel(group).unwrap_or_default().r#type,
             consenters: keys.map(Option::unwrap_or_default).collect(),
             anchor_peers: anchor_peers.collect(),

@@ -41,14 +41,17 @@ impl KnownRoots {
         }
     }
 
-    /// The kinds of CAs of which a block and an MSP folder have none in common.
-    pub fn others_than(&self, folder: &MspFolder) -> Vec<&'static str> {
+    /// The kinds of CAs of which a block and an MSP folder have none in common. `former` has the
+    /// fingerprints of the CAs that the org has replaced.
+    pub fn others_than(&self, folder: &MspFolder, former: &[String]) -> Vec<&'static str> {
         let kinds = [
             ("CA", &self.roots, &folder.cacerts),
             ("TLS CA", &self.tls_roots, &folder.tlscacerts),
         ];
         let are_others = |(_, known, here): &(_, &Vec<Vec<u8>>, &Vec<PemFile>)| {
-            let here: BTreeSet<Vec<u8>> = here.iter().map(|file| key_of(&file.bytes)).collect();
+            let here = here.iter().map(|file| key_of(&file.bytes));
+            let former = former.iter().cloned().map(String::into_bytes);
+            let here: BTreeSet<Vec<u8>> = here.chain(former).collect();
             !known.is_empty() && known.iter().all(|root| !here.contains(&key_of(root)))
         };
         kinds

@@ -77,8 +77,8 @@ fn check_roots(
         let Some(known) = stored_msp(&stored.group, &section, org) else {
             continue;
         };
-        let folder = &encoding.public.org(id).msp;
-        for kind in KnownRoots::of(known).others_than(folder) {
+        let public = encoding.public.org(id);
+        for kind in KnownRoots::of(known).others_than(&public.msp, &public.former_keys()) {
             let message = format!(
                 "the genesis block of channel `{}` has another {kind} for `{}` than `{}`",
                 channel.name,

@@ -8,8 +8,8 @@ use crate::channel::config::consensus::{self, BFT, consenters};
 use crate::channel::config::membership::Membership;
 use crate::channel::config::orgs::msp_of;
 use crate::channel::config::policy::required;
-use crate::channel::inspect::summary::{Facts, digest, is_revocation};
-use crate::crypto::{Trusted, key_fingerprint};
+use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation};
+use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
 use crate::diag::{Code, Problem, Problems};
 use crate::network::Rule;
 use fabric_client::proto::configtx::ConfigGroup;
@@ -47,6 +47,8 @@ pub struct Setting {
     pub digest: String,
     /// For an MSP, the fingerprints of the keys of its root CAs.
     pub roots: BTreeSet<String>,
+    /// For an MSP, the fingerprint of the CA behind each fact of a revocation.
+    pub revokers: BTreeMap<String, String>,
     /// Who must sign a change of it. For a group: who must sign to add or remove an element.
     pub guard: Rule,
 }
@@ -127,6 +129,8 @@ pub enum SettingHazard {
     UndoesRevocation(String),
     #[error("adds a root CA to `{0}`")]
     AddsRoot(String),
+    #[error("drops a root CA of `{0}`, which locks out everybody who still uses its certificates")]
+    DropsRoot(String),
     #[error("a change of capabilities cannot be undone")]
     ChangesCapabilities,
 }
@@ -142,6 +146,7 @@ impl Setting {
             digest: digest(text.as_bytes()),
             facts,
             roots: BTreeSet::new(),
+            revokers: BTreeMap::new(),
             guard,
         }
     }
@@ -158,7 +163,10 @@ impl Setting {
                     hazards.push(SettingHazard::UndoesRevocation(name.clone()));
                 }
                 if !new.roots.is_subset(&old.roots) {
-                    hazards.push(SettingHazard::AddsRoot(name));
+                    hazards.push(SettingHazard::AddsRoot(name.clone()));
+                }
+                if !old.roots.is_subset(&new.roots) {
+                    hazards.push(SettingHazard::DropsRoot(name));
                 }
                 hazards
             }
@@ -167,11 +175,15 @@ impl Setting {
         }
     }
 
-    /// For an MSP: whether another version of it has revoked more.
+    /// For an MSP: whether another version of it has revoked more. Nothing of a CA is valid that
+    /// this version no longer has.
     pub fn lacks_revocations_of(&self, old: &Self) -> bool {
-        old.facts
-            .keys()
-            .any(|fact| is_revocation(fact) && !self.facts.contains_key(fact))
+        let is_dropped = |ca: &String| old.roots.contains(ca) && !self.roots.contains(ca);
+        old.facts.keys().any(|fact| {
+            is_revocation(fact)
+                && !self.facts.contains_key(fact)
+                && !old.revokers.get(fact).is_some_and(is_dropped)
+        })
     }
 
     /// For an MSP: whether it differs from another version only in revocations and administrators.
@@ -354,6 +366,11 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
             setting.roots = roots
                 .flat_map(|pem| Trusted::all("", pem))
                 .map(|trusted| trusted.fingerprint)
+                .collect();
+            let revocations = Revocations::of(&MspFolder::of_channel(&msp));
+            let revoked = revocations.with_authorities();
+            setting.revokers = revoked
+                .map(|(name, ca)| (format!("{REVOKED}{name}"), ca.key_fingerprint.clone()))
                 .collect();
         }
         add(Part::Value(key.clone()), setting);

@@ -6,6 +6,7 @@ pub mod plan;
 mod progress;
 mod proposals;
 pub mod repair;
+mod stages;
 mod state;
 mod target;
 pub(super) mod text;
@@ -25,11 +26,10 @@ use super::{Exit, duration, report, status};
 use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
-use crate::diag::{Problem, Severity, Stop, first};
+use crate::diag::{Problem, Stop, first};
 use crate::fs;
 use crate::input::watch::Watch;
 use crate::live::{self, Journal, Proposals};
-use crate::lock::LockFile;
 use crate::pipeline::{self, AppliedBy, DeploymentOptions, Founding, Prepared};
 use crate::project::Project;
 use crate::reconcile::action::{Action, Step, Wait};
@@ -42,6 +42,7 @@ use crate::store::Generate;
 use anyhow::anyhow;
 use consent::Question;
 use proposals::Waiting;
+use stages::Staged;
 use state::State;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -224,44 +225,27 @@ impl Args {
         state: &mut State,
         args: &ProjectArgs,
     ) -> anyhow::Result<()> {
-        let project = &args.project(None);
+        let mut files = Staged::new(&self.scope, templates, args);
+        files.follow_cluster(target).await?;
         let given = proposals::read(&self.scope.proposal, args)?;
         let mut waiting = self.sign(target, given, &state.journal, args).await?;
-        let (mut plan, unbuilt) = target.plan().await?;
-        let mut consent = self.confirm(target, &plan, args).await?;
-        if !plan.is_empty() || !fs::named::exists(&project.lock_file())? {
-            self.generate(target, templates, args)?;
-            // While the user edits, only errors are of interest.
-            target
-                .build(
-                    &unbuilt,
-                    if self.watch {
-                        Output::OnFailure
-                    } else {
-                        Output::Always
-                    },
-                )
+        loop {
+            self.apply_stage(target, &files, state, &mut waiting)
                 .await?;
-            plan.steps.retain(|step| step.action != Action::Prepare);
+            if !files.advance(target)? {
+                break;
+            }
+            state.summary = (Outcome::Waiting, Some("a CA is being replaced".to_owned()));
         }
 
-        let commands = &self.scope.cluster.commands(args);
-        while !plan.is_empty() {
-            plan = match state
-                .converge(target, plan, &consent, self.timeout, commands)
-                .await?
-            {
-                Ending::Done => break,
-                Ending::Unconfirmed(plan) => plan,
-                Ending::Others(plan) => {
-                    proposals::write(target, &plan, &mut waiting, &state.journal, args).await?;
-                    return Err(wait_for_others(&plan, &waiting));
-                }
-                ending => return Err(explain(ending, args, commands, self.timeout)),
-            };
-            consent = self.confirm(target, &plan, args).await?;
+        let project = &files.project;
+        if project.replacing.is_some() {
+            let lock = project.lock_file();
+            report::line(format!(
+                "note: the old CA is dropped: commit `{}`, and make a new backup",
+                lock.display()
+            ));
         }
-
         for channel in pipeline::unsaved_blocks(project, &target.network)? {
             if let Some(block) = target.live.genesis_block(&channel).await {
                 pipeline::save_block(project, &channel, &block)?;
@@ -285,6 +269,57 @@ impl Args {
             "{part}the network `{}` equals your files",
             target.network.name
         ));
+        Ok(())
+    }
+
+    /// Makes the network equal to the files in their present stage.
+    async fn apply_stage(
+        &self,
+        target: &mut Target,
+        files: &Staged<'_>,
+        state: &mut State,
+        waiting: &mut Vec<Waiting>,
+    ) -> anyhow::Result<()> {
+        let (args, project) = (files.args, &files.project);
+        let (mut plan, unbuilt) = target.plan().await?;
+        if plan.is_empty() && target.is_replacing_ca() {
+            return Ok(());
+        }
+        files.announce(target);
+        let mut consent = self.confirm(target, &plan, args).await?;
+        args.reported(|problems| pipeline::save_stages(project, problems))?;
+        if !plan.is_empty() || !fs::named::exists(&project.lock_file())? {
+            self.generate(target, files)?;
+            // While the user edits, only errors are of interest.
+            target
+                .build(
+                    &unbuilt,
+                    if self.watch {
+                        Output::OnFailure
+                    } else {
+                        Output::Always
+                    },
+                )
+                .await?;
+            plan.steps.retain(|step| step.action != Action::Prepare);
+        }
+
+        let commands = &self.scope.cluster.commands(args);
+        while !plan.is_empty() {
+            plan = match state
+                .converge(target, plan, &consent, self.timeout, commands)
+                .await?
+            {
+                Ending::Done => break,
+                Ending::Unconfirmed(plan) => plan,
+                Ending::Others(plan) => {
+                    proposals::write(target, &plan, waiting, &state.journal, args).await?;
+                    return Err(wait_for_others(&plan, waiting));
+                }
+                ending => return Err(explain(ending, args, commands, self.timeout)),
+            };
+            consent = self.confirm(target, &plan, args).await?;
+        }
         Ok(())
     }
 
@@ -312,30 +347,16 @@ impl Args {
     }
 
     /// Writes new keys, blocks and the lock file.
-    fn generate(
-        &self,
-        target: &mut Target,
-        templates: &Templates,
-        args: &ProjectArgs,
-    ) -> anyhow::Result<()> {
-        let project = &args.project(None);
-        let prepared = args.reported(|problems| {
-            let bar = Bar::new();
-            let options = self
-                .scope
-                .options(project, Generate::Missing, templates, &bar);
-            let prepared = pipeline::deployment_of(Some(target.network.clone()), options, problems);
-            // The rehearsal has reported the others.
-            problems.retain(|problem| problem.severity == Severity::Error);
-            prepared
-        })?;
+    fn generate(&self, target: &mut Target, files: &Staged<'_>) -> anyhow::Result<()> {
+        let (project, prepared) = (&files.project, files.prepare(target, Generate::Missing)?);
         let generated = &prepared.generated;
         report::keys(&project.crypto_store(), generated.material.made());
         report::made(Path::new(""), generated.artifacts.made());
-        if generated.lock == LockFile::Renewed && !generated.material.made().is_empty() {
+        if !generated.material.made().is_empty() {
             let file = project.lock_file();
             report::line(format!(
-                "note: commit `{}` to git, but never the private keys",
+                "note: the new keys are not sealed yet: run `fabkube crypto seal`, and commit its files \
+                 and `{}`",
                 file.display()
             ));
         }

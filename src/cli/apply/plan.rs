@@ -1,5 +1,6 @@
 //! `fabkube plan`: what `apply` would change, and why.
 
+use super::stages::Staged;
 use super::{Scope, Target, proposals, refuse, text};
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
@@ -35,13 +36,19 @@ impl Args {
         let files = self.scope.read(&args.project(None), args)?;
         let given = proposals::read(&self.scope.proposal, args)?;
         self.scope.cluster.run(args, async |cluster| {
-            let target = Target::new(files.prepared, cluster);
+            let mut target = Target::new(files.prepared, cluster);
+            let mut files = Staged::new(&self.scope, &files.templates, args);
+            files.follow_cluster(&mut target).await?;
             for proposal in &given {
                 let observed = target.survey_own(args).await?;
                 let proposals = Proposals::new(&target.live, &target.deployment, &observed);
                 proposals::review(&proposals, proposal, args).await?;
             }
-            let (plan, _) = target.plan().await?;
+            let (mut plan, _) = target.plan().await?;
+            while plan.is_empty() && files.advance(&mut target)? {
+                (plan, _) = target.plan().await?;
+            }
+            files.announce(&target);
             let printed = print(match self.output {
                 Format::Text => text::text(&plan, &target.heading()),
                 Format::Markdown => text::markdown(&plan, &target.heading()).into(),
@@ -51,7 +58,7 @@ impl Args {
             if !plan.refusals.is_empty() || !plan.obstacles.is_empty() {
                 return Err(refuse(args, &[plan.refusals, plan.obstacles].concat()));
             }
-            if self.check && plan.changes().next().is_some() {
+            if self.check && (plan.changes().next().is_some() || target.is_replacing_ca()) {
                 return Err(Stop::Reported.into());
             }
             let is_waiting = plan.steps.iter().any(|step| step.effect == Effect::Wait);

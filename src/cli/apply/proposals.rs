@@ -198,9 +198,11 @@ pub(super) async fn write(
         .iter()
         .filter(|step| step.wait == Some(Wait::Others))
     {
-        let Some(proposal) = proposals.of_step(step).await? else {
+        let Some(mut proposal) = proposals.of_step(step).await? else {
             continue;
         };
+        // The review then shows what the others will see. The signature leaves only after it.
+        proposals.sign(&mut proposal).await?;
         if channels.insert(proposal.channel.clone())
             && let Some(review) = review(&proposals, &proposal, args).await?
             && waiting.iter().all(|other| other.changes != review.changes)

@@ -5,6 +5,7 @@ use crate::chaincode::image::Output;
 use crate::cli::chaincode::build;
 use crate::cluster::Cluster;
 use crate::live::{Deployment, Live};
+use crate::lock::Replacements;
 use crate::network::{ChaincodeServer, Network};
 use crate::pipeline::Prepared;
 use crate::reconcile::action::{Action, Effect, Step};
@@ -20,6 +21,8 @@ pub struct Target {
     pub deployment: Deployment,
     /// A step for each key and block that exists only in memory.
     pub rehearsed: Vec<Step>,
+    /// The stages that its keys are in.
+    pub replacing: Replacements,
 }
 
 impl Target {
@@ -43,6 +46,7 @@ impl Target {
         Self {
             rehearsed: keys.chain(blocks).collect(),
             network: generated.network,
+            replacing: generated.previous.replacing,
             live: Rc::new(Live::new(desired, wallets, cluster)),
             deployment,
         }
@@ -103,6 +107,13 @@ impl Target {
         let context = self.live.cluster.context.clone();
         let build = move || build::images(wanted.iter(), &context, output).map(drop);
         Ok(tokio::task::spawn_blocking(build).await??)
+    }
+
+    /// Whether a later stage follows. See [`super::stages`].
+    pub fn is_replacing_ca(&self) -> bool {
+        let desired = &self.live.desired;
+        let mut orgs = desired.orgs.iter();
+        orgs.any(|org| desired.manages(&org.name) && org.is_replacing_ca())
     }
 
     pub fn heading(&self) -> String {

@@ -1,12 +1,12 @@
 //! `fabkube crypto list`: all certificates of the network and when they expire.
 
-use crate::cli::duration::Span;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::{print, report};
 use crate::crypto::{Certificate, Entry};
 use crate::diag::Stop;
 use crate::fs::slashed;
+use crate::network::Period;
 use crate::pipeline;
 use clap::ValueEnum;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ use time::format_description::well_known::Rfc3339;
 pub struct Args {
     /// List only certificates that expire within this time, such as `30d`; exit 1 if there are any
     #[arg(long, value_name = "DURATION")]
-    expiring: Option<Span>,
+    expiring: Option<Period>,
     /// The output format
     #[arg(short, long, value_enum, default_value_t = Format::Table)]
     output: Format,
@@ -113,8 +113,8 @@ impl<'a> Line<'a> {
         })
     }
 
-    fn expires_within(&self, span: Option<Span>, now: OffsetDateTime) -> bool {
-        span.is_none_or(|Span(span)| {
+    fn expires_within(&self, span: Option<Period>, now: OffsetDateTime) -> bool {
+        span.is_none_or(|Period(span)| {
             self.certificate.not_after - now <= span && !self.entry.is_revoked
         })
     }

@@ -3,6 +3,7 @@
 mod list;
 mod renew;
 mod revoke;
+mod seal;
 mod verify;
 
 use super::progress::Bar;
@@ -39,13 +40,25 @@ pub enum Command {
     #[command(after_help = "Examples:\n  \
                             fabkube crypto renew --expiring 90d\n  \
                             fabkube crypto renew --ca ca.org1.example.com\n  \
-                            fabkube crypto renew --new-key --node org1-peer0")]
+                            fabkube crypto renew --new-key --node org1-peer0\n  \
+                            fabkube crypto renew --new-key --ca tlsca.org1.example.com")]
     Renew(renew::Args),
     /// Revoke all certificates of a user, or of a node that you have removed
     ///
     /// `fabkube apply` then takes the revocation to all channels and nodes.
     #[command(after_help = "Examples:\n  fabkube crypto revoke User1@org1.example.com")]
     Revoke(revoke::Args),
+    /// Encrypt all private keys with age, so that you can commit them
+    ///
+    /// Writes them to `crypto-config/sealed`, for exactly the recipients of this command. Run it
+    /// again when you have new keys, or other recipients.
+    #[command(after_help = "Examples:\n  \
+                            fabkube crypto seal --to ~/.ssh/id_ed25519.pub\n  \
+                            fabkube crypto seal --to ~/team.pub --deployer ~/ci.pub")]
+    Seal(seal::SealArgs),
+    /// Restore missing private keys from their sealed copies
+    #[command(after_help = "Examples:\n  fabkube crypto unseal -i ~/.ssh/id_ed25519")]
+    Unseal(seal::UnsealArgs),
 }
 
 #[derive(Debug, clap::Args)]
@@ -63,6 +76,8 @@ impl Command {
             Self::Verify(args) => args.run(project),
             Self::Renew(args) => args.run(project),
             Self::Revoke(args) => args.run(project),
+            Self::Seal(args) => args.run(project),
+            Self::Unseal(args) => args.run(project),
         }
     }
 }

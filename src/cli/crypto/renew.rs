@@ -1,19 +1,21 @@
 //! `fabkube crypto renew`: new certificates, and new keys.
 
 use super::revoke;
-use crate::cli::duration::Span;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{deploy, report};
-use crate::crypto::{Choice, Holder, NewKeys, OldNames, Renewed};
+use crate::crypto::{Choice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed};
+use crate::diag::{Code, Problem, count};
+use crate::network::Period;
 use crate::pipeline;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
     #[command(flatten)]
     chosen: Chosen,
-    /// Also replace the keys, and revoke the old ones; for `--node` and `--org`
-    #[arg(long, conflicts_with_all = ["expiring", "missing_sans", "node_ous", "ca"])]
+    /// Also replace the keys of `--node` and `--org`, and revoke the old ones; or replace a `--ca`,
+    /// and all keys that it has certified
+    #[arg(long, conflicts_with_all = ["expiring", "missing_sans", "node_ous"])]
     new_key: bool,
     /// Remove outdated host names from the renewed certificates (default: keep them)
     #[arg(long)]
@@ -26,7 +28,7 @@ pub struct Args {
 struct Chosen {
     /// Renew certificates that expire within this time, such as `90d`, except those of CAs
     #[arg(long, value_name = "DURATION")]
-    expiring: Option<Span>,
+    expiring: Option<Period>,
     /// Renew TLS certificates that lack a host name of their node, and add it
     #[arg(long)]
     missing_sans: bool,
@@ -60,6 +62,14 @@ impl Args {
         } else {
             OldNames::Kept
         };
+        if self.new_key && !ca.is_empty() {
+            let has_members = !node.is_empty() || !org.is_empty();
+            let choice = NewAuthorities {
+                names: ca,
+                old_names,
+            };
+            return replace_authorities(project, (!has_members).then_some(choice));
+        }
         if self.new_key {
             return replace_keys(
                 project,
@@ -72,7 +82,7 @@ impl Args {
         }
 
         let choice = Choice {
-            expiring: expiring.map(|Span(span)| span),
+            expiring: expiring.map(|Period(span)| span),
             missing_sans: *missing_sans,
             missing_roles: *node_ous,
             names: node,
@@ -115,6 +125,32 @@ fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()
         revoke::line(revoked).iter().for_each(report::line);
     }
     revoke::next(project);
+    Ok(())
+}
+
+/// `choice` is `None` if the command also names nodes or orgs.
+fn replace_authorities(
+    project: &ProjectArgs,
+    choice: Option<NewAuthorities<'_>>,
+) -> anyhow::Result<()> {
+    let all = project.reported(|problems| {
+        let choice = choice.ok_or_else(|| {
+            let message = "with `--ca`, all nodes and users of that CA get new keys";
+            let help = "leave out `--node` and `--org`; for others, run the command again";
+            Problem::new(Code::FK0374, message).help(help)
+        })?;
+        pipeline::replace_authorities(&project.project(None), choice, problems, &Bar::new())
+    })?;
+    for NewAuthority { name, members } in &all {
+        let keys = count(*members, "key");
+        report::line(format!(
+            "replaced `{name}`, and {keys} that it had certified"
+        ));
+    }
+    let apply = deploy::command(&project.repeated());
+    report::next(&[format!(
+        "{apply} moves the network to the new keys, and asks before it drops the old CA"
+    )]);
     Ok(())
 }
 

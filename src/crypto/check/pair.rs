@@ -101,9 +101,9 @@ impl Check<'_> {
                 )
                 .at(&self.place(pair))
                 .help(
-                    "restore the key from a backup or the node's Secret (`fabkube explain keys`); \
-                     if the key file exists, check that you have permission to read it; if the \
-                     output needs no keys, add `--secrets omit`",
+                    "run `fabkube crypto unseal`, or restore the key from the node's Secret \
+                     (`fabkube explain keys`); if the key file exists, check that you have \
+                     permission to read it; if the output needs no keys, add `--secrets omit`",
                 ),
             },
         )
@@ -127,7 +127,10 @@ impl Check<'_> {
             .at(&self.place(pair))
             .at(&Place::file(&self.store.path(first)));
         problem.severity = severity;
-        Some(problem.help("restore the matching key, or the certificate that belongs to this key"))
+        Some(problem.help(
+            "if somebody has replaced the key, run `fabkube crypto unseal`; otherwise, restore the \
+             matching key, or the certificate that belongs to this key",
+        ))
     }
 }
 

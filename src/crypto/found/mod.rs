@@ -8,6 +8,7 @@ pub(super) use issued::Issued;
 pub(super) use pair::{FoundPair, Pair, decryption_help};
 
 use super::certificate::{self, Certificate};
+use super::former::{self, FormerCa};
 use super::layout;
 use super::msp::{self, MspFolder, PemFile, SecretFile};
 use super::plan::{Member, Usage};
@@ -26,6 +27,8 @@ pub(super) struct FoundOrg {
     pub msp: MspFolder,
     /// The revoked certificates in its folder.
     pub revoked: Issued,
+    /// The CAs that were replaced, the newest first.
+    pub former: Vec<FormerCa>,
     /// In the order of [`Member::all`].
     pub members: Vec<FoundMember>,
 }
@@ -183,14 +186,34 @@ pub(super) fn read_authorities(org: &Org, store: &Store) -> Result<Read<FoundOrg
         problems: Problems::new(),
     };
     let msp = reader.msp(&layout::org_msp(org))?;
+    let mut found = FoundOrg {
+        ca: reader.authority(org, Usage::Identity, &msp)?,
+        tlsca: reader.authority(org, Usage::Tls, &msp)?,
+        revoked: Issued::revoked(store, org, &msp)?,
+        msp,
+        former: Vec::new(),
+        members: Vec::new(),
+    };
+    let mut former = former::kept_authorities(store, org)?;
+    let is_current = |key: &String, usage| {
+        let current = found.authorities(usage);
+        current.iter().any(|ca| ca.key_fingerprint == *key)
+    };
+    former.retain(|former| {
+        !Usage::BOTH
+            .iter()
+            .any(|&usage| is_current(former.key(), usage))
+    });
+    for former in &mut former {
+        // The key of a TLS CA must not be enough to bring in an identity CA.
+        let other = Usage::BOTH.into_iter().find(|&usage| usage != former.usage);
+        let is_other = |key: &String| other.is_some_and(|usage| is_current(key, usage));
+        let successor = former.successor.take();
+        former.successor = successor.filter(|successor| !is_other(&successor.key_fingerprint));
+    }
+    found.former = former;
     Ok(Read {
-        found: FoundOrg {
-            ca: reader.authority(org, Usage::Identity, &msp)?,
-            tlsca: reader.authority(org, Usage::Tls, &msp)?,
-            revoked: Issued::revoked(store, org, &msp)?,
-            msp,
-            members: Vec::new(),
-        },
+        found,
         problems: reader.problems,
     })
 }

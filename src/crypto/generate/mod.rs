@@ -42,12 +42,7 @@ pub(super) fn generate(
         .zip(missing)
         .flat_map(|(org, missing)| made(org, missing))
         .collect();
-    // Before the first key, because the run may be interrupted.
-    let gitignore = Path::new(".gitignore");
-    if !request.store.has(gitignore)? {
-        let rules = layout::GITIGNORE.as_bytes();
-        request.store.add(gitignore, rules, Mode::Public)?;
-    }
+    layout::ignore_keys(request.store)?;
     progress.begin("generating keys", made.len());
     let work: Vec<_> = orgs.iter().zip(found).zip(missing).collect();
     let complete = |((org, found), missing): ((_, FoundOrg), &Missing)| {

@@ -4,7 +4,7 @@ use super::armor;
 use super::certificate::{Attributes, Certificate};
 use super::der;
 use super::key::{PrivateKey, PublicKey};
-use super::plan::{Profile, Purpose};
+use super::plan::{CA_LIFETIME, Profile, Purpose};
 use super::signer::{Signer, random};
 use crate::diag::Stop;
 use rcgen::string::{Ia5String, PrintableString};
@@ -15,11 +15,9 @@ use rcgen::{
 };
 use sha2::{Digest, Sha256};
 use std::net::IpAddr;
-use time::{Duration, OffsetDateTime};
+use time::OffsetDateTime;
 
 const BASIC_CONSTRAINTS: &[u64] = &[2, 5, 29, 19];
-/// How long a certificate is valid, in cryptogen's days.
-const LIFETIME: Duration = Duration::days(3650);
 
 pub(super) fn now() -> OffsetDateTime {
     OffsetDateTime::now_utc()
@@ -94,6 +92,7 @@ impl Issuer {
         if ca.not_after > now {
             params.not_after = params.not_after.min(ca.not_after);
         }
+        params.use_authority_key_identifier_extension = true;
         let made = params.signed_by(key, &self.inner).map_err(failed)?;
         pem(&self.signer, made.der(), Some(&ca.subject))
     }
@@ -114,7 +113,7 @@ impl Issuer {
         let params = CertificateRevocationListParams {
             this_update: now,
             // Fabric ignores the dates of a list.
-            next_update: now + LIFETIME,
+            next_update: now + CA_LIFETIME,
             crl_number: now.unix_timestamp().unsigned_abs().into(),
             issuing_distribution_point: None,
             revoked_certs: certificates.iter().map(revoked).collect(),
@@ -196,7 +195,7 @@ fn params(
     let mut params = CertificateParams::default();
     params.serial_number = Some(SerialNumber::from_slice(&serial));
     params.not_before = not_before;
-    params.not_after = not_before + LIFETIME;
+    params.not_after = not_before + profile.lifetime;
     params.distinguished_name = subject(profile)?;
     params.subject_alt_names = sans(profile)?;
     params.key_identifier_method = KeyIdMethod::PreSpecified(key_id(key));
@@ -216,7 +215,6 @@ fn params(
     if profile.purpose == Purpose::Authority {
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     } else {
-        params.use_authority_key_identifier_extension = true;
         // rcgen's own way to say CA:FALSE adds a subject key identifier, which cryptogen's leaves
         // do not have.
         let mut no_ca = CustomExtension::from_oid_content(BASIC_CONSTRAINTS, vec![0x30, 0x00]);

@@ -7,6 +7,7 @@ use crate::network::KeyAlgorithm;
 use crate::network::{Org, sample};
 use p256::ecdsa::Signature;
 use p256::pkcs8::DecodePrivateKey;
+use time::Duration;
 
 /// An org with every attribute, and the authority of its signing certificates.
 fn org() -> (Org, Certificate, Issuer, PrivateKey) {
@@ -58,7 +59,7 @@ fn leaf_validity_never_starts_before_its_ca() {
         made.not_before.unix_timestamp(),
         certificate.not_before.unix_timestamp()
     );
-    assert_eq!(made.not_after - made.not_before, LIFETIME);
+    assert_eq!(made.not_after - made.not_before, CA_LIFETIME);
 }
 
 #[test]

@@ -14,6 +14,7 @@ use time::OffsetDateTime;
 /// extensions has.
 const SERIAL: usize = 1;
 const ALGORITHM: usize = 2;
+const ISSUER: usize = 3;
 const VALIDITY: usize = 4;
 const SUBJECT: usize = 5;
 const PUBLIC_KEY: usize = 6;
@@ -142,6 +143,41 @@ pub(super) fn authority(
         && made.subject == old.subject
         && made.is_issued_by(&made);
     if same { Ok(made) } else { Err(damaged()) }
+}
+
+/// The self-signed certificate of a CA with the name of another one.
+pub(super) fn namesake(
+    old: &Certificate,
+    profile: &Profile,
+    key: &PrivateKey,
+    now: OffsetDateTime,
+) -> Result<Certificate, Stop> {
+    let signer = Issuer::open(old, key).map_err(Stop::Internal)?.signer;
+    renamed(&issue::authority(profile, key, now)?, &old.subject, &signer)
+}
+
+impl Issuer {
+    /// A CA certificate for the key of another CA with the same name.
+    pub fn certify_namesake(
+        &self,
+        profile: &Profile,
+        other: &Self,
+        now: OffsetDateTime,
+    ) -> Result<Certificate, Stop> {
+        let fresh = self.issue(profile, other.inner.key(), now)?;
+        renamed(&fresh, &self.certificate.subject, &self.signer)
+    }
+}
+
+/// A new certificate in PEM, signed again with this name as its subject and its issuer.
+fn renamed(fresh: &str, name: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
+    let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
+    let fresh = Certificate::parse(fresh.as_bytes()).map_err(Stop::Internal)?;
+    let (mut fields, algorithm) = parts(&fresh).ok_or_else(damaged)?;
+    for place in [ISSUER, SUBJECT] {
+        *fields.get_mut(place).ok_or_else(damaged)? = name;
+    }
+    signed(&fields, algorithm, signer)
 }
 
 /// A certificate with the public key of another one. Its signature no longer fits, so it is only an

@@ -154,7 +154,7 @@ impl Renewal<'_> {
 
 /// The files of an org that can contain a CA's certificate, including chains after TLS
 /// certificates.
-fn files<'f>(org: &'f Org, found: &'f FoundOrg) -> Vec<(PathBuf, &'f [u8])> {
+pub(super) fn files<'f>(org: &'f Org, found: &'f FoundOrg) -> Vec<(PathBuf, &'f [u8])> {
     let mut files: Vec<(PathBuf, &[u8])> = Vec::new();
     for authority in Usage::BOTH {
         let dir = layout::authority_dir(org, authority);

@@ -17,6 +17,16 @@ pub(super) fn unknown(name: &str) -> Problem {
     )
 }
 
+/// The same for `--ca`.
+pub(super) fn unknown_authority(name: &str) -> Problem {
+    Problem::new(Code::FK0601, format!("unknown CA `{name}`"))
+        .at(&Place::option(&format!("--ca {name}")))
+        .help(
+            "use a common name that `fabkube crypto list` prints, such as `ca.org1.example.com` or \
+             `tlsca.org1.example.com`",
+        )
+}
+
 impl Renewal<'_> {
     /// Reports names that belong to no certificate.
     pub(super) fn check_names(&self, found: &[FoundOrg], problems: &mut Problems) {
@@ -34,14 +44,7 @@ impl Renewal<'_> {
             .iter()
             .filter(|name| authority_called(name).is_none())
         {
-            problems.push(
-                Problem::new(Code::FK0601, format!("unknown CA `{name}`"))
-                    .at(&Place::option(&format!("--ca {name}")))
-                    .help(
-                        "use a common name that `fabkube crypto list` prints, such as \
-                         `ca.org1.example.com` or `tlsca.org1.example.com`",
-                    ),
-            );
+            problems.push(unknown_authority(name));
         }
         for name in self.choice.names {
             if let Some(pair) = authority_called(name) {

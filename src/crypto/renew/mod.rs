@@ -1,9 +1,11 @@
-//! Renews certificates for existing keys; `new_keys` replaces keys, and `revoke` revokes them. Only
-//! these replace files of the store.
+//! Renews certificates for existing keys; `new_keys` replaces keys, `new_authority` replaces CAs,
+//! and `revoke` revokes keys. Only these replace files of the store.
 
 mod authority;
 mod checks;
+mod new_authority;
 mod new_keys;
+mod pairs;
 mod replace;
 mod revoke;
 
@@ -20,10 +22,10 @@ use super::reissue::OldNames;
 use super::{Request, recorded};
 use crate::diag::{Code, Place, Problem, Problems, Progress, Stop, more};
 use crate::network::{NodeOus, Org, OrgKind, Role};
+pub use new_authority::{NewAuthorities, NewAuthority};
 pub use new_keys::NewKeys;
 use rayon::prelude::*;
 use replace::Replacement;
-pub(super) use replace::is_kept;
 pub use replace::{later, newer, retire_admincerts, take_renewed};
 pub use revoke::{Revoked, revoke};
 use std::path::{Path, PathBuf};

@@ -16,9 +16,6 @@ use crate::store::{Store, dated};
 use std::path::{Path, PathBuf};
 use time::{Date, OffsetDateTime};
 
-/// The prefix of folders with old certificates.
-const RENEWED: &str = "renewed";
-
 /// A certificate that will replace another one. Paths are relative to the store.
 pub(super) struct Replacement {
     /// The folder of the member or org, where the old certificate is kept.
@@ -113,17 +110,21 @@ pub(super) fn keep(
     replacements.iter().map(keep).collect()
 }
 
-/// Copies these files to the first dated folder without others of the same names. A killed run may
-/// have copied some already.
+/// Copies these files to the newest dated folder, or to a new one if that has others of the same
+/// names. So later folders have later files. A killed run may have copied some already.
 pub(super) fn keep_in(
     store: &Store,
     dir: &Path,
     files: &[(PathBuf, impl AsRef<[u8]>)],
     today: Date,
 ) -> Result<PathBuf, Stop> {
+    let named = |number| dir.join(dated(layout::RENEWED, today, number));
     let mut number = 1;
+    while store.has(&named(number + 1))? {
+        number += 1;
+    }
     loop {
-        let folder = dir.join(dated(RENEWED, today, number));
+        let folder = named(number);
         let (mut new, mut is_free) = (Vec::new(), true);
         for (path, bytes) in files {
             let (bytes, mode) = (bytes.as_ref(), Mode::Public);
@@ -138,12 +139,6 @@ pub(super) fn keep_in(
         }
         number += 1;
     }
-}
-
-/// Whether this is the name of a folder with old certificates.
-pub(in crate::crypto) fn is_kept(name: &str) -> bool {
-    name.strip_prefix(RENEWED)
-        .is_some_and(|rest| rest.starts_with('-'))
 }
 
 /// Writes the new certificates. If that fails halfway, the message lists the remaining ones.

@@ -240,7 +240,10 @@ fn check(org: &Org, found: &FoundOrg, certificates: &[Certificate]) -> Result<()
             .help(help))
     };
     if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {
-        let help = "see `fabkube explain leak`".to_owned();
+        let help = format!(
+            "replace it with `fabkube crypto renew --new-key --ca {}`",
+            ca.common_name
+        );
         return refusal(
             format!("`{}` is a CA, not a node or a user", ca.common_name),
             help,

@@ -78,6 +78,7 @@ pub struct Settings {
     pub addressing: Spanned<Choice<Addressing>>,
     pub cluster_domain: Spanned<String>,
     pub mutual_tls: Spanned<bool>,
+    pub certificates: CertificateSettings,
     pub namespaces: NamespaceSettings,
     pub network_policies: NetworkPolicySettings,
     pub node_ports: NodePortSettings,
@@ -103,6 +104,12 @@ pub struct Settings {
     pub backup: BackupSettings,
     pub flow: FlowSettings,
     pub orgs: Ordered<Spanned<OrgSettings>>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CertificateSettings {
+    pub lifetime: Spanned<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]

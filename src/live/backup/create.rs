@@ -34,8 +34,13 @@ impl<'a> Run<'a> {
         if result.is_err() {
             self.recover().await;
             // The index may have been written, even if the answer was lost.
-            if let Err(Error::Refused(_)) = self.store.index(name).await {
-                let _ = self.store.delete(&format!("{name}/{run}")).await;
+            match self.store.index_file(name).await {
+                Err(Error::Refused(_)) => drop(self.store.delete(&format!("{name}/{run}")).await),
+                Ok(_) if matches!(result, Err(Error::Interrupted)) => {
+                    self.report
+                        .note(&format!("the backup `{name}` is complete"));
+                }
+                _ => {}
             }
         }
         result
@@ -67,6 +72,7 @@ impl<'a> Run<'a> {
         let mut index = Index::new(name, desired, OffsetDateTime::now_utc().unix_timestamp());
         index.records = self.live.inventory().await?.records.into_values().collect();
         let mut observed = self.wait_to_stop(&Observed::default()).await?;
+        self.report.note("one node stops at a time");
         for set in backup::saved_first(desired) {
             self.copy(&[set], run, &mut index).await?;
             observed = self.wait_to_stop(&observed).await?;
@@ -81,7 +87,7 @@ impl<'a> Run<'a> {
         self.copy(orderer.as_slice(), run, &mut index).await?;
         self.copy(&backup::saved_last(desired), run, &mut index)
             .await?;
-        self.store.put(&path, index.to_bytes()).await?;
+        self.store.put_index(&index).await?;
         if let Err(error) = self.wait_to_stop(&observed).await {
             self.report
                 .note(&format!("the backup is complete, but {error}"));
@@ -103,9 +109,8 @@ impl<'a> Run<'a> {
                     let claim = set.claim(name, ordinal).name;
                     let mut folder = format!("{run}/{}-{claim}", index.volumes.len());
                     let pack = async |folder: &str| {
-                        let read = async |pod: &Key| {
-                            self.read_archive(pod, &claim, &index.name, folder).await
-                        };
+                        let read =
+                            async |pod: &Key| self.read_archive(pod, &claim, index, folder).await;
                         self.with_volume(&set, name, ordinal, read).await
                     };
                     let mut parts = pack(&folder).await;
@@ -134,7 +139,7 @@ impl<'a> Run<'a> {
         &self,
         pod: &Key,
         claim: &str,
-        backup: &str,
+        index: &Index,
         folder: &str,
     ) -> Result<Vec<Part>, Error> {
         let cluster = &self.live.cluster;
@@ -161,7 +166,7 @@ impl<'a> Run<'a> {
         });
         let parts = self
             .store
-            .write_parts(backup, folder, parts, self.report)
+            .write_parts(index, folder, parts, self.report)
             .await?;
         output.finish().await?;
         // Busy machines can lose the end of a stream, and still report success.

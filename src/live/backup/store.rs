@@ -3,6 +3,7 @@
 use super::Error;
 use super::archive::buffer;
 use crate::cluster::{Cluster, HELPER, Script};
+use crate::crypto::BackupKey;
 use crate::fs;
 use crate::network::backup;
 use crate::reconcile::Desired;
@@ -16,7 +17,7 @@ use object_store::prefix::PrefixStore;
 use object_store::{
     ClientOptions, GetResultPayload, ObjectStore, ObjectStoreExt, PutMode, RetryConfig,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::io::Read;
 use std::time::Duration;
@@ -28,7 +29,11 @@ const LARGEST: usize = 256 << 20;
 const HELPER_LIMIT: Duration = Duration::from_secs(3600);
 
 /// An open store.
-pub struct Store(Kind);
+pub struct Store {
+    kind: Kind,
+    /// `None` if the project has none yet. It can then read only plain backups.
+    pub key: Option<BackupKey>,
+}
 
 enum Kind {
     Objects(Box<dyn ObjectStore>),
@@ -92,6 +97,10 @@ fn client_options() -> ClientOptions {
 }
 
 impl Store {
+    fn new(kind: Kind) -> Self {
+        Self { kind, key: None }
+    }
+
     /// Relative folders are below the current one. `cluster` is only needed for a claim, and for
     /// credentials that no variable has.
     pub async fn open(
@@ -120,7 +129,7 @@ impl Store {
             Ok::<_, Error>(String::from_utf8_lossy(value).trim().to_owned())
         };
 
-        Ok(Self(Kind::Objects(match settings {
+        Ok(Self::new(Kind::Objects(match settings {
             backup::Store::Folder { path } => return Self::folder(path),
             backup::Store::Claim { name } => {
                 let cluster = cluster.clone()?;
@@ -136,7 +145,7 @@ impl Store {
                     .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
                     .await
                     .map_err(failed)?;
-                return Ok(Self(Kind::Claim(cluster.into(), pod)));
+                return Ok(Self::new(Kind::Claim(cluster.into(), pod)));
             }
             backup::Store::S3 {
                 url,
@@ -188,19 +197,19 @@ impl Store {
         dir.make_private().map_err(failed)?;
         let store = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
         let store = store.with_automatic_cleanup(true).with_fsync(true);
-        Ok(Self(Kind::Objects(Box::new(store))))
+        Ok(Self::new(Kind::Objects(Box::new(store))))
     }
 
     /// A store without backups, to read from instead of a folder that does not exist.
     pub fn empty() -> Self {
-        Self(Kind::Objects(Box::new(
+        Self::new(Kind::Objects(Box::new(
             object_store::memory::InMemory::new(),
         )))
     }
 
     /// Ends the helper of a claim.
     pub async fn close(self) {
-        if let Kind::Claim(cluster, pod) = self.0 {
+        if let Kind::Claim(cluster, pod) = self.kind {
             let _ = cluster.unmount(&pod, Duration::from_secs(10)).await;
         }
     }
@@ -209,7 +218,7 @@ impl Store {
     /// old to know this condition.
     pub(super) async fn put(&self, path: &str, bytes: Vec<u8>) -> Result<(), Error> {
         let path = &Path::parse(path).map_err(failed)?;
-        match &self.0 {
+        match &self.kind {
             Kind::Objects(store) => {
                 let payload = object_store::PutPayload::from(bytes);
                 let mut written = store
@@ -247,7 +256,7 @@ impl Store {
         let Ok(path) = &Path::parse(path) else {
             return Ok(None);
         };
-        let bytes = match &self.0 {
+        let bytes = match &self.kind {
             Kind::Objects(store) => match store.get(path).await {
                 Err(object_store::Error::NotFound { .. }) => return Ok(None),
                 Ok(found) if found.meta.size > LARGEST as u64 => return Ok(None),
@@ -283,7 +292,7 @@ impl Store {
 
     /// The names of the folders at the top.
     pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
-        let mut names: Vec<String> = match &self.0 {
+        let mut names: Vec<String> = match &self.kind {
             Kind::Objects(store) => {
                 let found = store.list_with_delimiter(None).await.map_err(failed)?;
                 found
@@ -307,10 +316,26 @@ impl Store {
         Ok(names)
     }
 
+    /// The paths of all files below a folder.
+    pub(super) async fn files(&self, folder: &str) -> Result<BTreeSet<String>, Error> {
+        let folder = &Path::parse(folder).map_err(failed)?;
+        match &self.kind {
+            Kind::Objects(store) => {
+                let files = store.list(Some(folder)).map_ok(|file| file.location.into());
+                files.try_collect().await.map_err(failed)
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"cd /volume; find "./$1" ! -type d | cut -c 3-"#;
+                let output = cluster.exec(script(pod, text, &[folder.as_ref()])).await?;
+                Ok(output.lines().map(str::to_owned).collect())
+            }
+        }
+    }
+
     /// Deletes an index, or a folder with its content.
     pub(super) async fn delete(&self, path: &str) -> Result<(), Error> {
         let path = &Path::parse(path).map_err(failed)?;
-        match &self.0 {
+        match &self.kind {
             Kind::Objects(store) if path.as_ref().ends_with(super::INDEX) => {
                 match store.delete(path).await {
                     Err(object_store::Error::NotFound { .. }) => Ok(()),

@@ -151,11 +151,11 @@ pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
     };
 
     let grant = |namespace: &str| {
-        let credentials = credentials.clone().filter(|_| namespace == first);
+        let own = credentials.iter().cloned().chain([name.to_owned()]);
+        let own = own.filter(|_| namespace == first);
         let mut rules = observe();
         rules.extend([
-            Rule::new("", "secrets", "get")
-                .only(roots(network.orgs_in(namespace)).chain(credentials)),
+            Rule::new("", "secrets", "get").only(roots(network.orgs_in(namespace)).chain(own)),
             Rule::new("", "configmaps", "create patch").only([names::stop_marker(&network.name)]),
             Rule::new("", "pods", "get create delete"),
             Rule::new("", "pods/exec", "get create"),

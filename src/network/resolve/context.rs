@@ -8,9 +8,10 @@ use crate::lock::Lock;
 use crate::network::resolve::others::OtherNodes;
 use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::wanted::{self, WantedChannels};
-use crate::network::{Addressing, FabricVersion, Tls, addresses, names};
+use crate::network::{Addressing, FabricVersion, Period, Tls, addresses, names};
 use crate::yaml::Spanned;
 use std::cell::RefCell;
+use time::Duration;
 
 /// See the module.
 pub struct Context<'a> {
@@ -23,6 +24,7 @@ pub struct Context<'a> {
     pub cluster_domain: String,
     pub addressing: Addressing,
     pub tls: Tls,
+    pub certificate_lifetime: Duration,
     /// The version that the user set; otherwise one that fits the files.
     pub version: FabricVersion,
     /// The channels that the files define.
@@ -57,6 +59,7 @@ impl<'a> Context<'a> {
             network: name.value.clone(),
             version: wanted::version(inputs, &wanted, &mut problems),
             wanted,
+            certificate_lifetime: certificate_lifetime(&inputs.values, &mut problems),
             cluster_domain: cluster_domain(&inputs.values, &mut problems),
             addressing: addressing(inputs, lock, &mut problems),
             tls: tls(inputs),
@@ -194,4 +197,17 @@ pub fn in_context<T>(inputs: &Inputs, step: impl FnOnce(&Context<'_>) -> T) -> (
     );
     let result = step(&cx);
     (result, cx.problems.into_inner())
+}
+
+fn certificate_lifetime(values: &Values, problems: &mut Problems) -> Duration {
+    let given = &values.settings.certificates.lifetime;
+    match given.parse() {
+        Ok(Period(lifetime)) if lifetime.is_positive() => lifetime,
+        _ => {
+            let message = format!("invalid lifetime `{}`", given.value);
+            let problem = Problem::new(Code::FK0224, message).at(&given.place);
+            problems.push(problem.help("write a number with `h`, `d`, `w` or `y`, such as `90d`"));
+            Duration::ZERO
+        }
+    }
 }

@@ -1,22 +1,32 @@
 //! The list of a backup's content. It is written last, so a backup without it is incomplete.
 
+use crate::crypto::BackupKey;
 use crate::diag::{Code, Problem};
-use crate::reconcile::desired::digest;
+use crate::reconcile::desired::{Org, digest};
 use crate::reconcile::record::Record;
 use crate::reconcile::{Desired, Observed};
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read};
 
 /// A change that another fabkube would misread needs a new number.
-const FORMAT: u32 = 1;
+const FORMAT: u32 = 2;
+
+/// That of backups without encryption, whose index has only a checksum.
+const PLAIN_FORMAT: u32 = 1;
 
 /// The content of a backup.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Index {
-    /// That of its folder, which users can rename.
+    /// That of its folder.
     #[serde(skip)]
     pub name: String,
+    /// Whether it is from before backups were encrypted, so that anybody can have written it.
+    #[serde(skip)]
+    pub is_plain: bool,
     pub network: String,
     /// When it began, in seconds since 1970.
     pub created: i64,
@@ -59,7 +69,7 @@ pub struct Volume {
     pub parts: Vec<Part>,
 }
 
-/// A gzip file. All parts of a volume together are one, too.
+/// A gzip file, encrypted with age. The decrypted parts of a volume together are a gzip file, too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
     /// In bytes, before compression.
@@ -68,13 +78,82 @@ pub struct Part {
     pub sha256: String,
 }
 
-/// The file.
+/// The file of an index.
 #[derive(Serialize, Deserialize)]
-struct File {
+pub struct IndexFile {
     format: u32,
-    /// Of `index`.
+    /// The public key for which the backup is encrypted. It only explains a refusal.
+    #[serde(default)]
+    key: String,
+    /// The name of the backup. Otherwise, the store could pass off an old one as a new one.
+    #[serde(default)]
+    name: String,
+    /// The HMAC of `name` and `index`; in a plain backup, the digest of `index`.
     checksum: String,
+    /// Encrypted, in base64; in a plain backup, JSON.
     index: serde_json::Value,
+}
+
+impl IndexFile {
+    /// Fails if it is not the index of a backup, or has an unknown format.
+    pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
+        match serde_json::from_slice::<Self>(bytes) {
+            Ok(file) if [FORMAT, PLAIN_FORMAT].contains(&file.format) => Ok(file),
+            Ok(_) => Err(Index::unusable(name, "is from another version of fabkube")),
+            Err(_) => Err(Index::unusable(name, "has a damaged index")),
+        }
+    }
+
+    /// See [`Index::is_plain`].
+    pub fn is_plain(&self) -> bool {
+        self.format == PLAIN_FORMAT
+    }
+
+    fn authenticated(&self) -> Vec<u8> {
+        let fields = serde_json::json!([self.format, self.name, self.index]);
+        fields.to_string().into_bytes()
+    }
+
+    /// Fails unless somebody with this key has written it for the backup with this name.
+    pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
+        let Some(key) = key.filter(|key| key.recipient() == self.key) else {
+            let problem = Index::unusable(name, "is not encrypted for the key of this project");
+            return Err(problem.help(
+                "if it is a backup of this network, use the `crypto-config` of that time, with \
+                 its `backup.key` and `backup.pub`",
+            ));
+        };
+        if !key.has_tagged(&self.authenticated(), &self.checksum) {
+            return Err(Index::unusable(name, "has a damaged or forged index"));
+        }
+        if self.name != name {
+            let problem = Index::unusable(name, &format!("was saved as `{}`", self.name));
+            return Err(problem.help("if you have renamed it, give it its old name again"));
+        }
+        Ok(())
+    }
+
+    /// Its content. Nothing is decrypted before it is authenticated.
+    pub fn open(&self, name: &str, key: Option<&BackupKey>) -> Result<Index, Problem> {
+        let decrypted = || {
+            let file = BASE64_STANDARD.decode(self.index.as_str()?).ok()?;
+            let mut json = Vec::new();
+            key?.decrypt(&file).ok()?.read_to_end(&mut json).ok()?;
+            Some(json)
+        };
+        let json = if self.is_plain() {
+            Some(self.index.to_string().into_bytes()).filter(|json| digest(json) == self.checksum)
+        } else {
+            self.authenticate(name, key)?;
+            decrypted()
+        };
+        let index = json.and_then(|json| serde_json::from_slice(&json).ok());
+        Ok(Index {
+            name: name.to_owned(),
+            is_plain: self.is_plain(),
+            ..index.ok_or_else(|| Index::unusable(name, "has a damaged index"))?
+        })
+    }
 }
 
 impl Volume {
@@ -101,7 +180,10 @@ impl Index {
             network: desired.name.clone(),
             created,
             authorities: orgs
-                .map(|org| (org.name.clone(), org.authorities.clone()))
+                .map(|org| {
+                    let used = org.authorities.iter().filter(|ca| !org.has_left(ca));
+                    (org.name.clone(), used.cloned().collect())
+                })
                 .collect(),
             blocks: blocks.collect(),
             ..Self::default()
@@ -128,32 +210,18 @@ impl Index {
         self.channels = channels.collect();
     }
 
-    /// JSON, with a checksum.
-    pub fn to_bytes(&self) -> Vec<u8> {
-        let index = serde_json::json!(self);
-        let file = File {
+    /// Its [`IndexFile`].
+    pub fn to_bytes(&self, key: &BackupKey) -> io::Result<Vec<u8>> {
+        let encrypted = key.encrypt(&serde_json::to_vec(self)?, Vec::new())?;
+        let mut file = IndexFile {
             format: FORMAT,
-            checksum: digest(index.to_string().as_bytes()),
-            index,
+            key: key.recipient(),
+            name: self.name.clone(),
+            checksum: String::new(),
+            index: BASE64_STANDARD.encode(encrypted).into(),
         };
-        serde_json::to_vec(&file).unwrap_or_default()
-    }
-
-    /// Reads the result of [`Self::to_bytes`]. Fails if it is damaged, or has another format.
-    pub fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
-        let file = serde_json::from_slice::<File>(bytes).ok();
-        let file = file.filter(|file| file.checksum == digest(file.index.to_string().as_bytes()));
-        let reason = match file.map(|file| (file.format, serde_json::from_value(file.index))) {
-            Some((FORMAT, Ok(index))) => {
-                return Ok(Self {
-                    name: name.to_owned(),
-                    ..index
-                });
-            }
-            Some((FORMAT, Err(_))) | None => "has a damaged index",
-            Some(_) => "is from another version of fabkube",
-        };
-        Err(Self::unusable(name, reason))
+        file.checksum = key.tag(&file.authenticated());
+        Ok(serde_json::to_vec(&file)?)
     }
 
     /// The problem with a backup; `reason` continues the sentence.
@@ -170,22 +238,23 @@ impl Index {
             .iter()
             .filter_map(|org| Some((org, self.authorities.get(&org.name)?)));
         let shared: Vec<_> = shared.collect();
-        if shared.is_empty()
-            || shared
-                .iter()
-                .any(|(org, saved)| saved.is_disjoint(&org.authorities))
-        {
+        let is_foreign = |(org, saved): &(&Org, &BTreeSet<String>)| {
+            let mut own = org.authorities.iter().chain(org.former.keys());
+            !own.any(|ca| saved.contains(ca))
+        };
+        if shared.is_empty() || shared.iter().any(is_foreign) {
             return Err(Self::unusable(
                 &self.name,
                 "is from another network, whose CAs have other keys",
             ));
         }
-        if let Some((org, _)) = shared
-            .iter()
-            .find(|(org, saved)| !saved.is_subset(&org.authorities))
-        {
+        if let Some((org, _)) = shared.iter().find(|(org, saved)| {
+            !saved.is_subset(&org.authorities) || saved.iter().any(|ca| org.has_left(ca))
+        }) {
             let reason = format!("is from before a CA of `{}` was replaced", org.name);
-            return Err(Self::unusable(&self.name, &reason));
+            return Err(Self::unusable(&self.name, &reason).help(
+                "to go back to the old CA, restore it from a new clone with the files of that time",
+            ));
         }
         let own = Self::new("", desired, 0).blocks;
         match self

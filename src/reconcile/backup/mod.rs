@@ -11,7 +11,7 @@ mod index;
 mod tests;
 
 pub use fit::Fit;
-pub use index::{Index, Part, SavedChannel, Volume};
+pub use index::{Index, IndexFile, Part, SavedChannel, Volume};
 
 use super::desired::{Channel, Key, Node, Workload};
 use super::observed::{PodState, Runnable};

@@ -102,16 +102,6 @@ fn a_backup_of_another_network_is_refused() {
 }
 
 #[test]
-fn a_changed_or_truncated_index_is_refused() {
-    let (_, index) = saved();
-    let text = String::from_utf8(index.to_bytes()).unwrap();
-    assert_eq!(Index::from_bytes("monday", text.as_bytes()), Ok(index));
-    for damaged in [&text.replace("a1-0", "a2-0"), &text[..text.len() - 1]] {
-        assert!(Index::from_bytes("monday", damaged.as_bytes()).is_err());
-    }
-}
-
-#[test]
 fn restore_refuses_to_leave_nodes_ahead_of_the_orderers() {
     let (mut case, mut index) = saved();
     let removed = case.desired.nodes.pop().unwrap();

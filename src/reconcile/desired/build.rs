@@ -1,10 +1,10 @@
 //! Takes from the model what a running network must have.
 
 use super::{
-    Certificate, Chaincode, Channel, CouchDb, Desired, Key, Local, Node, Org, Port, Scope,
-    Security, Volume, Workload,
+    Certificate, Chaincode, Channel, CouchDb, Desired, FormerCa, Key, Local, Node, Org, Port,
+    Scope, Security, Volume, Workload,
 };
-use crate::crypto::{Usage, Wallet};
+use crate::crypto::{self, Usage, Wallet};
 use crate::network::populate::chaincodes::{Defined, defined};
 use crate::network::{
     self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort,
@@ -32,6 +32,9 @@ impl Desired {
                 name: org.secrets.msp.clone(),
             },
             authorities: wallet.authorities.clone(),
+            former: wallet.former.iter().map(former_ca).collect(),
+            users: users(org).filter(|_| !wallet.former.is_empty()).collect(),
+            revoked: wallet.revocations.names().collect(),
             ..Org::default()
         });
 
@@ -139,6 +142,22 @@ impl Desired {
             scope: Scope::default(),
         }
     }
+}
+
+fn former_ca(former: &crypto::FormerCa) -> (String, FormerCa) {
+    let successor = former.successor.as_ref();
+    let described = FormerCa {
+        successor: successor.map(|successor| successor.key_fingerprint.clone()),
+        is_in_use: former.is_in_use,
+    };
+    (former.key().clone(), described)
+}
+
+/// See [`Org::users`].
+fn users(org: &network::Org) -> impl Iterator<Item = String> {
+    let generated = org.users.iter().map(|user| user.common_name.clone());
+    let authorities = org.fabric_ca.iter();
+    generated.chain(authorities.map(|ca| format!("the users of {}", ca.name)))
 }
 
 /// The namespaces of applications, and of the Jobs of chaincodes.

@@ -131,8 +131,13 @@ pub struct Org {
     pub secret: Key,
     /// Fingerprints of the keys of its CAs; empty if the project has none yet.
     pub authorities: BTreeSet<String>,
-    /// For a plan: the certificates that it has revoked. See
-    /// [`crate::crypto::Revocations::names`].
+    /// The CAs that it has replaced, by the fingerprints of their keys.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub former: BTreeMap<String, FormerCa>,
+    /// If it has replaced a CA: those whose certificates applications can have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub users: Vec<String>,
+    /// The certificates that it has revoked. See [`crate::crypto::Revocations::names`].
     pub revoked: BTreeSet<String>,
     /// For a plan: whether its administrator is among them.
     pub is_locked_out: bool,
@@ -140,6 +145,28 @@ pub struct Org {
     pub tls_roots: String,
     /// In a bundle: the [`digest`] of its administrator's certificate.
     pub admin_certificate: String,
+}
+
+/// See [`crate::crypto::FormerCa`].
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct FormerCa {
+    /// The fingerprint of the CA that it has certified.
+    pub successor: Option<String>,
+    pub is_in_use: bool,
+}
+
+impl Org {
+    /// Whether it has replaced the CA with this fingerprint, and its nodes no longer use it.
+    pub fn has_left(&self, authority: &str) -> bool {
+        let former = self.former.get(authority);
+        former.is_some_and(|former| !former.is_in_use)
+    }
+
+    /// Whether channels still have to trust a CA that it has replaced.
+    pub fn is_replacing_ca(&self) -> bool {
+        self.former.keys().any(|key| self.authorities.contains(key))
+    }
 }
 
 /// A StatefulSet or a Deployment.

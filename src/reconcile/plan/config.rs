@@ -303,9 +303,13 @@ impl<'a> Planner<'a> {
             .flat_map(|difference| difference.lines())
             .collect();
 
+        let orgs = &self.desired.orgs;
+        let locked_out = differences.iter().map(|change| change.locked_out(orgs));
+        step.details.extend(locked_out.flatten());
+
         let hazards = differences
             .iter()
-            .flat_map(|difference| difference.hazards(view.name()));
+            .flat_map(|difference| difference.hazards(view.name(), orgs));
         step.hazards = hazards.collect();
         // The doubts concern all changes together, but a consenter or a revocation must not wait
         // for consent to the others.

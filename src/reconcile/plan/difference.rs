@@ -1,7 +1,9 @@
 //! One setting that differs between a channel and the files.
 
-use crate::channel::{Part, Setting, SettingKey};
+use crate::channel::{Part, Setting, SettingHazard, SettingKey};
+use crate::diag::first;
 use crate::network::Rule;
+use crate::reconcile::desired::Org;
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::Origin;
 use std::collections::BTreeSet;
@@ -60,10 +62,34 @@ impl Difference<'_> {
         (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
     }
 
+    /// The project's org whose MSP this is, with the root CAs that it has and those that it gets.
+    fn roots<'o>(&self, orgs: &'o [Org]) -> Option<(&'o Org, [&BTreeSet<String>; 2])> {
+        let (old, new) = self.running.zip(self.wanted)?;
+        let mut orgs = orgs.iter().filter(|_| self.key.is_value("MSP"));
+        let org = orgs.find(|org| org.msp_id == new.fact("ID"))?;
+        Some((org, [&old.roots, &new.roots]))
+    }
+
+    /// A line with the users that it locks out, if it drops a CA.
+    pub fn locked_out(&self, orgs: &[Org]) -> Option<String> {
+        let (org, [old, new]) = self.roots(orgs)?;
+        let users = first(20, org.users.iter());
+        (!old.is_subset(new) && !org.users.is_empty())
+            .then(|| format!("applications need the new certificates and keys of {users}"))
+    }
+
     /// Why its change in this channel needs consent.
-    pub fn hazards(&self, channel: &str) -> Vec<Hazard> {
+    pub fn hazards(&self, channel: &str, orgs: &[Org]) -> Vec<Hazard> {
         let key = self.key.to_string();
-        let harms = Setting::hazards(self.key, self.running, self.wanted);
+        let mut harms = Setting::hazards(self.key, self.running, self.wanted);
+        // Whoever has the key of a CA in the channel gains nothing by a successor.
+        if let Some((org, [old, new])) = self.roots(orgs) {
+            let trusted = old.iter().filter_map(|root| org.former.get(root));
+            let successors: Vec<_> = trusted.flat_map(|former| &former.successor).collect();
+            if new.difference(old).all(|root| successors.contains(&root)) {
+                harms.retain(|harm| !matches!(harm, SettingHazard::AddsRoot(_)));
+            }
+        }
         let mut harms: Vec<_> = harms.into_iter().map(Harm::Setting).collect();
         // A longer list overwrites nothing.
         let is_extended = self.running.zip(self.wanted).is_some_and(|(old, new)| {

@@ -144,7 +144,7 @@ impl Planner<'_> {
         let reasons: BTreeSet<_> = found.filter_map(|node| node.anonymous.as_ref()).collect();
         refusals.extend(reasons.into_iter().map(|reason| {
             Problem::new(Code::FK0307, reason).help(
-                "copy the key into `crypto-config`, renew the certificate with `fabkube crypto \
+                "run `fabkube crypto unseal`, renew the certificate with `fabkube crypto \
                  renew`, or select another organization with `--org`",
             )
         }));

@@ -3,7 +3,7 @@
 use super::draft::{Draft, Plan};
 use super::planner::{Planner, Presence};
 use super::view::View;
-use crate::channel::Part;
+use crate::channel::{Part, Setting};
 use crate::diag::{Code, Problem};
 use crate::network::{Beginning, JoinBy, Role};
 use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
@@ -55,7 +55,7 @@ impl<'a> Planner<'a> {
     }
 
     /// A channel that starts again, for example after `destroy --delete-volumes`, has the
-    /// consenters of its genesis block.
+    /// consenters and the CAs of its genesis block.
     pub(super) fn check_genesis(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let genesis = view
             .desired
@@ -72,15 +72,21 @@ impl<'a> Planner<'a> {
         let staying = consenters
             .filter(|key| comparison.wanted.contains_key(key))
             .count();
-        if comparison
-            .membership
-            .quorum()
-            .is_some_and(|needed| staying < needed)
-        {
+        let has_left_ca = |(key, old): (_, &Setting)| {
+            let has_left = |root: &String| self.desired.orgs.iter().any(|org| org.has_left(root));
+            let new = comparison.wanted.get(key);
+            old.roots.iter().any(has_left)
+                && new.is_some_and(|new| !new.roots.is_subset(&old.roots))
+        };
+        let needed = comparison.membership.quorum();
+        let lacking = match needed.is_some_and(|needed| staying < needed) {
+            true => Some("the orderers"),
+            false => comparison.running.iter().any(has_left_ca).then_some("a CA"),
+        };
+        if let Some(lacking) = lacking {
             let name = view.name();
             let message = format!(
-                "`{name}` cannot start: your files no longer have the orderers in its genesis \
-                 block"
+                "`{name}` cannot start: your files no longer have {lacking} in its genesis block"
             );
             let help = format!(
                 "to start it with a new ledger, run `fabkube channel genesis --replace --channel \

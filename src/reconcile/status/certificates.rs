@@ -1,4 +1,4 @@
-//! Certificates that have expired, or will soon.
+//! Certificates that have expired or will soon, and CAs that are being replaced.
 
 use super::{Cause, Diagnosis};
 use crate::crypto::EntryRole;
@@ -19,6 +19,12 @@ pub struct CertificateStatus {
 
 impl Diagnosis<'_> {
     pub(super) fn certificates(&mut self, now: OffsetDateTime) -> Vec<CertificateStatus> {
+        for org in self.desired.orgs.iter().filter(|org| org.is_replacing_ca()) {
+            let help = format!("run {}", self.commands.deploy());
+            let finding = Cause::OldKeys.finding("the old CA is still trusted", help);
+            self.findings.add(&org.msp_id, finding);
+        }
+
         let mut rows = BTreeSet::new();
         let limit = now + Duration::days(NOTICE_DAYS);
         for certificate in self

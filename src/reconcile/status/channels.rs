@@ -65,6 +65,7 @@ impl Diagnosis<'_> {
         let quorum = config.and_then(|config| self.quorum(channel, config));
         if let Some(config) = config {
             self.anchor_peers(channel, config);
+            self.revocations(channel, config);
         }
 
         ChannelStatus {
@@ -206,6 +207,20 @@ impl Diagnosis<'_> {
             up: up.len(),
             unknown,
         })
+    }
+
+    fn revocations(&mut self, channel: &Channel, config: &Membership) {
+        for org in &self.desired.orgs {
+            let applied = config.revoked.get(&org.msp_id);
+            let missing = applied.map_or(0, |applied| org.revoked.difference(applied).count());
+            if missing > 0 {
+                let certificates = count(missing, "revoked certificate");
+                let message = format!("still accepts {certificates} of {}", org.msp_id);
+                let help = format!("run {}", self.commands.deploy());
+                self.findings
+                    .add(&channel.name, Cause::OldKeys.finding(message, help));
+            }
+        }
     }
 
     /// One anchor peer is enough for all orgs to find each other.

@@ -58,6 +58,8 @@ pub enum Cause {
     NoAccess,
     NoCredentials,
     CertificateExpiring,
+    /// A revocation, or the replacement of a CA, is not complete.
+    OldKeys,
     Outdated,
     NotInFiles,
     /// Another run holds the Lease.
@@ -70,9 +72,11 @@ impl Cause {
         Finding {
             severity: match self {
                 Self::Unreadable | Self::NoAccess | Self::NoCredentials => Severity::Unknown,
-                Self::CertificateExpiring | Self::Outdated | Self::NotInFiles | Self::Changing => {
-                    Severity::Warning
-                }
+                Self::CertificateExpiring
+                | Self::OldKeys
+                | Self::Outdated
+                | Self::NotInFiles
+                | Self::Changing => Severity::Warning,
                 _ => Severity::Error,
             },
             cause: self,

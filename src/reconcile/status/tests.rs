@@ -136,6 +136,7 @@ fn healthy() -> Case {
         consensus: "etcdraft".into(),
         consenters: ORDERERS.map(String::from).into(),
         anchor_peers: [("a".into(), 1), ("b".into(), 1)].into(),
+        revoked: [("a".into(), ["01 of ca".into()].into())].into(),
     };
     let approvals = PEERS.map(|org| (org.into(), true)).into();
     let committed = Some(Definition::new(
@@ -328,6 +329,16 @@ fn missing_anchor_peers_explain_missing_endorsers() {
     case.expect("Unhealthy; NoEndorsers assets; NoAnchorPeers trade");
     case.config().anchor_peers.insert("a".into(), 0);
     case.expect("Unhealthy; NoAnchorPeers trade");
+}
+
+#[test]
+fn a_revocation_is_reported_until_the_channel_has_it() {
+    let mut case = healthy();
+    let org = case.desired.orgs.iter_mut().find(|org| org.msp_id == "a");
+    org.unwrap().revoked.insert("01 of ca".into());
+    case.expect("Healthy");
+    case.config().revoked.insert("a".into(), [].into());
+    case.expect("Healthy; OldKeys trade");
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, HeldCertificate, Material, OrgPublic};
 use crate::network::{
-    Beginning, Kafka, Network, Node, Org, Role, StateDatabase, User, Workload, names,
+    Beginning, Kafka, Network, Node, Org, Role, StateDatabase, User, Workload, backup, names,
 };
 use crate::profile::{self, Profile};
 use rayon::prelude::*;
@@ -120,7 +120,10 @@ impl View<'_> {
         all.push(Box::new(move || {
             let first = network.namespaces.first();
             let namespace = first.map_or("", |namespace| namespace.name.as_str());
-            let own = vec![("monitoring", variable(&network.monitoring))];
+            let own = vec![
+                ("monitoring", variable(&network.monitoring)),
+                ("backup", variable(self.backup_secret())),
+            ];
             scope(ScopeKind::Network, &network.name, namespace, own)
         }));
         all
@@ -275,6 +278,23 @@ impl<'a> View<'a> {
             ));
         }
         variables
+    }
+
+    /// The Secret of scheduled backups, which has the name of their CronJob.
+    fn backup_secret(&self) -> Option<Value> {
+        let (job, keys) = (
+            self.network.scheduled_backup()?,
+            self.material.backup_secret()?,
+        );
+        let Workload {
+            name, namespace, ..
+        } = &job.workload;
+        let data = json!({
+            backup::RECIPIENT: self.public(keys.recipient.as_bytes()),
+            backup::HMAC_KEY: self.secret(&keys.hmac_key),
+        });
+        let labels = &job.workload.labels;
+        Some(json!({ "name": name, "namespace": namespace, "labels": labels, "data": data }))
     }
 
     /// The Secrets of the users that applications sign as.

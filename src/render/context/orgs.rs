@@ -3,7 +3,7 @@
 use super::View;
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
-use crate::crypto;
+use crate::crypto::{self, Usage};
 use crate::network::{ChaincodeServer, Cli, FabricCa, Namespace, Org, OrgRoot};
 use crate::render::scope::{Variable, variable};
 use serde_json::{Value, json};
@@ -106,9 +106,17 @@ impl View<'_> {
             ("username", self.public(ca.user.as_bytes())),
             ("password", self.secret(&password)),
         ];
+        // A new CA starts with empty databases. Whoever has the old key can derive the registrar's
+        // old password, and may have registered users.
+        let mut former = public.former.iter();
+        let database = match former.any(|former| former.usage == Usage::Identity) {
+            true => format!("fabric-ca-server-{:.8}.db", keys.ca.digest()),
+            false => "fabric-ca-server.db".to_owned(),
+        };
         Some(vec![
             ("org", self.summary(org)),
             ("ca", variable(ca)),
+            ("database", variable(database)),
             ("keys", variable(json!({ "data": data }))),
             ("tls", variable(self.tls(tls, &keys.tls))),
             (

@@ -37,7 +37,7 @@ impl View<'_> {
     /// A TLS key pair in the format of Kubernetes' TLS Secrets.
     pub(super) fn tls(&self, public: &TlsPublic, key: &Secret) -> Files {
         let data = [
-            ("tls.crt", self.public(&public.certificate.pem)),
+            ("tls.crt", self.public(&public.served())),
             ("tls.key", self.secret(key)),
             ("ca.crt", self.public(&public.ca)),
         ];
@@ -55,7 +55,7 @@ impl View<'_> {
             .flat_map(|(path, bytes)| [path.into_bytes(), bytes.to_vec()]);
         let identity = keys.identity.iter().map(|key| key.digest().into());
         let parts = public_files.chain(identity).chain([
-            public.tls.certificate.pem.to_vec(),
+            public.tls.served(),
             public.tls.ca.clone(),
             keys.tls.digest().as_bytes().to_vec(),
         ]);

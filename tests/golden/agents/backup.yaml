@@ -12,6 +12,23 @@ metadata:
     app.kubernetes.io/part-of: apart
 automountServiceAccountToken: false
 ---
+# Source: network/secret-backup.yaml.j2
+apiVersion: v1
+kind: Secret
+metadata:
+  name: apart-backup
+  namespace: ord
+  labels:
+    app.kubernetes.io/component: backup
+    app.kubernetes.io/instance: apart
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-flow
+    app.kubernetes.io/part-of: apart
+type: Opaque
+data:
+  recipient: YWdlMWxoa3p0bXp0YzM2dmE5cTR6cHZhOW51M3ByNjZ3dWs0eThsYWU1OXg5Z3luOTA5M3U1bnMyaDR0bXU=
+  hmacKey: NDk2MWI0NzFmZDE5MDM0ZjYwMTE5NGUzYjM5Y2E0ZjExZWViMGNjNTQ2ODA4NDM5NWY5MGIzZmFiYTdhODdjOQ==
+---
 # Source: agent/role.yaml.j2
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -75,6 +92,7 @@ rules:
       - secrets
     resourceNames:
       - orderer-msp
+      - apart-backup
     verbs:
       - get
   - apiGroups:

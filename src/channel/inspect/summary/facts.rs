@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 pub type Facts = BTreeMap<String, String>;
 
 /// Begins the name of the fact for each certificate that an MSP has revoked.
-const REVOKED: &str = "revoked ";
+pub const REVOKED: &str = "revoked ";
 /// The same for a revocation list whose signature is wrong or of an unknown type.
 const UNVERIFIED: &str = "crls ";
 

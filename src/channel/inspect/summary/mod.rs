@@ -10,7 +10,7 @@ mod signers;
 mod tree;
 mod update;
 
-pub use facts::{Facts, digest, facts, is_revocation};
+pub use facts::{Facts, REVOKED, digest, facts, is_revocation};
 pub use omitted::omitted;
 pub use policy::{policy, whole_policy};
 pub use tree::ADMINS;

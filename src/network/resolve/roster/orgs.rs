@@ -209,6 +209,7 @@ impl Expansion<'_> {
             common_name,
             subject,
             key_algorithm,
+            lifetime: self.cx.certificate_lifetime,
         })
     }
 

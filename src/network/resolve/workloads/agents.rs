@@ -169,6 +169,11 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
                         `@`; credentials belong in the `secret`";
             cx.report(problem.at(&url.place).help(help));
         }
+        if url.starts_with("http://") {
+            let problem = Problem::new(Code::FK0768, "the store for backups has no TLS");
+            let help = "write `https://`; otherwise, others on the way can delete your backups";
+            cx.report(problem.at(&url.place).help(help));
+        }
         url.trim_end_matches('/').to_owned()
     };
     for (setting, url) in [

@@ -253,8 +253,20 @@ pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> 
     if cx.has_mutual_tls() && own.get(key(required)).is_none() {
         all.push(EnvVar::plain(required, "true"));
     }
-    if own.flag(key(required)).unwrap_or(cx.has_mutual_tls()) && own.get(key(roots)).is_none() {
-        all.push(EnvVar::plain(roots, ca));
+    if !own.flag(key(required)).unwrap_or(cx.has_mutual_tls()) {
+        return all;
+    }
+
+    let mut defaults = vec![(roots, ca)];
+    // With Fabric's default, a BFT orderer that lags never catches up: it asks for blocks without
+    // the hash of its TLS certificate (fabric `orderer/consensus/smartbft/synchronizer_bft.go`).
+    if role == Role::Orderer && cx.version.major >= 3 {
+        let policy = "ORDERER_GENERAL_CLUSTER_REPLICATIONPOLICY";
+        defaults.push((policy, "simple".to_owned()));
+    }
+    defaults.retain(|(variable, _)| own.get(key(variable)).is_none());
+    for (variable, value) in defaults {
+        all.push(EnvVar::plain(variable, value));
     }
     all
 }

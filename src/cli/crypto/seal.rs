@@ -1,0 +1,164 @@
+//! `fabkube crypto seal` and `unseal`: private keys in git.
+
+use crate::cli::progress::Bar;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{report, terminal};
+use crate::crypto::{Audience, Identities, Recipient, Sealed, Unsealed};
+use crate::diag::{Code, Place, Problem, Stop, count};
+use crate::fs::{self, SecretBytes};
+use crate::pipeline;
+use std::path::{Path, PathBuf};
+
+/// The variable with the content of an identity file.
+const VARIABLE: &str = "FABKUBE_IDENTITY";
+
+#[derive(Debug, clap::Args)]
+pub struct SealArgs {
+    /// Who can open all keys: a public key of age or SSH, or a file with such keys; repeatable
+    #[arg(long, value_name = "RECIPIENT", required = true, num_args = 1..)]
+    to: Vec<String>,
+    /// Who can open all keys except those of CAs, such as CI; repeatable
+    #[arg(long, value_name = "RECIPIENT", num_args = 1..)]
+    deployer: Vec<String>,
+}
+
+#[derive(Debug, clap::Args)]
+pub struct UnsealArgs {
+    /// A private key of age or SSH; repeatable (default: the content of `FABKUBE_IDENTITY`)
+    #[arg(short, long, value_name = "FILE")]
+    identity: Vec<PathBuf>,
+}
+
+impl SealArgs {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let project = &args.project(None);
+        let Sealed {
+            added,
+            changed,
+            unchanged,
+            absent,
+        } = args.reported(|problems| {
+            let audience = Audience {
+                owners: &recipients("--to", &self.to)?,
+                deployers: &recipients("--deployer", &self.deployer)?,
+            };
+            pipeline::seal(project, audience, problems, &Bar::new())
+        })?;
+
+        let dir = project.crypto_store();
+        report::line(format!(
+            "sealed {} in `{}`; {unchanged} were already sealed",
+            count(added + changed, "key"),
+            dir.join("sealed").display()
+        ));
+        if changed > 0 {
+            report::line(format!(
+                "note: the recipients of {} have changed; former recipients can still open older \
+                 commits (`fabkube explain leak`)",
+                count(changed, "key")
+            ));
+        }
+        if absent > 0 {
+            report::line(format!(
+                "note: {} not here, and keep their recipients",
+                count(absent, "sealed key")
+            ));
+        }
+        if added + changed > 0 {
+            report::next(&[format!("commit `{}`", dir.display())]);
+        }
+        Ok(())
+    }
+}
+
+/// Reads the values of an option. Messages do not repeat them, because one may be a private key.
+fn recipients(option: &str, values: &[String]) -> Result<Vec<Recipient>, Stop> {
+    let refusal = |message: &str, help: &str| {
+        let problem = Problem::new(Code::FK0376, message).at(&Place::option(option));
+        Stop::from(problem.help(help))
+    };
+    let invalid = |reason| {
+        let help = "`age-keygen -y FILE` prints the public key of an age identity; that of an SSH \
+                    key is in the file that ends with `.pub`";
+        refusal(reason, help)
+    };
+
+    let mut all = Vec::new();
+    for value in values {
+        let reason = match value.parse() {
+            Ok(recipient) => {
+                all.push(recipient);
+                continue;
+            }
+            Err(reason) => reason,
+        };
+        let path = Path::new(value);
+        let file = fs::named::read(path).ok().flatten();
+        let file = SecretBytes::new(file.ok_or_else(|| invalid(reason))?);
+        if fs::named::is_shared(path)? {
+            return Err(refusal(
+                "a pull request could add recipients to a file in your repository",
+                "give the public keys themselves, or a file outside of the repository",
+            ));
+        }
+        let text = str::from_utf8(file.expose()).unwrap_or_default();
+        all.extend(Recipient::parse_all(text).map_err(invalid)?);
+    }
+    Ok(all)
+}
+
+impl UnsealArgs {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let project = &args.project(None);
+        let Unsealed {
+            restored,
+            present,
+            closed,
+        } = args.reported(|problems| {
+            pipeline::unseal(project, &self.identities()?, problems, &Bar::new())
+        })?;
+        report::line(format!(
+            "restored {} in `{}`; {present} were already there",
+            count(restored, "key"),
+            project.crypto_store().display()
+        ));
+        if closed > 0 {
+            report::line(format!(
+                "note: {} sealed only for others; the keys of CAs are only needed to issue \
+                 certificates",
+                count(closed, "key")
+            ));
+        }
+        Ok(())
+    }
+
+    fn identities(&self) -> Result<Identities, Stop> {
+        let mut files = Vec::new();
+        for path in &self.identity {
+            let file = fs::named::read(path)?.map(SecretBytes::new);
+            files.push((path.display().to_string(), file));
+        }
+        if files.is_empty() {
+            let text = std::env::var(VARIABLE).ok().filter(|text| !text.is_empty());
+            let file = text.map(|text| SecretBytes::new(text.into_bytes()));
+            files.push((VARIABLE.to_owned(), file));
+        }
+
+        let mut identities = Identities::default();
+        for (name, file) in files {
+            let passphrase = || terminal::ask_secret(&format!("Passphrase for {name}: "));
+            let added = file
+                .ok_or("it was not found")
+                .and_then(|file| identities.add(file.expose(), passphrase));
+            if let Err(reason) = added {
+                let message = format!("cannot use the identity `{name}`: {reason}");
+                let help = format!(
+                    "give a file of `age-keygen` or `ssh-keygen` with `-i FILE`, or put its \
+                     content into the variable `{VARIABLE}`"
+                );
+                return Err(Problem::new(Code::FK0376, message).help(help).into());
+            }
+        }
+        Ok(identities)
+    }
+}

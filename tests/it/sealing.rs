@@ -1,0 +1,252 @@
+//! Sealed keys and the key for backups, also after a stranger's pull request.
+
+use crate::support::{Project, Ran, read, root};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
+const USER_KEY: &str = "users/User1@org1.example.com/msp/keystore/priv_sk";
+
+fn fixture(name: &str) -> String {
+    let path = root().join("tests/fixtures/age").join(name);
+    path.display().to_string()
+}
+
+fn public(name: &str) -> String {
+    read(Path::new(&fixture(&format!("{name}.pub"))))
+}
+
+fn seal(project: &Project) -> Ran {
+    let [owner, ssh, ci] = ["owner", "ssh", "ci"].map(public);
+    project.run(&["crypto", "seal", "--to", &owner, &ssh, "--deployer", &ci])
+}
+
+fn unseal(project: &Project, identity: &str) -> Ran {
+    project.run(&["crypto", "unseal", "-i", &fixture(identity)])
+}
+
+fn sealed() -> Project {
+    let project = Project::sample_with_stores();
+    seal(&project).ok();
+    project
+}
+
+/// The files that git would have.
+fn committed(project: &Project) -> BTreeMap<PathBuf, Vec<u8>> {
+    let mut files = project.tree("");
+    files.retain(|_, bytes| !fabkube::guard::holds_key(bytes));
+    files
+}
+
+/// Gives a project the committed files of another one. Its own private keys stay.
+fn pull(project: &Project, from: &Project) {
+    for path in committed(project).keys() {
+        project.remove(path.to_str().unwrap());
+    }
+    for (path, bytes) in committed(from) {
+        let path = project.path().join(path);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, bytes).unwrap();
+    }
+}
+
+fn clone(project: &Project) -> Project {
+    let clone = Project::empty();
+    pull(&clone, project);
+    clone
+}
+
+/// The sealed file of the key at this path.
+fn sealed_file(project: &Project, key: &str) -> String {
+    let prefix = key.replacen("crypto-config/", "crypto-config/sealed/", 1);
+    let paths = project.tree("").into_keys();
+    let mut paths = paths.map(|path| path.display().to_string());
+    paths.find(|path| path.starts_with(&prefix)).unwrap()
+}
+
+#[test]
+fn a_clone_and_an_identity_restore_all_keys() {
+    let project = sealed();
+    for identity in ["owner.txt", "ssh"] {
+        let clone = clone(&project);
+        unseal(&clone, identity).ok();
+        assert!(clone.tree("") == project.tree(""), "{identity}");
+    }
+    let before = project.state();
+    seal(&project).ok();
+    unseal(&project, "owner.txt").ok();
+    assert!(project.state() == before);
+}
+
+#[test]
+fn a_deployer_can_render_but_not_issue() {
+    let project = sealed();
+    let clone = clone(&project);
+    unseal(&clone, "ci.txt").ok();
+    let manifests = |project: &Project| project.run(&["render"]).ok().stdout;
+    assert!(manifests(&clone) == manifests(&project));
+    let ran = clone.run(&["crypto", "renew", "--node", "org1-peer0"]);
+    assert!(ran.wrong().stderr.contains("FK0308"));
+}
+
+#[test]
+fn a_removed_recipient_opens_nothing() {
+    let project = sealed();
+    project.run(&["crypto", "seal", "--to", &public("ci")]).ok();
+    let ran = unseal(&clone(&project), "owner.txt").wrong();
+    assert!(ran.stderr.contains("no key is sealed"), "{}", ran.stderr);
+}
+
+#[test]
+fn new_keys_are_reported_and_reach_a_colleague_with_the_old_ones() {
+    let project = sealed();
+    let colleague = clone(&project);
+    unseal(&colleague, "owner.txt").ok();
+    let replace = ["crypto", "renew", "--new-key"];
+    for choice in [["--org", "Orderer"], ["--ca", "ca.org1.example.com"]] {
+        project.run(&[&replace[..], &choice].concat()).ok();
+    }
+    assert!(project.run(&["check"]).ok().stdout.contains("FK0375"));
+
+    seal(&project).ok();
+    assert!(!project.run(&["check"]).ok().stdout.contains("FK0375"));
+    pull(&colleague, &project);
+    unseal(&colleague, "owner.txt").ok();
+    assert!(colleague.tree("") == project.tree(""));
+    colleague.run(&["backup", "list"]).ok();
+}
+
+#[test]
+fn a_damaged_file_is_sealed_again() {
+    let project = sealed();
+    project.write(&sealed_file(&project, &format!("{ORG}/ca/priv_sk")), "junk");
+    assert!(project.run(&["check"]).ok().stdout.contains("FK0375"));
+    seal(&project).ok();
+    unseal(&clone(&project), "owner.txt").ok();
+}
+
+#[test]
+#[ignore = "needs git"]
+fn ignored_sealed_keys_are_reported_with_git() {
+    let project = sealed();
+    let mut git = Command::new("git");
+    git.args(["init", "-q"]).current_dir(project.path());
+    assert!(git.status().unwrap().success());
+    assert!(!seal(&project).ok().stderr.contains("FK0375"));
+    project.write(".gitignore", "keystore/\n");
+    assert!(seal(&project).ok().stderr.contains("git ignores"));
+}
+
+#[test]
+fn unseal_overwrites_nothing() {
+    let project = sealed();
+    project.write(&format!("{ORG}/{USER_KEY}"), "my own file");
+    project.remove(&format!("{ORG}/ca/priv_sk"));
+    let before = project.tree("");
+    unseal(&project, "owner.txt").wrong();
+    assert!(project.tree("") == before);
+}
+
+#[test]
+fn a_pull_request_cannot_give_the_key_of_a_ca_to_a_user() {
+    let project = sealed();
+    let (ca, user) = (format!("{ORG}/ca/priv_sk"), format!("{ORG}/{USER_KEY}"));
+    let changed = clone(&project);
+    let of_ca = sealed_file(&changed, &ca);
+    let moved = of_ca.replace("ca/priv_sk", USER_KEY);
+    changed.write(&moved, &changed.read(&of_ca));
+    changed.write(
+        &user.replace(
+            "keystore/priv_sk",
+            "signcerts/User1@org1.example.com-cert.pem",
+        ),
+        &changed.read(&format!("{ORG}/ca/ca.org1.example.com-cert.pem")),
+    );
+    assert!(
+        unseal(&changed, "owner.txt")
+            .wrong()
+            .stderr
+            .contains("FK0376")
+    );
+
+    // Nor through a link, where the keys are.
+    let link = project.path().join(ORG).join("users/Eve");
+    std::os::unix::fs::symlink("../ca", link).unwrap();
+    assert!(seal(&project).ok().stderr.contains("sealed 0 keys"));
+}
+
+#[test]
+fn a_pull_request_cannot_add_a_recipient() {
+    let project = Project::sample_with_stores();
+    project.write("team.pub", &public("owner"));
+    let ran = project.run(&["crypto", "seal", "--to", "team.pub"]).wrong();
+    assert!(ran.stderr.contains("a pull request"), "{}", ran.stderr);
+}
+
+#[test]
+fn a_pull_request_cannot_replace_the_key_for_backups() {
+    let (project, forger) = (sealed(), Project::sample());
+    forger.run(&["crypto", "generate"]).ok();
+    seal(&forger).ok();
+    let take = |project: &Project, file: &str| project.write(file, &forger.read(file));
+    let (key, public) = ("crypto-config/backup.key", "crypto-config/backup.pub");
+
+    let changed = clone(&project);
+    changed.remove(&sealed_file(&changed, key));
+    take(&changed, &sealed_file(&forger, key));
+    take(&changed, public);
+    assert!(unseal(&changed, "ci.txt").wrong().stderr.contains("FK0377"));
+    assert!(!changed.path().join(key).exists());
+
+    // git overwrites ignored files. New keys of an administrator must not confirm the forgery.
+    take(&project, key);
+    take(&project, public);
+    for (path, bytes) in forger.tree("") {
+        if path.to_string_lossy().contains("/Admin@") && path.ends_with("priv_sk") {
+            let beside = project.path().join(path).with_file_name("forged");
+            std::fs::write(beside, bytes).unwrap();
+        }
+    }
+    let replace = ["crypto", "renew", "--new-key", "--org", "Org1"];
+    project.run(&replace).ok();
+    for ran in [project.run(&["backup", "list"]), seal(&project)] {
+        assert!(ran.wrong().stderr.contains("FK0377"));
+    }
+
+    let text = project.read(public);
+    let recipient = text.lines().last().unwrap();
+    project.run(&["backup", "trust", recipient]).ok();
+    project.run(&["backup", "list"]).ok();
+}
+
+#[test]
+fn scheduled_backups_get_no_identity() {
+    let project = Project::sample_with_stores();
+    project.write(
+        "values.yaml",
+        "fabkube: {image: {repository: fabkube, tag: dev}}\n\
+         backup: {claim: backups, schedule: '0 3 * * *'}\n",
+    );
+    let render = ["render", "--show-only", "network/secret-backup.yaml.j2"];
+    let secret = project.run(&render).ok().stdout;
+    assert!(secret.contains("hmacKey") && !fabkube::guard::holds_key(secret.as_bytes()));
+
+    let redacted = [&render[..], &["--secrets", "redact"]].concat();
+    assert_eq!(
+        clone(&project).run(&redacted).ok().stdout,
+        project.run(&redacted).ok().stdout
+    );
+}
+
+#[test]
+#[ignore = "needs age"]
+fn sealed_keys_open_with_age() {
+    let (project, key) = (sealed(), format!("{ORG}/{USER_KEY}"));
+    let output = Command::new("age")
+        .args(["-d", "-i", &fixture("ci.txt"), &sealed_file(&project, &key)])
+        .current_dir(project.path())
+        .output()
+        .unwrap();
+    assert!(output.stdout.ends_with(project.read(&key).as_bytes()));
+}
