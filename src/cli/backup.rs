@@ -225,7 +225,15 @@ impl Command {
                         if store.key.is_none() {
                             store.key = Some(first_key(&store, args).await?);
                         }
-                        Ok(create(&live, &store, &name, options.timeout).await?)
+                        create(&live, &store, &name, options.timeout).await?;
+                        if let settings::Store::Folder { path } = &settings {
+                            report::line(format!(
+                                "note: it is only in `{}`, and not in git; keep a copy on another \
+                                 machine",
+                                path.display()
+                            ));
+                        }
+                        Ok(())
                     }
                     Self::List(_) => list(&desired, &store).await,
                     Self::Trust { .. } => Ok(()),
@@ -523,7 +531,7 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
     });
     let mut all: Vec<_> = all.collect();
     if all.is_empty() {
-        report::line("the store has no backups");
+        report::line("the store has no backups; `backup` in values.yaml says where it is");
         return Ok(());
     }
     all.sort_by_key(|(_, index)| index.as_ref().map(|index| index.created).ok());

@@ -192,8 +192,8 @@ impl PublicFile {
         }
         if self.proofs.is_empty() {
             let message = "the key for backups needs the private key of an administrator";
-            let help = "run this command on the machine with the network's keys, or run `fabkube \
-                        crypto unseal` first";
+            let help = "in a clone, run `fabkube crypto unseal` first; for a new network, run \
+                        `fabkube crypto generate`";
             return Err(Problem::new(Code::FK0307, message).help(help).into());
         }
         let proofs = self.proofs.iter().map(|proof| format!("{PROOF}{proof}\n"));

@@ -139,7 +139,8 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
             Problem::new(Code::FK0303, message)
                 .at(&place(&pair.path))
                 .help(
-                    "restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
+                    "if a colleague has replaced the CA, get their `fabkube.lock`; otherwise, \
+                     restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
                      new, separate network with this CA instead, use `--new-network`",
                 ),
         );

@@ -86,8 +86,10 @@ fn a_deployer_can_render_but_not_issue() {
     unseal(&clone, "ci.txt").ok();
     let manifests = |project: &Project| project.run(&["render"]).ok().stdout;
     assert!(manifests(&clone) == manifests(&project));
-    let ran = clone.run(&["crypto", "renew", "--node", "org1-peer0"]);
-    assert!(ran.wrong().stderr.contains("FK0308"));
+    for choice in [["--node", "org1-peer0"], ["--ca", "ca.org1.example.com"]] {
+        let ran = clone.run(&[&["crypto", "renew", "--new-key"][..], &choice].concat());
+        assert!(ran.wrong().stderr.contains("FK0308"));
+    }
 }
 
 #[test]

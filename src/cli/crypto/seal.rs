@@ -46,15 +46,19 @@ impl SealArgs {
         })?;
 
         let dir = project.crypto_store();
+        let deployers = match self.deployer.is_empty() {
+            true => "without a `--deployer`",
+            false => "also for deployers",
+        };
         report::line(format!(
-            "sealed {} in `{}`; {unchanged} were already sealed",
+            "sealed {} in `{}`, {deployers}; {unchanged} were already sealed",
             count(added + changed, "key"),
             dir.join("sealed").display()
         ));
         if changed > 0 {
             report::line(format!(
-                "note: the recipients of {} have changed; former recipients can still open older \
-                 commits (`fabkube explain leak`)",
+                "note: {} had other recipients; anybody whom this command omits is removed, but \
+                 can still open older commits (`fabkube explain leak`)",
                 count(changed, "key")
             ));
         }
@@ -65,7 +69,11 @@ impl SealArgs {
             ));
         }
         if added + changed > 0 {
-            report::next(&[format!("commit `{}`", dir.display())]);
+            report::next(&[format!(
+                "commit `{}`, `{}` and the genesis blocks",
+                dir.display(),
+                project.lock_file().display()
+            )]);
         }
         Ok(())
     }

@@ -16,7 +16,7 @@ use crate::crypto::issue::{self, Issuer};
 use crate::crypto::msp::files_with_keys;
 use crate::crypto::plan::{Member, Profile, Usage};
 use crate::crypto::reissue::{self, OldNames};
-use crate::crypto::{Certificate, Request, bundle, layout, recorded, signer, stages};
+use crate::crypto::{Certificate, Request, bundle, layout, recorded, sealed, signer, stages};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::Mode;
 use crate::guard;
@@ -151,8 +151,11 @@ impl<'a> Succession<'a> {
                 let help = "if your company's CA has issued it, let that revoke it; a CA that \
                             does not exist yet comes from `fabkube crypto generate`";
                 problems.push(refusal("it is not a root CA", help));
-            } else if usage == Usage::Tls && org.kind == OrgKind::Orderer {
-                // See [`FormerCa::successor`].
+            } else if (usage == Usage::Tls && org.kind == OrgKind::Orderer)
+                || sealed::is_used(self.store)
+            {
+                // See [`FormerCa::successor`]. With sealed keys, a missing one is not lost: it is
+                // withheld from this user, who must not get a CA in this way either.
                 problems.extend(open(request, org, found, usage).err());
             }
         }

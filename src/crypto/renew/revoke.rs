@@ -152,7 +152,7 @@ pub(super) fn open(
     found: &FoundOrg,
     usage: Usage,
 ) -> Result<Issuer, Problem> {
-    let remedy = "run this command on the machine that has the CA's key (`fabkube explain leak`)";
+    let remedy = "run this command where the CA's key is, or is unsealed (`fabkube explain leak`)";
     issuer(org, found, usage, None, remedy).map_err(|Obstacle { reason, help }| {
         let place = Place::file(&request.store.path(&found.authority(usage).path));
         Problem::new(

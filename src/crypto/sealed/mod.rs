@@ -115,6 +115,11 @@ fn names(store: &Store) -> Result<Vec<Name>, Stop> {
     Ok(files.iter().filter_map(|file| Name::parse(file)).collect())
 }
 
+/// Whether the store has sealed keys.
+pub(super) fn is_used(store: &Store) -> bool {
+    names(store).is_ok_and(|names| !names.is_empty())
+}
+
 /// The certificates to which a key at this path can belong.
 fn certificates_near(store: &Store, key: &Path) -> Result<Vec<Certificate>, Stop> {
     for dir in layout::certificate_dirs(key) {
@@ -255,7 +260,7 @@ pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), St
     if !keys.is_empty() {
         let message = format!("{} not sealed yet", count(keys.len(), "private key"));
         let places = keys.iter().map(|key| Place::file(&store.path(&key.path)));
-        let help = "run `fabkube crypto seal` again with the same recipients, and commit";
+        let help = "repeat your `fabkube crypto seal --to …` with all recipients, and commit";
         problems.push(
             Problem::new(Code::FK0375, message)
                 .at_all(places)

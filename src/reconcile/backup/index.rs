@@ -253,7 +253,8 @@ impl Index {
         }) {
             let reason = format!("is from before a CA of `{}` was replaced", org.name);
             return Err(Self::unusable(&self.name, &reason).help(
-                "to go back to the old CA, restore it from a new clone with the files of that time",
+                "to go back to the old CA, delete the network's namespace; then run `fabkube render | \
+                 kubectl apply -f -` and the restore in a new clone with the files of that time",
             ));
         }
         let own = Self::new("", desired, 0).blocks;

@@ -21,7 +21,9 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
             "restore its keys: in the right project, run `fabkube render | kubectl apply -f -`"
         }
         None => {
-            "select the right project with `-C`, namespace with `-n`, or cluster with `--context`"
+            "if a colleague has replaced a CA, update your files and run `fabkube crypto unseal`; \
+             otherwise, select the right project with `-C`, namespace with `-n`, or cluster with \
+             `--context`"
         }
     };
     let help = format!("{remedy}; to replace that network and lose its data, delete its namespace");

@@ -334,8 +334,9 @@ fn missing_anchor_peers_explain_missing_endorsers() {
 #[test]
 fn a_revocation_is_reported_until_the_channel_has_it() {
     let mut case = healthy();
-    let org = case.desired.orgs.iter_mut().find(|org| org.msp_id == "a");
-    org.unwrap().revoked.insert("01 of ca".into());
+    let org = &mut case.desired.orgs[0];
+    org.msp_id = "a".into();
+    org.revoked.insert("01 of ca".into());
     case.expect("Healthy");
     case.config().revoked.insert("a".into(), [].into());
     case.expect("Healthy; OldKeys trade");
