@@ -76,6 +76,36 @@ pub fn redact(text: &str) -> Cow<'_, str> {
     redacted
 }
 
+/// A text of others for people: without private keys, and with escapes for invisible characters.
+pub fn printable(text: &str) -> String {
+    let mut safe = String::new();
+    for c in redact(text).chars() {
+        if is_invisible(c) && !matches!(c, '\n' | '\t') {
+            // This escape is also valid in the strings of JSON and YAML.
+            safe += &format!("\\u{:04x}", u32::from(c));
+        } else {
+            safe.push(c);
+        }
+    }
+    safe
+}
+
+/// At most `most` characters of a text. Keys are removed first, because half a key is not
+/// recognized.
+pub fn cut(text: &str, most: usize) -> String {
+    match text.chars().nth(most) {
+        Some(_) => redact(text).chars().take(most).chain(['…']).collect(),
+        None => text.to_owned(),
+    }
+}
+
+/// Control characters, and those that hide text or change its direction.
+fn is_invisible(c: char) -> bool {
+    c.is_control()
+        || matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
+        || matches!(c, '\u{2060}'..='\u{2069}' | '\u{feff}')
+}
+
 /// Whether `other` contains one of the private keys in `bytes`, in any format, or its certificate.
 pub fn shares_key(bytes: &[u8], other: &[u8]) -> bool {
     // A key without its public part ends with the secret, which the longer form contains too.

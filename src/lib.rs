@@ -16,6 +16,7 @@ pub mod network;
 pub mod scaffold;
 pub mod crypto;
 pub mod channel;
+pub mod ledger;
 pub mod chaincode;
 pub mod party;
 pub mod profile;
@@ -26,6 +27,7 @@ pub mod cluster_config;
 pub mod reconcile;
 pub mod cluster;
 pub mod live;
+pub mod ui;
 pub mod pipeline;
 pub mod cli;
 #[cfg(test)]

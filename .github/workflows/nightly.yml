@@ -20,6 +20,7 @@ jobs:
           - tests/cluster/apply kills
           - tests/cluster/apply adoption
           - tests/cluster/journeys upgrade takeover parties snapshot
+          - tests/cluster/ledger keys invalid calls index
           - tests/cluster/keys revoke new_keys new_cas
           - BFT=yes tests/cluster/keys revoke new_keys new_cas
           - KILLS=yes tests/cluster/keys revoke new_keys new_cas

@@ -14,7 +14,8 @@ mod update;
 
 pub use config::membership::Membership;
 pub use config::orgs::KnownRoots;
-pub use config::policy::{endorsement, msp_ids};
+pub use config::outline::Outline;
+pub use config::policy::{endorsement, endorsement_rule, msp_ids, signature_rule};
 pub use config::update_file::Wrapping;
 pub use encode::creation::{AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time};
 pub use encode::definition::{as_base64, definition, definition_digest, instantiation};
@@ -28,7 +29,7 @@ pub use stored::artifacts::{Artifacts, ChannelBlock, blocks, encode};
 pub use stored::founding::{check_founder, check_founders};
 pub use stored::genesis::{FirstBlock, as_created, first_block, sha256};
 pub use stored::history::{History, history, stored_system_channel};
-pub use update::changes::{Change, ChangeKind, Element};
+pub use update::changes::{Change, ChangeKind, Element, between};
 pub use update::compute::{Form, Update};
 pub use update::current::{ConsensusState, Current, Target};
 pub use update::edit::Edit;

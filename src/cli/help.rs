@@ -9,7 +9,10 @@ const GROUPS: [(&str, &str); 7] = [
         "Run a network",
         "init plan apply status history logs backup repair destroy",
     ),
-    ("Develop applications", "chaincode connect profile"),
+    (
+        "Develop applications",
+        "chaincode ledger ui connect profile",
+    ),
     (
         "Use kubectl or GitOps",
         "render flow images cluster templates",

@@ -5,6 +5,7 @@ use super::project_args::ProjectArgs;
 use super::table::Table;
 use super::terminal::one_line;
 use super::{duration, print, report};
+use crate::cluster::{self, Cluster};
 use crate::reconcile::Desired;
 use crate::reconcile::history::Entry;
 use clap::ValueEnum;
@@ -32,11 +33,7 @@ impl Args {
         let (network, wallets) = live_args::load(project)?;
         let desired = Desired::new(&network, &wallets);
         self.cluster.run(project, async |cluster| {
-            let mut entries = Vec::new();
-            for namespace in desired.namespaces() {
-                entries.extend(cluster.history(&desired.name, namespace).await?);
-            }
-            entries.sort_by_key(|entry| entry.time);
+            let entries = runs(&desired, &cluster).await?;
             let entries = &entries[entries.len().saturating_sub(self.max)..];
 
             match self.output {
@@ -52,6 +49,19 @@ impl Args {
             }
         })
     }
+}
+
+/// The runs in all namespaces of a network, the oldest first.
+pub(super) async fn runs(
+    desired: &Desired,
+    cluster: &Cluster,
+) -> Result<Vec<Entry>, cluster::Error> {
+    let mut entries = Vec::new();
+    for namespace in desired.namespaces() {
+        entries.extend(cluster.history(&desired.name, namespace).await?);
+    }
+    entries.sort_by_key(|entry| entry.time);
+    Ok(entries)
 }
 
 /// A table, with the changes and the reason of each run below its row.

@@ -76,7 +76,10 @@ impl Args {
 }
 
 /// Everything that has this name.
-fn select<'a>(network: &'a Network, name: &str) -> Result<BTreeSet<Pods<'a>>, Box<Problem>> {
+pub(super) fn select<'a>(
+    network: &'a Network,
+    name: &str,
+) -> Result<BTreeSet<Pods<'a>>, Box<Problem>> {
     let mut found = BTreeSet::new();
     for org in &network.orgs {
         let nodes = org.nodes.iter().filter(|node| node.common_name == name);

@@ -23,6 +23,7 @@ mod history;
 mod images;
 mod import;
 mod init;
+mod ledger;
 mod live_args;
 mod log;
 mod logs;
@@ -40,6 +41,7 @@ mod table;
 mod template_args;
 mod templates;
 mod terminal;
+mod ui;
 
 pub use explain::reference as problems_reference;
 
@@ -117,6 +119,21 @@ enum Command {
     /// List the last runs of `apply`, the operator and restores, with their changes
     #[command(after_help = "Examples:\n  fabkube history\n  fabkube history --max 1 -o json")]
     History(history::Args),
+    /// Show transactions, why they failed, and the keys of chaincodes
+    ///
+    /// Reads only blocks, so it works for every chaincode and state database. It keeps an index in
+    /// `~/.cache/fabkube`, which you can delete at any time.
+    #[command(
+        subcommand,
+        after_help = "Examples:\n  fabkube ledger blocks\n  fabkube ledger state assets"
+    )]
+    Ledger(ledger::Command),
+    /// Browse the running network and its ledgers on a read-only web page
+    ///
+    /// Prints the address of the page, opens it, and serves it until you press Ctrl-C. Only this
+    /// machine can reach it, and only with the token in that address.
+    #[command(after_help = "Examples:\n  fabkube ui\n  fabkube ui --port 8080 --no-open")]
+    Ui(ui::Args),
     /// Print the log of a node, a chaincode, an organization or the operator
     #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets --follow")]
     Logs(logs::Args),
@@ -146,11 +163,10 @@ enum Command {
         after_help = "Examples:\n  fabkube crypto generate\n  fabkube crypto list"
     )]
     Crypto(crypto::Command),
-    /// Read running channels; create, inspect and update their configurations
+    /// Fetch, create, inspect and update the configurations of channels
     #[command(
         subcommand,
         after_help = "Examples:\n  \
-                      fabkube channel blocks\n  \
                       fabkube channel fetch config -o config.block"
     )]
     Channel(channel::Command),
@@ -259,6 +275,8 @@ pub fn main() -> ExitCode {
         Command::Check(args) => args.run(&project),
         Command::Status(args) => args.run(&project),
         Command::History(args) => args.run(&project),
+        Command::Ledger(args) => args.run(&project),
+        Command::Ui(args) => args.run(&project),
         Command::Logs(args) => args.run(&project),
         Command::Connect(args) => args.run(&project),
         Command::Explain(args) => args.run(),

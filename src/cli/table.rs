@@ -2,6 +2,9 @@
 
 use super::terminal::one_line;
 
+/// A longer cell moves only the rest of its own row.
+const WIDEST: usize = 120;
+
 /// Rows under a heading, each column as wide as its widest cell.
 pub struct Table {
     rows: Vec<Vec<String>>,
@@ -29,7 +32,7 @@ impl Table {
         let mut widths = vec![0; self.rows[0].len()];
         for row in &self.rows {
             for (width, cell) in widths.iter_mut().zip(row) {
-                *width = cell.chars().count().max(*width);
+                *width = cell.chars().count().min(WIDEST).max(*width);
             }
         }
         let line = |row: &Vec<String>| {

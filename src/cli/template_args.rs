@@ -4,7 +4,7 @@ use crate::diag::{Problems, Stop};
 use crate::render::{self, Templates};
 use std::path::PathBuf;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(Clone, Debug, Default, clap::Args)]
 pub struct TemplateArgs {
     /// A folder with your own templates, which replace or extend the built-in ones
     #[arg(long, value_name = "DIR")]

@@ -47,24 +47,8 @@ impl fmt::Display for Text {
 
 impl<T: AsRef<str>> From<T> for Text {
     fn from(text: T) -> Self {
-        let mut safe = String::new();
-        for c in guard::redact(text.as_ref()).chars() {
-            // This escape is also valid in the strings of JSON and YAML.
-            if is_invisible(c) && !matches!(c, '\n' | '\t') {
-                let _ = write!(safe, "\\u{:04x}", u32::from(c));
-            } else {
-                safe.push(c);
-            }
-        }
-        Self(safe)
+        Self(guard::printable(text.as_ref()))
     }
-}
-
-/// Control characters, and those that hide text or change its direction.
-fn is_invisible(c: char) -> bool {
-    c.is_control()
-        || matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
-        || matches!(c, '\u{2060}'..='\u{2069}' | '\u{feff}')
 }
 
 /// A text on one line, so that it cannot imitate the other lines of a table or a plan.

@@ -41,14 +41,34 @@ struct Process {
     uid: String,
     container: String,
     restarts: u32,
+    /// When the run before it has failed, in RFC 3339, if that run's log is not this one's.
+    crash: Option<String>,
+}
+
+impl Process {
+    fn without_crash(self) -> Self {
+        Self {
+            crash: None,
+            ..self
+        }
+    }
+}
+
+/// A run of a container.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Run {
+    Current,
+    Previous,
 }
 
 impl Cluster {
     /// Prints logs, and returns how many pods have one. It ends early if `print` fails.
     pub async fn logs(&self, logs: &Logs<'_>) -> Result<usize, Error> {
-        let mut known = self.processes(logs.pods).await?;
-        let first = known.clone().into_iter();
-        let first = first.map(|process| self.print_log(process, logs.tail, logs));
+        let first = self.processes(logs.pods).await?;
+        let mut known: BTreeSet<_> = first.iter().cloned().map(Process::without_crash).collect();
+        let first = first
+            .into_iter()
+            .map(|process| self.print_log(process, logs.tail, logs));
         if !logs.follow {
             for log in first {
                 if log.await?.is_err() {
@@ -75,9 +95,9 @@ impl Cluster {
                     },
                 }
             };
-            let new = found
-                .into_iter()
-                .filter(|process| known.insert(process.clone()));
+            // The log of a run that crashes now has been followed.
+            let found = found.into_iter().map(Process::without_crash);
+            let new = found.filter(|process| known.insert(process.clone()));
             streams.extend(new.map(|process| self.print_log(process, None, logs)));
         }
     }
@@ -111,6 +131,9 @@ impl Cluster {
                     uid: pod.metadata.uid.clone(),
                     container: container.clone(),
                     restarts: status.restart_count,
+                    crash: (status.last_state.terminated.as_ref())
+                        .filter(|end| end.exit_code != 0 && status.state.running.is_some())
+                        .map(|end| end.finished_at.clone().unwrap_or_default()),
                 })
             }));
         }
@@ -124,6 +147,21 @@ impl Cluster {
         tail: Option<u32>,
         logs: &Logs<'_>,
     ) -> Result<io::Result<()>, Error> {
+        if let Some(time) = &process.crash {
+            let mut lines = self
+                .log_of(&process, Run::Previous, tail.map(i64::from))
+                .await;
+            lines.push(format!(
+                "--- the container crashed at {time}, and was restarted ---"
+            ));
+            let printed = lines
+                .iter()
+                .try_for_each(|line| (logs.print)(&process.pod, line));
+            if printed.is_err() {
+                return Ok(printed);
+            }
+        }
+
         let selection = LogParams {
             container: Some(process.container),
             follow: logs.follow,
@@ -159,6 +197,9 @@ const LOG_DEADLINE: Duration = Duration::from_secs(3);
 /// Enough for a panic with its stack traces.
 const LAST_LINES: Option<i64> = Some(100);
 
+/// Enough for a fatal error, which has the traces of all goroutines.
+const TRACE_LINES: i64 = 1000;
+
 impl Cluster {
     /// The last warning or error of a peer or an orderer.
     pub async fn last_warning(
@@ -189,6 +230,39 @@ impl Cluster {
         }
     }
 
+    /// The stack trace of the Go program that has crashed last in these pods; empty if there is
+    /// none.
+    pub async fn last_trace(&self, pods: &BTreeSet<Pods<'_>>) -> Vec<String> {
+        let mut all: Vec<_> = self.processes(pods).await.into_iter().flatten().collect();
+        all.sort_by(|one, other| other.crash.cmp(&one.crash));
+        // Until its restart, the crashed run is the current one.
+        let current = all.iter().map(|process| (process, Run::Current));
+        let previous = all.first().map(|process| (process, Run::Previous));
+        for (process, run) in current.chain(previous) {
+            let mut lines = self.log_of(process, run, Some(TRACE_LINES)).await;
+            let is_start = |line: &String| {
+                ["panic: ", "fatal error: "]
+                    .iter()
+                    .any(|start| line.starts_with(start))
+            };
+            if let Some(start) = lines.iter().rposition(is_start) {
+                return lines.split_off(start);
+            }
+        }
+        Vec::new()
+    }
+
+    async fn log_of(&self, process: &Process, run: Run, tail_lines: Option<i64>) -> Vec<String> {
+        let selection = LogParams {
+            container: Some(process.container.clone()),
+            previous: run == Run::Previous,
+            tail_lines,
+            ..LogParams::default()
+        };
+        self.lines(&process.namespace, &process.pod, &selection)
+            .await
+    }
+
     /// What a container has written at its start.
     pub async fn first_lines(&self, pod: &Key, container: &str) -> Vec<String> {
         self.log(&pod.namespace, &pod.name, container, None).await
@@ -207,8 +281,12 @@ impl Cluster {
             limit_bytes: Some(1 << 20),
             ..LogParams::default()
         };
+        self.lines(namespace, pod, &selection).await
+    }
+
+    async fn lines(&self, namespace: &str, pod: &str, selection: &LogParams) -> Vec<String> {
         let Ok(request) =
-            Request::new(format!("/api/v1/namespaces/{namespace}/pods")).logs(pod, &selection)
+            Request::new(format!("/api/v1/namespaces/{namespace}/pods")).logs(pod, selection)
         else {
             return Vec::new();
         };

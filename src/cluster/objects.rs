@@ -200,6 +200,7 @@ pub struct StateDetails {
     pub reason: String,
     pub message: String,
     pub exit_code: i32,
+    pub finished_at: Option<String>,
 }
 
 #[derive(Default, Deserialize)]

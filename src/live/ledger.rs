@@ -2,6 +2,7 @@
 
 use super::Live;
 use crate::crypto::Credentials;
+use crate::ledger::Failure;
 use crate::network::Role;
 use crate::reconcile::desired::Node;
 use fabric_client::proto::common::Block;
@@ -21,14 +22,6 @@ const TIME_TO_RETURN: Duration = Duration::from_secs(120);
 /// The pause before a step is tried again.
 pub(super) const POLL_PERIOD: Duration = Duration::from_secs(1);
 
-/// A failed call, with the node that was called.
-#[derive(Clone, Debug, thiserror::Error)]
-#[error("{node}: {error}")]
-pub struct Failure {
-    pub node: String,
-    pub error: Error,
-}
-
 /// Adds the node to its errors.
 pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
     |error| Failure {
@@ -38,6 +31,7 @@ pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
 }
 
 /// A user in a channel.
+#[derive(Clone)]
 pub struct Caller {
     pub live: Rc<Live>,
     /// See [`crate::reconcile::desired::Org::name`].
@@ -73,6 +67,12 @@ impl Live {
 }
 
 impl Caller {
+    /// Whether its org has peers in the channel. Only they know which transactions are valid.
+    pub fn has_peers(&self) -> bool {
+        let peers = self.nodes(Role::Peer);
+        peers.iter().any(|node| node.org == self.org)
+    }
+
     /// One block.
     pub async fn block(&self, position: Position) -> Result<Block, Failure> {
         let Source { node, blocks, .. } = self.source(Some(position)).await?;
@@ -89,7 +89,7 @@ impl Caller {
     pub async fn follow<E: From<Failure>>(
         &self,
         mut range: std::ops::Range<u64>,
-        mut each: impl FnMut(&Block) -> Result<(), E>,
+        mut each: impl FnMut(Block) -> Result<(), E>,
     ) -> Result<(), E> {
         let mut seen = Instant::now();
         let mut missing = None;
@@ -113,7 +113,7 @@ impl Caller {
                 match block {
                     Ok(block) if block.number() < range.start => {}
                     Ok(block) => {
-                        each(&block)?;
+                        each(block)?;
                         range.start += 1;
                         missing = None;
                     }
@@ -147,9 +147,11 @@ impl Caller {
             error: Error::NotFound("it has no nodes".to_owned()),
         };
         let mut best = loop {
-            match answers.next().await.ok_or(failure)? {
+            match answers.next().await.ok_or_else(|| failure.clone())? {
                 Ok(source) => break source,
-                Err(failed) => failure = failed,
+                // A node that does not answer may have what the others lack.
+                Err(failed) if matches!(failure.error, Error::NotFound(_)) => failure = failed,
+                Err(_) => {}
             }
         };
 

@@ -5,6 +5,7 @@ mod agent;
 pub mod backup;
 mod converge;
 mod destroy;
+mod diagnosis;
 mod engine;
 mod execute;
 mod journal;
@@ -12,6 +13,7 @@ mod ledger;
 mod metrics;
 mod observe;
 mod outside;
+mod peers;
 mod running;
 mod transactions;
 
@@ -21,9 +23,10 @@ pub use destroy::{Teardown, Volumes};
 pub use engine::Engine;
 pub use execute::{Error as StepError, Executor, Proposals};
 pub use journal::{Journal, summary};
-pub use ledger::{Caller, Failure};
+pub use ledger::Caller;
 pub use outside::{Objects, Outside};
-pub use transactions::Outcome;
+pub use peers::Peers;
+pub use transactions::{Outcome, Reply};
 
 use crate::channel::Wanted;
 use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};

@@ -1,6 +1,7 @@
 //! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
 
-use super::ledger::{Caller, Failure, POLL_PERIOD, Source, at};
+use super::ledger::{Caller, POLL_PERIOD, Source, at};
+use crate::ledger::Failure;
 use crate::network::Role;
 use crate::reconcile::desired::Node;
 use fabric_client::{
@@ -18,6 +19,13 @@ pub struct Outcome {
     pub commit: Result<Commit, Failure>,
 }
 
+/// A chaincode's answer to a query.
+pub struct Reply {
+    pub result: Vec<u8>,
+    /// The number of keys that it has tried to write.
+    pub writes: usize,
+}
+
 /// The peer that a call starts at.
 struct Gateway<'a> {
     node: &'a Node,
@@ -32,17 +40,24 @@ impl Caller {
         &self,
         invocation: &Invocation,
         timeout: Duration,
-    ) -> Result<Vec<u8>, Failure> {
+    ) -> Result<Reply, Failure> {
         let Gateway { node, peer, .. } = self.gateway(timeout).await?;
         let proposal = invocation.sign(&*self.user).map_err(at(node))?;
-        let answer = match peer.evaluate(&proposal).await {
-            Err(Error::Unsupported(_)) => peer
-                .endorse(&proposal)
-                .await
-                .map(|endorsement| endorsement.result),
-            answer => answer,
+        let reply = match peer.endorse(&proposal).await {
+            Ok(endorsed) => Ok(Reply {
+                writes: endorsed.effects().unwrap_or_default().writes.len(),
+                result: endorsed.result,
+            }),
+            Err(error @ (Error::Chaincode(_) | Error::Crashed(_) | Error::Timeout(_))) => {
+                Err(error)
+            }
+            // Its gateway tries other peers, but does not pass on the writes.
+            Err(error) => match peer.evaluate(&proposal).await {
+                Err(Error::Unsupported(_)) => Err(error),
+                result => result.map(|result| Reply { result, writes: 0 }),
+            },
         };
-        answer.map_err(at(node))
+        reply.map_err(at(node))
     }
 
     /// Sends one transaction, and waits for its commit. An error means that no orderer has accepted
@@ -264,7 +279,7 @@ impl Caller {
     }
 
     /// The project's nodes in the channel.
-    fn nodes(&self, role: Role) -> Vec<&Node> {
+    pub(super) fn nodes(&self, role: Role) -> Vec<&Node> {
         (self.live.desired.nodes.iter())
             .filter(|node| node.role == role && node.channels.contains(&self.channel))
             .collect()

@@ -19,7 +19,7 @@ func (store) Init(shim.ChaincodeStubInterface) peer.Response {
 
 // Invoke takes `put KEY TEXT` and `get KEY`, and for private data `hide COLLECTION KEY TEXT` and
 // `reveal COLLECTION KEY`. `measure KEY` returns the length of transient data and emits an event.
-// `pid` has another result at each endorser.
+// `pid` has another result at each endorser. ledger.go has more functions.
 func (store) Invoke(stub shim.ChaincodeStubInterface) peer.Response {
 	function, arguments := stub.GetFunctionAndParameters()
 	switch {
@@ -56,6 +56,12 @@ func (store) Invoke(stub shim.ChaincodeStubInterface) peer.Response {
 		return shim.Success([]byte(fmt.Sprint(len(transient[arguments[0]]))))
 	case function == "pid":
 		return shim.Success([]byte(fmt.Sprint(os.Getpid())))
+	case ledgerFunctions[function] != nil:
+		answer, err := ledgerFunctions[function](stub, arguments)
+		if err != nil {
+			return shim.Error(err.Error())
+		}
+		return shim.Success(asJSON(answer))
 	default:
 		return shim.Error(fmt.Sprintf("%s of %d arguments is not known", function, len(arguments)))
 	}

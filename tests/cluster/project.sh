@@ -41,7 +41,8 @@ start() {
 
 write() {
     local n tls folder file=$here/../../samples/configtx.yaml
-    local namespaces="name: $network"
+    local namespaces="name: $network" org2=
+    [ -z "${peers[2]:-}" ] || org2="org2.example.com: {peer: {storage: {$storage}, ${of_org2:-}}}"
     [ -z "${PER_ORG:-}" ] || namespaces="mode: per-org, of: {Orderer: $(ns orderer)$(for n in "${!peers[@]}"; do printf ', Org%s: %s' "$n" "$(ns "org$n")"; done)}"
     declare -p orderers peers channels anchors batch version image collection settings storage database values chaincodes of_org1 | sed 's/^declare/& -g/' >"$work/state"
     cat >"$project/values.yaml" <<END
@@ -54,7 +55,7 @@ ${BFT:+fabric: {version: 3.1.5\}}
 ${MUTUAL_TLS:+mutualTls: true}
 peer: {stateDatabase: $database, $settings}
 $values
-orgs: {org1.example.com: {${of_org1:-}}, org2.example.com: {peer: {storage: {$storage}, ${of_org2:-}}}}
+orgs: {org1.example.com: {${of_org1:-}}, $org2}
 END
     cat >"$project/network.yaml" <<END
 network:

@@ -89,7 +89,7 @@ fn status_explains_why_no_network_is_found() {
 #[test]
 fn forbidden_port_forward_names_the_missing_permission() {
     expect(
-        &run(&server(403, ""), "{}", "channel blocks"),
+        &run(&server(403, ""), "{}", "ledger blocks"),
         '2',
         "pods/portforward",
     );

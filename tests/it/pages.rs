@@ -42,6 +42,7 @@ pages! {
     growth "docs/growth.md"
     keys "docs/keys.md"
     leak "docs/leak.md"
+    ledger "docs/ledger.md"
     monitoring "docs/monitoring.md"
     namespaces "docs/namespaces.md"
     operator "docs/operator.md"
@@ -133,7 +134,8 @@ const LIVE: &[&str] = &[
     "fabkube chaincode invoke",
     "fabkube chaincode query",
     "fabkube chaincode events",
-    "fabkube channel blocks",
+    "fabkube ledger",
+    "fabkube ui",
     "fabkube channel fetch",
 ];
 

@@ -1,19 +1,21 @@
 //! Reads the transactions and the configuration in blocks.
 
-use crate::Result;
 use crate::error::required;
+use crate::lenient::decode;
 use crate::proto::common::{
     Block, ChannelHeader, Envelope, HEADER_TYPE_CONFIG, HEADER_TYPE_ENDORSER_TRANSACTION,
     LastConfig, Metadata, OrdererBlockMetadata, Payload, SignatureHeader,
 };
-use crate::proto::configtx::{Config, ConfigEnvelope};
+use crate::proto::configtx::{Config, ConfigEnvelope, ConfigUpdateEnvelope};
 use crate::proto::msp::SerializedIdentity;
 use crate::proto::peer::{
-    ChaincodeAction, ChaincodeActionPayload, ChaincodeEndorsedAction, ChaincodeEvent,
-    ChaincodeInvocationSpec, ChaincodeProposalPayload, ProposalResponsePayload, Transaction,
+    ChaincodeAction, ChaincodeActionPayload, ChaincodeEvent, ChaincodeInvocationSpec,
+    ChaincodeProposalPayload, ProposalResponsePayload, Transaction,
 };
+use crate::{Effects, Height, Result};
 use prost::Message;
 use prost::encoding::decode_varint;
+use sha2::{Digest, Sha256};
 use std::fmt;
 
 /// `common.BlockMetadataIndex`.
@@ -28,6 +30,10 @@ pub struct ValidationCode(pub i32);
 
 impl ValidationCode {
     pub const VALID: Self = Self(0);
+    pub const DUPLICATE_TXID: Self = Self(9);
+    pub const ENDORSEMENT_POLICY_FAILURE: Self = Self(10);
+    pub const MVCC_READ_CONFLICT: Self = Self(11);
+    pub const PHANTOM_READ_CONFLICT: Self = Self(12);
     pub const NOT_VALIDATED: Self = Self(254);
 }
 
@@ -99,6 +105,7 @@ pub fn last_stored_block(mut files: &[u8]) -> Option<(u64, Vec<u8>)> {
 #[derive(Clone, Debug, Default)]
 pub struct BlockTransaction {
     pub id: String,
+    pub height: Height,
     /// Seconds since 1970, as its sender claims.
     pub time: i64,
     pub creator: SerializedIdentity,
@@ -106,6 +113,11 @@ pub struct BlockTransaction {
     pub chaincode: String,
     /// The function, and then its arguments.
     pub arguments: Vec<Vec<u8>>,
+    /// Its endorsers, or those who have signed the update of a configuration.
+    pub signers: Vec<SerializedIdentity>,
+    /// What the chaincode returned.
+    pub result: Vec<u8>,
+    pub effects: Effects,
     pub event: Option<ChaincodeEvent>,
     pub code: ValidationCode,
 }
@@ -113,43 +125,71 @@ pub struct BlockTransaction {
 impl BlockTransaction {
     /// Fills in the fields, up to the first part that cannot be decoded.
     fn read(&mut self, envelope: &Envelope) -> Result<()> {
-        let payload = Payload::decode(&*envelope.payload)?;
+        let payload = decode::<Payload>(&envelope.payload)?;
         let header = required(payload.header.as_ref(), "header")?;
-        let channel = ChannelHeader::decode(&*header.channel_header)?;
+        let channel = decode::<ChannelHeader>(&header.channel_header)?;
         self.id = channel.tx_id;
         self.time = channel.timestamp.unwrap_or_default().seconds;
         self.is_config = channel.r#type == HEADER_TYPE_CONFIG;
-        let creator = SignatureHeader::decode(&*header.signature_header)?.creator;
-        self.creator = SerializedIdentity::decode(&*creator)?;
+        let creator = decode::<SignatureHeader>(&header.signature_header)?.creator;
+        self.creator = decode::<SerializedIdentity>(&creator)?;
+        if self.is_config {
+            return self.read_update(&payload);
+        }
         if channel.r#type != HEADER_TYPE_ENDORSER_TRANSACTION {
             return Ok(());
         }
 
         let action = endorsed_action(&payload)?;
-        let input = ChaincodeProposalPayload::decode(&*action.chaincode_proposal_payload)?.input;
-        let spec = ChaincodeInvocationSpec::decode(&*input)?.chaincode_spec;
-        self.arguments = spec.and_then(|spec| spec.input).unwrap_or_default().args;
+        // Peers only hash the input, so it can be malformed in a valid transaction.
+        self.arguments = arguments(&action).unwrap_or_default();
 
-        let outcome = outcome(&required(action.action, "endorsement")?)?;
+        let action = required(action.action, "endorsement")?;
+        let endorsers = action.endorsements.iter();
+        let endorsers = endorsers.map(|one| decode::<SerializedIdentity>(&one.endorser));
+        self.signers = endorsers.flatten().collect();
+
+        let outcome = outcome(&action.proposal_response_payload)?;
         // Peers validate this name, but not the one in the input.
         self.chaincode = outcome.chaincode_id.unwrap_or_default().name;
-        self.event = Some(ChaincodeEvent::decode(&*outcome.events)?)
+        self.result = outcome.response.unwrap_or_default().payload;
+        self.effects = Effects::decode(&outcome.results)?;
+        self.event = Some(decode::<ChaincodeEvent>(&outcome.events)?)
             .filter(|event| !event.event_name.is_empty());
+        Ok(())
+    }
+
+    fn read_update(&mut self, payload: &Payload) -> Result<()> {
+        let update = required(
+            decode::<ConfigEnvelope>(&payload.data)?.last_update,
+            "update",
+        )?;
+        let update = decode::<ConfigUpdateEnvelope>(&decode::<Payload>(&update.payload)?.data)?;
+        for signature in update.signatures {
+            let signer = decode::<SignatureHeader>(&signature.signature_header)?.creator;
+            self.signers.push(decode::<SerializedIdentity>(&signer)?);
+        }
         Ok(())
     }
 }
 
-/// The only action of an endorsed transaction.
-pub(crate) fn endorsed_action(payload: &Payload) -> Result<ChaincodeActionPayload> {
-    let actions = Transaction::decode(&*payload.data)?.actions;
-    let action = required(actions.first(), "action")?;
-    Ok(ChaincodeActionPayload::decode(&*action.payload)?)
+fn arguments(action: &ChaincodeActionPayload) -> Result<Vec<Vec<u8>>> {
+    let input = decode::<ChaincodeProposalPayload>(&action.chaincode_proposal_payload)?.input;
+    let spec = decode::<ChaincodeInvocationSpec>(&input)?.chaincode_spec;
+    Ok(spec.and_then(|spec| spec.input).unwrap_or_default().args)
 }
 
-/// What the chaincode did.
-pub(crate) fn outcome(action: &ChaincodeEndorsedAction) -> Result<ChaincodeAction> {
-    let response = ProposalResponsePayload::decode(&*action.proposal_response_payload)?;
-    Ok(ChaincodeAction::decode(&*response.extension)?)
+/// The only action of an endorsed transaction.
+pub(crate) fn endorsed_action(payload: &Payload) -> Result<ChaincodeActionPayload> {
+    let actions = decode::<Transaction>(&payload.data)?.actions;
+    let action = required(actions.first(), "action")?;
+    decode(&action.payload)
+}
+
+/// What the chaincode did, from the bytes that endorsers sign.
+pub(crate) fn outcome(signed: &[u8]) -> Result<ChaincodeAction> {
+    let response = decode::<ProposalResponsePayload>(signed)?;
+    decode(&response.extension)
 }
 
 impl Block {
@@ -169,6 +209,39 @@ impl Block {
         header
             .map(|header| header.data_hash.clone())
             .unwrap_or_default()
+    }
+
+    /// The hash of its header, which the next block repeats (fabric `protoutil`, BlockHeaderHash).
+    pub fn hash(&self) -> Vec<u8> {
+        // The header is hashed as DER. Real hashes are short enough for lengths of one byte.
+        let der = |tag: u8, content: &[u8]| [&[tag, content.len() as u8], content].concat();
+        let header = self.header.clone().unwrap_or_default();
+        let number = u128::from(header.number);
+        let length = (128 - number.leading_zeros() as usize) / 8 + 1;
+        let fields = [
+            der(2, &number.to_be_bytes()[16 - length..]),
+            der(4, &header.previous_hash),
+            der(4, &header.data_hash),
+        ];
+        Sha256::digest(der(0x30, &fields.concat())).to_vec()
+    }
+
+    /// The [`Self::hash`] of the block before it.
+    pub fn previous_hash(&self) -> &[u8] {
+        let header = self.header.as_ref();
+        header.map_or(&[], |header| &header.previous_hash)
+    }
+
+    /// The length of [`Self::to_bytes`].
+    pub fn size(&self) -> usize {
+        self.encoded_len()
+    }
+
+    /// Whether its transactions have the hash in its header.
+    pub fn is_intact(&self) -> bool {
+        let hash = self.envelopes().iter();
+        let hash = hash.fold(Sha256::new(), Sha256::chain_update);
+        *hash.finalize() == *self.data_hash()
     }
 
     /// For a comparison with the same block at other nodes.
@@ -200,12 +273,18 @@ impl Block {
     pub fn transactions(&self) -> Vec<BlockTransaction> {
         let codes = self.metadata_at(TRANSACTIONS_FILTER);
         let read = |(index, bytes): (usize, &Vec<u8>)| {
-            let mut transaction = BlockTransaction::default();
+            let mut transaction = BlockTransaction {
+                height: Height {
+                    block: self.number(),
+                    index: index as u64,
+                },
+                ..Default::default()
+            };
             if let Some(&code) = codes.get(index) {
                 transaction.code = ValidationCode(code.into());
             }
             // Blocks also contain malformed transactions, which their code marks as invalid.
-            let _ = transaction.read(&Envelope::decode(&**bytes).unwrap_or_default());
+            let _ = transaction.read(&decode(bytes).unwrap_or_default());
             transaction
         };
         self.envelopes().iter().enumerate().map(read).collect()

@@ -56,6 +56,12 @@ pub enum Error {
     /// The chaincode ran, and returned this error.
     #[error("{0}")]
     Chaincode(String),
+    /// The chaincode's process has ended during the call.
+    #[error("{0}")]
+    Crashed(String),
+    /// The endorsing peers computed different results.
+    #[error("{0}")]
+    Disagreement(String),
     /// Any other answer that is not a success.
     #[error("{0}")]
     Refused(String),
@@ -100,6 +106,11 @@ const TEXTS: &[(&str, Variant)] = &[
     ("cannot find ledger", Error::NotFound),
     ("cannot get package for chaincode", Error::NotFound),
     ("no snapshot request exists", Error::NotFound),
+    ("no such transaction ID", Error::NotFound),
+    ("Entry not found in index", Error::NotFound),
+    ("Ledger bootstrapped from a snapshot", Error::NotFound),
+    ("ProposalResponsePayloads do not match", Error::Disagreement),
+    ("chaincode stream terminated", Error::Crashed),
     ("no combination of peers", Error::NoEndorsers),
     ("no peers available to evaluate", Error::NoEndorsers),
     ("failed constructing descriptor", Error::NoEndorsers),
@@ -121,6 +132,16 @@ impl Error {
             self,
             Self::NoRoute(_) | Self::Connection(_) | Self::Timeout(_) | Self::Unavailable(_)
         )
+    }
+
+    /// Whether a chaincode on Fabric's contract API for Go, Node or Java lacks the function.
+    pub fn is_unknown_function(&self) -> bool {
+        let texts = [
+            "not found in contract",
+            "invoke a function that does not exist",
+            "Undefined contract method called",
+        ];
+        matches!(self, Self::Chaincode(text) if texts.iter().any(|part| text.contains(part)))
     }
 
     /// From a text of a peer or of a system chaincode.
@@ -223,6 +244,7 @@ impl Error {
             {
                 error
             }
+            (_, error @ Self::Crashed(_)) => error,
             // These do not prove that the request had no effect.
             (Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled, _) => {
                 Self::Unavailable(text)

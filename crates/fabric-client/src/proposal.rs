@@ -12,7 +12,7 @@ use crate::proto::peer::{
 };
 use crate::proto::rpc;
 use crate::signer::{channel_header, signature_header, signed};
-use crate::{Error, Result, Signer};
+use crate::{Effects, Error, Result, Signer};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -117,6 +117,27 @@ pub struct Endorsed {
     pub(crate) endorsement: Option<Endorsement>,
 }
 
+impl Endorsed {
+    /// What the chaincode has read and would write.
+    pub fn effects(&self) -> Result<Effects> {
+        Effects::decode(&self.action()?.results)
+    }
+
+    /// The payload of the chaincode's event; empty if there is none.
+    pub fn event(&self) -> Result<Vec<u8>> {
+        Ok(peer::ChaincodeEvent::decode(&*self.action()?.events)?.payload)
+    }
+
+    /// Whether both answers can be part of one transaction.
+    pub fn agrees_with(&self, other: &Self) -> bool {
+        self.payload == other.payload
+    }
+
+    fn action(&self) -> Result<peer::ChaincodeAction> {
+        outcome(&self.payload)
+    }
+}
+
 /// An endorsed and signed transaction. Peers apply it at most once, however often it is sent.
 #[derive(Clone, Debug)]
 pub struct Transaction {
@@ -133,8 +154,8 @@ impl Proposal {
         let Some(first) = answers.first() else {
             return Err(Error::NoEndorsers("no peer has endorsed it".to_owned()));
         };
-        if answers.iter().any(|answer| answer.payload != first.payload) {
-            return Err(Error::Refused(
+        if answers.iter().any(|answer| !answer.agrees_with(first)) {
+            return Err(Error::Disagreement(
                 "the endorsing peers computed different results".to_owned(),
             ));
         }
@@ -170,7 +191,8 @@ impl Proposal {
     pub(crate) fn complete(&self, signer: &dyn Signer, prepared: &Envelope) -> Result<Transaction> {
         let action = endorsed_action(&Payload::decode(&*prepared.payload)?)?;
         let action = required(action.action, "endorsement")?;
-        let result = outcome(&action)?.response.unwrap_or_default().payload;
+        let outcome = outcome(&action.proposal_response_payload)?;
+        let result = outcome.response.unwrap_or_default().payload;
         let answers = action.endorsements.into_iter().map(|endorsement| Endorsed {
             result: result.clone(),
             payload: action.proposal_response_payload.clone(),

@@ -6,6 +6,7 @@ pub mod consensus;
 pub mod delta;
 pub mod membership;
 pub mod orgs;
+pub mod outline;
 pub mod policy;
 pub mod trial;
 pub mod update_file;

@@ -2,7 +2,7 @@
 //! and prints the policies of configtx.yaml.
 
 use crate::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
-use fabric_client::proto::configtx::ConfigGroup;
+use fabric_client::proto::configtx::{Config, ConfigGroup};
 use fabric_client::proto::msp::{
     MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
 };
@@ -213,6 +213,41 @@ pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
             let rules: Vec<_> = groups.map(below).collect();
             out_of(rule.needed(rules.len()), rules)
         }
+    }
+}
+
+/// The signatures that satisfy the endorsement policy of a chaincode or a collection. `None` if it
+/// cannot be read.
+pub fn endorsement_rule(config: &Config, policy: &ApplicationPolicy) -> Option<Rule> {
+    match &policy.channel_config_policy_reference {
+        Some(name) => Some(simplified(required(
+            config.channel_group.as_ref()?,
+            &[],
+            name,
+        ))),
+        None => signature_rule(policy.signature_policy.as_ref()?),
+    }
+}
+
+/// The same for a signature policy.
+pub fn signature_rule(policy: &SignaturePolicyEnvelope) -> Option<Rule> {
+    // Anybody can send a policy that repeats a huge name until the memory is full.
+    let is_huge = |identity: &MspPrincipal| identity.principal.len() > 128;
+    if policy.identities.iter().any(is_huge) {
+        return None;
+    }
+    read_rule(policy.rule.as_ref()?, &policy.identities).map(simplified)
+}
+
+/// Without gates around a single rule.
+fn simplified(rule: Rule) -> Rule {
+    match rule {
+        Rule::OutOf { n: 1, mut rules } if rules.len() == 1 => simplified(rules.remove(0)),
+        Rule::OutOf { n, rules } => Rule::OutOf {
+            n,
+            rules: rules.into_iter().map(simplified).collect(),
+        },
+        signed_by => signed_by,
     }
 }
 

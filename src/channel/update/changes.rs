@@ -52,6 +52,15 @@ pub enum ChangeKind {
     },
 }
 
+impl Change {
+    /// As a plan shows it: with `~` if the element is neither added nor removed.
+    pub fn as_in_plan(&self) -> String {
+        let line = self.to_string();
+        line.strip_prefix(' ')
+            .map_or(line.clone(), |rest| format!("~{rest}"))
+    }
+}
+
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sign = match self.kind {
@@ -91,7 +100,7 @@ impl fmt::Display for Change {
 }
 
 /// The changes, ordered by path. Versions are ignored.
-pub(in crate::channel) fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<Change> {
+pub fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<Change> {
     of_group(&[], Some(original), Some(updated))
 }
 

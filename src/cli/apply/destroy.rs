@@ -3,12 +3,13 @@
 use super::{ask, cancelled, progress, refuse, text};
 use crate::cli::live_args::{self, ClusterArgs};
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::{duration, report};
+use crate::cli::{duration, ledger, report};
 use crate::diag::{Code, Problem, count, first};
 use crate::live::{Live, Teardown, Volumes};
 use crate::reconcile::Desired;
 use crate::reconcile::status::Commands;
 use std::io::{self, IsTerminal};
+use std::path::Path;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
@@ -90,6 +91,12 @@ impl Args {
             ));
         };
         ended?;
+        if volumes == Volumes::Delete {
+            // The network is gone, even if this fails.
+            if let Ok(cache) = ledger::cache(live) {
+                let _ = cache.remove(Path::new(""));
+            }
+        }
         report::line(match volumes {
             Volumes::Delete => {
                 format!("deleted {objects} and {claims}; your keys stay in the project")

@@ -26,7 +26,7 @@ use super::{Exit, duration, report, status};
 use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
-use crate::diag::{Problem, Stop, first};
+use crate::diag::{Problem, Problems, Stop, first};
 use crate::fs;
 use crate::input::watch::Watch;
 use crate::live::{self, Journal, Proposals};
@@ -128,14 +128,16 @@ impl Scope {
 
     /// Writes nothing.
     fn read(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Files> {
-        args.reported(|problems| {
-            let (templates, bar) = (self.templates.load(problems)?, Bar::new());
-            let options = self.options(project, Generate::InMemory, &templates, &bar);
-            let prepared = pipeline::deployment(options, problems)?;
-            Ok(Files {
-                templates,
-                prepared,
-            })
+        args.reported(|problems| self.files(project, problems))
+    }
+
+    fn files(&self, project: &Project, problems: &mut Problems) -> Result<Files, Stop> {
+        let (templates, bar) = (self.templates.load(problems)?, Bar::new());
+        let options = self.options(project, Generate::InMemory, &templates, &bar);
+        let prepared = pipeline::deployment(options, problems)?;
+        Ok(Files {
+            templates,
+            prepared,
         })
     }
 
@@ -355,8 +357,8 @@ impl Args {
         if !generated.material.made().is_empty() {
             let file = project.lock_file();
             report::line(format!(
-                "note: the new keys are not sealed yet: run `fabkube crypto seal`, and commit its files \
-                 and `{}`",
+                "note: the new keys are not sealed yet: run `fabkube crypto seal --to PUBLIC_KEY`, and \
+                 commit its files and `{}`",
                 file.display()
             ));
         }

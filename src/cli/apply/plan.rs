@@ -2,8 +2,10 @@
 
 use super::stages::Staged;
 use super::{Scope, Target, proposals, refuse, text};
-use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::template_args::TemplateArgs;
+use crate::cli::{live_args, print};
+use crate::cluster::Cluster;
 use crate::diag::{Problem, Stop};
 use crate::live::Proposals;
 use crate::reconcile::Plan;
@@ -70,6 +72,19 @@ impl Args {
             printed
         })
     }
+}
+
+/// Reads the files once, for a page that shows their plan again and again.
+pub async fn target(args: &ProjectArgs, cluster: Cluster) -> anyhow::Result<Target> {
+    let scope = Scope {
+        frozen: false,
+        ..Scope::of_existing(None, TemplateArgs::default())
+    };
+    let files = live_args::quietly(args, |problems| scope.files(&args.project(None), problems))?;
+    let mut target = Target::new(files.prepared, cluster);
+    let mut stages = Staged::new(&scope, &files.templates, args);
+    stages.follow_cluster(&mut target).await?;
+    Ok(target)
 }
 
 fn as_json(plan: &Plan, target: &Target) -> serde_json::Value {

@@ -105,10 +105,7 @@ fn open(
 
 /// A review in the form of a plan.
 fn text(proposal: &Signable, review: &Review) -> String {
-    let line = |change: &Change| match change.to_string() {
-        line if line.starts_with(' ') => format!("    ~{}", &line[1..]),
-        line => format!("    {line}"),
-    };
+    let line = |change: &Change| format!("    {}", change.as_in_plan());
     let mut lines = vec![format!(
         "proposal `{}` for the channel `{}`:",
         proposal.place(),

@@ -137,7 +137,8 @@ pub fn harms(step: &Step) -> Option<String> {
         .reduce(|all, harm| format!("{all}; {harm}"))
 }
 
-fn summary(plan: &Plan) -> String {
+/// `2 to add, 0 to change, 0 to remove`, or the like.
+pub fn summary(plan: &Plan) -> String {
     let steps = visible(plan);
     let number = |effect| steps.iter().filter(|step| step.effect == effect).count();
     let [add, change, remove] = [Effect::Add, Effect::Change, Effect::Remove].map(number);

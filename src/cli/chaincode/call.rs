@@ -1,12 +1,13 @@
 //! `fabkube chaincode invoke` and `query`.
 
-use crate::cli::duration;
+use super::failure;
 use crate::cli::live_args::CallerArgs;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report;
 use crate::cli::terminal::{self, one_line};
-use crate::diag::{Code, Problem, Problems, Stop, names_or};
-use crate::live::{Caller, Failure, Outcome};
+use crate::cli::{duration, report};
+use crate::diag::{Code, Problem, Problems, Stop, count, names_or};
+use crate::ledger::Failure;
+use crate::live::{Caller, Outcome, Reply};
 use anyhow::{anyhow, bail};
 use fabric_client::{Commit, Error, Invocation, ValidationCode};
 use std::fmt;
@@ -79,7 +80,16 @@ impl Transient {
 impl Call {
     pub(super) fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
-            print_answer(&caller.query(invocation, self.timeout).await?)
+            let Reply { result, writes } = caller.query(invocation, self.timeout).await?;
+            if writes > 0 {
+                report::error(format!(
+                    "warning: `{}` has tried to write {}, but a query stores nothing\n  \
+                     help: use `invoke` instead of `query`",
+                    self.function,
+                    count(writes, "key")
+                ));
+            }
+            print_answer(&result)
         })
     }
 
@@ -90,13 +100,16 @@ impl Call {
                 transaction,
                 commit,
             } = caller.invoke(invocation, self.timeout, note).await?;
-            let id = &transaction.id;
+            let (id, commands) = (&transaction.id, self.caller.cluster.commands(project));
+            let lookup =
+                commands.on_cluster(&format!("ledger tx {id} --channel {}", caller.channel));
             let Commit { block, code } = commit.map_err(|failure| {
                 anyhow!(
                     "transaction {id} was sent, but its commit was not seen: {}\n  \
-                     help: it may still be committed, so look for it with `fabkube channel \
-                     blocks` before you repeat the call; `fabkube status` shows the cause",
-                    one_line(&failure.to_string())
+                     help: it may still be committed, so run {lookup} before you repeat the \
+                     call; {} shows the cause",
+                    one_line(&failure.to_string()),
+                    commands.status()
                 )
             })?;
 
@@ -106,9 +119,7 @@ impl Call {
                 caller.channel
             );
             if code != ValidationCode::VALID {
-                return Err(anyhow!(
-                    "{outcome}\n  help: it has changed nothing, so you can repeat the call"
-                ));
+                bail!("{outcome}\n{}", failure::invalid(caller, id, &lookup).await);
             }
             report::line(&outcome);
             print_answer(&transaction.result)
@@ -144,6 +155,17 @@ impl Call {
                 return result;
             };
             match failure.error {
+                Error::Disagreement(_) => {
+                    return Err(failure::disagreement(&caller, &invocation, self.timeout).await);
+                }
+                Error::Crashed(_) => {
+                    let commands = self.caller.cluster.commands(project);
+                    return Err(failure::crash(&caller, &self.name, project, &commands).await);
+                }
+                Error::Chaincode(_) if failure.error.is_unknown_function() => {
+                    let known = caller.functions(&self.name, self.timeout).await;
+                    failure::check_function(&self.name, &self.function, &known)?;
+                }
                 Error::NotFound(_) | Error::NoEndorsers(_) => {
                     project.reported(|problems| self.check_name(&caller, problems))?;
                 }

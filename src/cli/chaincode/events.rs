@@ -37,7 +37,7 @@ impl Events {
                 self.name, caller.channel
             ));
             caller
-                .follow(first..u64::MAX, |block| print(self.lines(block)))
+                .follow(first..u64::MAX, |block| print(self.lines(&block)))
                 .await
         })
     }

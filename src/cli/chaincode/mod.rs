@@ -3,6 +3,7 @@
 pub(super) mod build;
 mod call;
 mod events;
+mod failure;
 mod id;
 mod package;
 

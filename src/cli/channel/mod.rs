@@ -1,7 +1,6 @@
 //! `fabkube channel`: running channels, and the functions of configtxgen and configtxlator.
 
 mod anchors;
-mod blocks;
 mod choice;
 mod fetch;
 mod genesis;
@@ -21,11 +20,6 @@ use std::path::Path;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// List the recent transactions of a running channel
-    #[command(after_help = "Examples:\n  \
-                            fabkube channel blocks\n  \
-                            fabkube channel blocks --channel mychannel --follow")]
-    Blocks(blocks::Blocks),
     /// Fetch the configuration or another block of a running channel
     #[command(after_help = "Examples:\n  \
                       fabkube channel fetch config -o fetched.block\n  \
@@ -72,7 +66,6 @@ pub enum Command {
 impl Command {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         match self {
-            Self::Blocks(args) => args.run(project),
             Self::Fetch(args) => args.run(project),
             Self::Genesis(args) => args.run(project),
             Self::Tx(args) => args.run(project),

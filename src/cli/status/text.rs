@@ -168,6 +168,7 @@ fn chaincodes(status: &Status) -> Table {
         "SEQUENCE",
         "APPROVALS",
         "SERVERS",
+        "RESTARTS",
     ]);
     for chaincode in &status.chaincodes {
         let mut row = |definition: Option<&Definition>, remark: &str, servers: Option<String>| {
@@ -177,7 +178,8 @@ fn chaincodes(status: &Status) -> Table {
                 cell(definition.map(|definition| &definition.version)) + remark,
                 cell(definition.and_then(|definition| definition.sequence)),
                 cell(definition.and_then(|definition| share(&definition.approvals))),
-                cell(servers),
+                cell(servers.as_ref()),
+                cell(servers.map(|_| chaincode.restarts)),
             ]);
         };
         // The servers belong to the definition in the files.

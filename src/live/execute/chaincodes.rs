@@ -3,8 +3,9 @@
 use super::{Error, Executor, done};
 use crate::channel;
 use crate::cluster::concurrently;
+use crate::ledger::Failure;
 use crate::live::Caller;
-use crate::live::ledger::{Failure, at};
+use crate::live::ledger::at;
 use crate::reconcile::action::Call;
 use crate::reconcile::desired::Node;
 use fabric_client::proto::rpc::lifecycle::Definition;

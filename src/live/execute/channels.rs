@@ -2,7 +2,8 @@
 
 use super::{Error, Executor, done};
 use crate::cluster::REQUEST_DEADLINE;
-use crate::live::ledger::{Failure, POLL_PERIOD, at};
+use crate::ledger::Failure;
+use crate::live::ledger::{POLL_PERIOD, at};
 use crate::network::{Listener, Role};
 use crate::reconcile::action::Source;
 use crate::reconcile::desired::Node;

@@ -9,10 +9,11 @@ mod updates;
 
 pub use proposals::Proposals;
 
-use super::ledger::{Failure, at};
+use super::ledger::at;
 use super::{Deployment, Live};
 use crate::cluster::{self, Mode, Script};
 use crate::crypto::Credentials;
+use crate::ledger::Failure;
 use crate::network::{Paths, Role};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Delivery, Step};

@@ -329,7 +329,7 @@ impl Damage {
                 ..
             } => format!(
                 "compare {} for each organization, and run {} for each peer that is wrong",
-                commands.on_cluster("channel blocks --org ORG"),
+                commands.on_cluster("ledger blocks --org ORG"),
                 commands.on_cluster("repair PEER")
             ),
             Self::Node { .. } => format!("run {repair}"),

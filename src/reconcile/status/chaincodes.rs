@@ -18,6 +18,8 @@ pub struct ChaincodeStatus {
     pub pending: Option<Definition>,
     /// Whether each server is ready, by name.
     pub servers: BTreeMap<String, bool>,
+    /// Of all its servers.
+    pub restarts: u32,
 }
 
 impl Diagnosis<'_> {
@@ -45,7 +47,11 @@ impl Diagnosis<'_> {
                 .get(key)
                 .is_some_and(Workload::is_ready)
         };
+        let servers = chaincode.servers.iter();
+        let servers = servers.filter_map(|key| self.observed.workloads.get(key));
+        let pods = servers.flat_map(|server| &server.pods);
         ChaincodeStatus {
+            restarts: pods.map(|pod| pod.restarts).sum(),
             name: chaincode.name.clone(),
             channel: channel.name.clone(),
             committed: found.committed,

@@ -224,7 +224,7 @@ impl Scenario<'_> {
         self.check(peer.endorsers(CHANNEL, "other").await, "Err(NoEndorsers");
         self.check(
             self.endorsed(&store("pid"), USERS[0], &PEERS).await,
-            "Err(Refused",
+            "Err(Disagreement",
         );
         self.check(
             self.endorsed(&store("pid"), USERS[0], &[]).await,

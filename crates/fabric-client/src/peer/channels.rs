@@ -1,5 +1,6 @@
 //! The system chaincodes for channels (`cscc`) and ledgers (`qscc`).
 
+use crate::proto::common::Block;
 use crate::proto::configtx::Config;
 use crate::proto::rpc::peer::{BlockchainInfo, ChannelQueryResponse};
 use crate::{Error, Invocation, Peer, Position, Result};
@@ -26,6 +27,13 @@ impl Peer {
     pub async fn height(&self, channel: &str) -> Result<u64> {
         let call = Invocation::new("", "qscc", &[b"GetChainInfo", channel.as_bytes()]);
         Ok(self.query::<BlockchainInfo>(call).await?.height)
+    }
+
+    /// The block with the first transaction that has this ID, or [`Error::NotFound`].
+    pub async fn block_with(&self, channel: &str, id: &str) -> Result<Block> {
+        let arguments = [b"GetBlockByTxID", channel.as_bytes(), id.as_bytes()];
+        self.query(Invocation::new(channel, "qscc", &arguments))
+            .await
     }
 
     /// The current configuration of a channel, even if the peer has started from a snapshot.

@@ -157,3 +157,17 @@ pub struct CollectionPolicyConfig {
     #[prost(message, optional, tag = "1")]
     pub signature_policy: Option<SignaturePolicyEnvelope>,
 }
+
+/// A field of a definition in the state (`peer/lifecycle/db.proto`), if it is a message.
+#[derive(Clone, PartialEq, Message)]
+pub struct StateData {
+    #[prost(bytes, tag = "2")]
+    pub bytes: Vec<u8>,
+}
+
+/// `ChaincodeValidationInfo`.
+#[derive(Clone, PartialEq, Message)]
+pub struct ValidationInfo {
+    #[prost(message, optional, tag = "2")]
+    pub validation_parameter: Option<ApplicationPolicy>,
+}

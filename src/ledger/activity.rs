@@ -1,0 +1,148 @@
+//! Counts of transactions: over time, by organization and by chaincode.
+
+use super::transaction::rfc3339;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::ops::AddAssign;
+
+/// The most periods in a chart.
+const PERIODS: i64 = 60;
+
+/// The most organizations, and the most chaincodes, that have only invalid transactions.
+const MOST_WITHOUT_VALID: i64 = 10;
+
+/// Lengths of periods in seconds, each with its name.
+const LENGTHS: [(i64, &str); 9] = [
+    (1, "second"),
+    (10, "10 seconds"),
+    (60, "minute"),
+    (600, "10 minutes"),
+    (3600, "hour"),
+    (6 * 3600, "6 hours"),
+    (86_400, "day"),
+    (7 * 86_400, "week"),
+    (30 * 86_400, "30 days"),
+];
+
+/// Numbers of transactions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Count {
+    pub valid: u64,
+    pub invalid: u64,
+}
+
+impl AddAssign for Count {
+    fn add_assign(&mut self, other: Self) {
+        self.valid += other.valid;
+        self.invalid += other.invalid;
+    }
+}
+
+/// The transactions of one block that have the same time, organization and chaincode.
+pub(super) struct Group {
+    /// In seconds since 1970.
+    pub time: i64,
+    pub msp_id: String,
+    pub chaincode: String,
+    pub count: Count,
+}
+
+/// A block in a list.
+#[derive(Clone, Debug, Serialize)]
+pub struct BlockCount {
+    pub number: u64,
+    /// Of its newest transaction, in RFC 3339.
+    pub time: String,
+    #[serde(flatten)]
+    pub count: Count,
+    /// Names and MSP IDs, with commas between them.
+    pub chaincodes: String,
+    pub orgs: String,
+}
+
+/// What has happened in a channel.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Activity {
+    pub total: Count,
+    /// By MSP ID. Config transactions are in neither this nor `chaincodes`.
+    pub orgs: BTreeMap<String, Count>,
+    pub chaincodes: BTreeMap<String, Count>,
+    /// The length of a period, such as `10 minutes`.
+    pub period: &'static str,
+    /// Up to the newest transaction, without gaps.
+    pub periods: Vec<Period>,
+}
+
+/// One bar of a chart.
+#[derive(Clone, Debug, Serialize)]
+pub struct Period {
+    /// In RFC 3339.
+    pub start: String,
+    #[serde(flatten)]
+    pub count: Count,
+}
+
+impl Activity {
+    /// Senders choose the time of their transactions, so later times than `now` count as `now`.
+    pub(super) fn new(groups: &[Group], now: i64) -> Self {
+        let time = |group: &Group| group.time.clamp(0, now.max(0));
+        let start = groups.first().map_or(0, time);
+        let end = groups.iter().map(time).max().unwrap_or(0);
+        let fits = |(length, _): &(i64, &str)| end / length - start / length < PERIODS;
+        let (length, period) = LENGTHS.into_iter().find(fits).unwrap_or(LENGTHS[8]);
+        let first = (start / length).max(end / length + 1 - PERIODS);
+
+        let mut activity = Self {
+            period,
+            periods: (first..=end / length)
+                .map(|number| Period {
+                    start: rfc3339(number * length),
+                    count: Count::default(),
+                })
+                .collect(),
+            ..Self::default()
+        };
+        for group in groups {
+            activity.total += group.count;
+            let number = usize::try_from(time(group) / length - first).unwrap_or(0);
+            if let Some(period) = activity.periods.get_mut(number) {
+                period.count += group.count;
+            }
+            if !group.chaincode.is_empty() {
+                *activity.orgs.entry(group.msp_id.clone()).or_default() += group.count;
+                *(activity.chaincodes.entry(group.chaincode.clone())).or_default() += group.count;
+            }
+        }
+        // Invalid transactions can invent any number of names.
+        for counts in [&mut activity.orgs, &mut activity.chaincodes] {
+            let mut room = MOST_WITHOUT_VALID;
+            counts.retain(|_, count| {
+                room -= i64::from(count.valid == 0);
+                count.valid > 0 || room >= 0
+            });
+        }
+        activity
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_false_time_does_not_stretch_the_chart() {
+        let group = |time| Group {
+            time,
+            msp_id: "A".into(),
+            chaincode: "assets".into(),
+            count: Count {
+                valid: 1,
+                invalid: 0,
+            },
+        };
+        let activity = Activity::new(&[6000, i64::MIN, 6600, i64::MAX].map(group), 7200);
+        assert_eq!((activity.period, activity.periods.len()), ("minute", 21));
+        assert_eq!(activity.periods[0].count.valid, 2);
+    }
+}

@@ -1,0 +1,27 @@
+//! What has happened in a channel: its transactions, why some are invalid, its state, and the
+//! history of each key. The types here are also the JSON of `fabkube ledger`.
+//!
+//! Everything comes from the blocks of peers. State and history are the writes of valid
+//! transactions, which an [`Index`] keeps on disk.
+
+mod activity;
+mod browser;
+mod conflict;
+mod disagreement;
+mod explanation;
+mod index;
+mod key;
+mod policy;
+mod source;
+mod transaction;
+mod value;
+
+pub use activity::{Activity, BlockCount, Count};
+pub use browser::{ID_LENGTH, Ledger, parse_height};
+pub use disagreement::{Answer, Disagreement};
+pub use explanation::Explanation;
+pub use index::{Change, Entry, Index};
+pub use key::{Key, Selection};
+pub use source::{Error, Failure, Source};
+pub use transaction::{BlockSummary, Identity, Summary, Transaction};
+pub use value::{Format, Value};

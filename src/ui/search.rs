@@ -1,0 +1,173 @@
+//! The search box: it takes the ID of a transaction, the number of a block, a key, or a name.
+
+use super::html::url;
+use super::pages::{Page, Pages, view};
+use crate::ledger::{Error, Index, Key, Ledger, Selection, Source, Summary};
+use serde::Serialize;
+use serde_json::json;
+
+/// The most keys from one chaincode.
+const MOST_KEYS: usize = 10;
+
+/// Fewer characters of an ID would match by chance.
+const SHORTEST_ID: usize = 6;
+
+/// One result.
+#[derive(Serialize)]
+struct Match {
+    kind: &'static str,
+    name: String,
+    /// Where it is.
+    place: String,
+    url: String,
+}
+
+impl<S: Source> Pages<'_, S> {
+    /// The only match, or a list.
+    pub async fn search(&self, text: &str) -> Page {
+        if text.is_empty() {
+            return Page::Redirect("/".to_owned());
+        }
+        let mut found = self.names(text);
+        let mut unfinished = Vec::new();
+        for ledger in &self.site.ledgers {
+            match without_index(ledger, text).await {
+                Ok(Some(only)) if only.kind == "transaction" => return Page::Redirect(only.url),
+                Ok(block) => found.extend(block),
+                Err(error) => unfinished.push(json!({"error": error.to_string()})),
+            }
+        }
+        for ledger in &self.site.ledgers {
+            let read = |index: &Index| in_index(index, &ledger.channel, text);
+            match self.watcher.indexed(ledger, read).await {
+                Ok(Ok(matches)) => found.extend(matches),
+                Ok(Err(progress)) => unfinished.push(progress),
+                Err(error) => unfinished.push(json!({"error": error.to_string()})),
+            }
+        }
+        match &found[..] {
+            [only] if unfinished.is_empty() => Page::Redirect(only.url.clone()),
+            _ => view(
+                "search",
+                json!({"text": text, "found": found, "unfinished": unfinished.first()}),
+            ),
+        }
+    }
+
+    /// Channels, nodes and chaincodes whose names contain the text.
+    fn names(&self, text: &str) -> Vec<Match> {
+        let channels = self.site.ledgers.iter().map(|ledger| Match {
+            kind: "channel",
+            name: ledger.channel.clone(),
+            place: String::new(),
+            url: format!("/channels/{}", ledger.channel),
+        });
+        let status = self.watcher.answer("status");
+        let list = |name: &str| status["value"][name].as_array().into_iter().flatten();
+        let field =
+            |row: &serde_json::Value, name: &str| row[name].as_str().unwrap_or_default().to_owned();
+        let nodes = list("nodes").map(|node| Match {
+            kind: "node",
+            name: field(node, "name"),
+            place: field(node, "mspId"),
+            url: format!("/nodes/{}", field(node, "name")),
+        });
+        let chaincodes = list("chaincodes").map(|chaincode| {
+            let (name, place) = (field(chaincode, "name"), field(chaincode, "channel"));
+            Match {
+                kind: "chaincode",
+                url: format!("/channels/{place}/state?chaincode={}", url(&name)),
+                name,
+                place,
+            }
+        });
+        // Most nodes have a number in their name, but a number means a block.
+        let is_number = text.parse::<u64>().is_ok();
+        let all = channels.chain(nodes).chain(chaincodes);
+        all.filter(|one| !is_number && one.name.contains(text))
+            .collect()
+    }
+}
+
+/// A block by its number, or a transaction by its whole ID.
+async fn without_index<S: Source>(ledger: &Ledger<S>, text: &str) -> Result<Option<Match>, Error> {
+    let channel = &ledger.channel;
+    if let Ok(number) = text.parse::<u64>() {
+        return Ok((number < ledger.source.height().await?).then(|| Match {
+            kind: "block",
+            name: number.to_string(),
+            place: channel.clone(),
+            url: format!("/channels/{channel}/blocks/{number}"),
+        }));
+    }
+    if text.len() != crate::ledger::ID_LENGTH {
+        return Ok(None);
+    }
+    let block = ledger.source.block_with(text).await?;
+    let all = block.map(|block| block.transactions()).unwrap_or_default();
+    let found = all.iter().find(|transaction| transaction.id == text);
+    Ok(found.map(|found| transaction(channel, Summary::new(found))))
+}
+
+fn transaction(channel: &str, summary: Summary) -> Match {
+    let Summary { id, height, .. } = summary;
+    Match {
+        kind: "transaction",
+        name: id,
+        place: format!("{channel}, block {}", height.block),
+        url: format!(
+            "/channels/{channel}/blocks/{}/{}",
+            height.block, height.index
+        ),
+    }
+}
+
+/// Transactions and keys that begin with the text. Deleted and private keys match only as a whole.
+fn in_index(index: &Index, channel: &str, text: &str) -> Result<Vec<Match>, Error> {
+    let mut found = Vec::new();
+    if text.len() >= SHORTEST_ID {
+        let all = index.with_id(text)?.into_iter();
+        found.extend(all.map(|summary| transaction(channel, summary)));
+    }
+    for chaincode in index.chaincodes()? {
+        if ["_lifecycle", "lscc"].contains(&&*chaincode) {
+            continue;
+        }
+        let selection = |collection| Selection {
+            chaincode: chaincode.clone(),
+            collection,
+            text: text.to_owned(),
+        };
+        let current = index.state(&selection(None), None, MOST_KEYS)?.into_iter();
+        let mut keys: Vec<Key> = current.map(|entry| entry.key).collect();
+        if keys.len() == MOST_KEYS {
+            found.push(Match {
+                kind: "keys",
+                name: format!("{text}…"),
+                place: format!("{channel}, {chaincode}"),
+                url: format!(
+                    "/channels/{channel}/state?chaincode={}&prefix={}",
+                    url(&chaincode),
+                    url(text)
+                ),
+            });
+        }
+        let collections = index.collections(&chaincode)?.into_iter().map(Some);
+        for collection in collections.chain([None]) {
+            let whole = index.key(&selection(collection))?;
+            keys.extend(whole.filter(|key| !keys.contains(key)));
+        }
+        found.extend(keys.into_iter().map(|key| Match {
+            kind: "key",
+            name: key.to_string(),
+            place: format!("{channel}, {chaincode}"),
+            url: format!(
+                "/channels/{channel}/history?chaincode={}&collection={}&key={}",
+                url(&chaincode),
+                url(key.collection.as_deref().unwrap_or_default()),
+                url(&key.key)
+            ),
+        }));
+    }
+    Ok(found)
+}

@@ -1,0 +1,207 @@
+//! Listens on the loopback interface, and answers requests that the guard lets through.
+
+use super::access::{Access, Guard};
+use super::html::Html;
+use super::pages::{Page, Pages};
+use super::watch::Watcher;
+use super::{Monitor, Site};
+use crate::ledger::Source;
+use futures_util::StreamExt;
+use futures_util::stream::{self, FuturesUnordered};
+use http::header::{CONTENT_TYPE, LOCATION, SET_COOKIE};
+use http::{HeaderValue, Request, Response, StatusCode};
+use http_body_util::combinators::UnsyncBoxBody;
+use http_body_util::{Full, StreamBody};
+use hyper::body::{Bytes, Frame, Incoming};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::TokioIo;
+use std::convert::Infallible;
+use std::io;
+use std::net::Ipv4Addr;
+use std::time::Duration;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+
+type Body = UnsyncBoxBody<Bytes, Infallible>;
+
+const HTML: &str = "text/html; charset=utf-8";
+
+/// Paths, types and contents.
+const ASSETS: [(&str, &str, &str); 3] = [
+    (
+        "/style.css",
+        "text/css; charset=utf-8",
+        include_str!("assets/style.css"),
+    ),
+    (
+        "/live.js",
+        "text/javascript",
+        include_str!("assets/live.js"),
+    ),
+    (
+        "/icon.svg",
+        "image/svg+xml",
+        include_str!("assets/icon.svg"),
+    ),
+];
+
+/// Of every response.
+const HEADERS: [(&str, &str); 5] = [
+    (
+        "content-security-policy",
+        "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; \
+         img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+    ),
+    ("cache-control", "no-store"),
+    ("cross-origin-resource-policy", "same-origin"),
+    ("referrer-policy", "no-referrer"),
+    ("x-content-type-options", "nosniff"),
+];
+
+/// A port with its token.
+pub struct Server {
+    listener: TcpListener,
+    guard: Guard,
+    html: Html,
+}
+
+impl Server {
+    /// Port 0 is any free one.
+    pub async fn bind(port: u16) -> io::Result<Self> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
+        Ok(Self {
+            guard: Guard::new(listener.local_addr()?.port()),
+            listener,
+            html: Html::new(),
+        })
+    }
+
+    /// The address of the first page, with the token.
+    pub fn url(&self) -> String {
+        self.guard.url()
+    }
+
+    /// An HTML document that leads to [`Self::url`].
+    pub fn launcher(&self) -> String {
+        forward(&self.url())
+    }
+
+    /// Serves a site, and never returns. If this is dropped and called again, open pages reconnect.
+    pub async fn serve<S: Source>(&self, site: &Site<S>, monitor: &impl Monitor) {
+        let watcher = Watcher::new(site);
+        let pages = Pages {
+            site,
+            watcher: &watcher,
+        };
+        let accept = async {
+            let mut connections = FuturesUnordered::new();
+            loop {
+                tokio::select! {
+                    accepted = self.listener.accept() => match accepted {
+                        Ok((stream, _)) => connections.push(self.connection(stream, &pages)),
+                        Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+                    },
+                    Some(()) = connections.next() => {}
+                }
+            }
+        };
+        tokio::join!(accept, watcher.run(monitor));
+    }
+
+    async fn connection<S: Source>(&self, stream: TcpStream, pages: &Pages<'_, S>) {
+        let service = service_fn(async |request| {
+            let mut response = self.answer(&request, pages).await;
+            for (name, value) in HEADERS {
+                let value = HeaderValue::from_static(value);
+                response.headers_mut().insert(name, value);
+            }
+            Ok::<_, Infallible>(response)
+        });
+        let builder = http1::Builder::new();
+        // A browser may close a connection at any time.
+        let _ = builder
+            .serve_connection(TokioIo::new(stream), service)
+            .await;
+    }
+
+    async fn answer<S: Source>(
+        &self,
+        request: &Request<Incoming>,
+        pages: &Pages<'_, S>,
+    ) -> Response<Body> {
+        let refusal = |status, text: &str| response(status, "text/plain", format!("{text}\n"));
+        match self.guard.check(request) {
+            Access::Granted => {}
+            // After a redirect from another site, browsers would withhold the cookie.
+            Access::Login => {
+                let page = response(StatusCode::OK, HTML, forward("/"));
+                return with_header(page, SET_COOKIE, &self.guard.cookie());
+            }
+            Access::NoToken => {
+                let text =
+                    "This page needs a token. Open the address that `fabkube ui` has printed.";
+                return refusal(StatusCode::FORBIDDEN, text);
+            }
+            Access::ForeignHost => return refusal(StatusCode::FORBIDDEN, "Unknown host."),
+            Access::NotGet => {
+                return refusal(StatusCode::METHOD_NOT_ALLOWED, "Only GET is allowed.");
+            }
+        }
+
+        let path = request.uri().path();
+        if let Some((_, kind, text)) = ASSETS.iter().find(|(known, ..)| *known == path) {
+            return response(StatusCode::OK, kind, (*text).to_owned());
+        }
+        if path == "/events" {
+            return events(pages.watcher.subscribe());
+        }
+        let frame = pages.frame(request.uri());
+        match pages.page(request.uri()).await {
+            Page::Redirect(location) => {
+                let empty = response(StatusCode::SEE_OTHER, HTML, String::new());
+                with_header(empty, LOCATION, &location)
+            }
+            Page::Html(view) => match self.html.render(&view, &frame) {
+                Ok(html) => response(view.status, HTML, html),
+                Err(error) => refusal(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string()),
+            },
+        }
+    }
+}
+
+fn forward(url: &str) -> String {
+    format!(
+        "<!doctype html><html lang=\"en\"><title>fabkube</title>\
+         <meta http-equiv=\"refresh\" content=\"0; url={url}\"><a href=\"{url}\">Continue</a></html>"
+    )
+}
+
+fn response(status: StatusCode, kind: &str, text: String) -> Response<Body> {
+    let mut response = Response::new(Body::new(Full::from(text)));
+    *response.status_mut() = status;
+    with_header(response, CONTENT_TYPE, kind)
+}
+
+fn with_header(
+    mut response: Response<Body>,
+    name: http::HeaderName,
+    value: &str,
+) -> Response<Body> {
+    if let Ok(value) = HeaderValue::from_str(value) {
+        response.headers_mut().insert(name, value);
+    }
+    response
+}
+
+/// Server-sent events: the current version of the site, and then each new one.
+fn events(mut versions: watch::Receiver<u64>) -> Response<Body> {
+    versions.mark_changed();
+    let events = stream::unfold(versions, async |mut versions| {
+        versions.changed().await.ok()?;
+        let event = format!("retry: 1000\ndata: {}\n\n", *versions.borrow_and_update());
+        Some((Ok(Frame::data(Bytes::from(event))), versions))
+    });
+    let response = Response::new(Body::new(StreamBody::new(events)));
+    with_header(response, CONTENT_TYPE, "text/event-stream")
+}

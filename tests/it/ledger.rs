@@ -1,0 +1,302 @@
+//! The ledger browser, with the blocks that `tests/cluster/ledger record` has saved.
+
+use crate::support::root;
+use fabkube::diag::Silent;
+use fabkube::fs::Dir;
+use fabkube::ledger::{Error, Failure, Index, Ledger, Selection, Source, Summary, Transaction};
+use fabric_client::proto::common::Block;
+use fabric_client::proto::configtx::Config;
+use flate2::read::GzDecoder;
+use std::cell::Cell;
+use std::fs::{self, File};
+use std::io::Read;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
+
+const VERSIONS: [&str; 3] = crate::client::VERSIONS;
+
+/// A peer that has recorded blocks.
+pub struct Recorded {
+    pub blocks: Vec<Block>,
+    /// The numbers of those that it serves.
+    pub first: Cell<u64>,
+    pub height: Cell<u64>,
+    pub is_away: Cell<bool>,
+    streamed: Cell<u64>,
+}
+
+impl Recorded {
+    fn new(version: &str) -> Self {
+        let file = File::open(root().join(format!("tests/fixtures/ledgers/{version}.tar.gz")));
+        let mut archive = tar::Archive::new(GzDecoder::new(file.unwrap()));
+        let blocks = archive.entries().unwrap().map(|entry| {
+            let mut bytes = Vec::new();
+            entry.unwrap().read_to_end(&mut bytes).unwrap();
+            Block::from_bytes(&bytes).unwrap()
+        });
+        let mut blocks: Vec<_> = blocks.collect();
+        blocks.sort_by_key(Block::number);
+        Self {
+            first: 0.into(),
+            height: (blocks.len() as u64).into(),
+            is_away: false.into(),
+            streamed: 0.into(),
+            blocks,
+        }
+    }
+
+    fn served(&self) -> Result<&[Block], Failure> {
+        match self.is_away.get() {
+            true => Err(Failure {
+                node: "org1-peer0".into(),
+                error: fabric_client::Error::Connection("it was closed".into()),
+            }),
+            false => Ok(&self.blocks[self.first.get() as usize..self.height.get() as usize]),
+        }
+    }
+
+    /// Those that are invalid for this reason, in order.
+    pub fn with_validity(&self, validity: &str) -> Vec<Summary> {
+        let all = self.blocks.iter().flat_map(Block::transactions);
+        let all = all.map(|transaction| Summary::new(&transaction));
+        all.filter(|summary| summary.validity == validity).collect()
+    }
+}
+
+impl Source for Recorded {
+    async fn height(&self) -> Result<u64, Failure> {
+        self.served().map(|_| self.height.get())
+    }
+
+    async fn config(&self) -> Result<Config, Failure> {
+        let number = self.served()?.last().unwrap().last_config().unwrap();
+        Ok(self.blocks[number as usize].config().unwrap())
+    }
+
+    async fn block(&self, number: u64) -> Result<Option<Block>, Failure> {
+        let mut blocks = self.served()?.iter();
+        Ok(blocks.find(|block| block.number() == number).cloned())
+    }
+
+    async fn block_with(&self, id: &str) -> Result<Option<Block>, Failure> {
+        let has_it = |block: &&Block| block.transactions().iter().any(|one| one.id == id);
+        Ok(self.served()?.iter().find(has_it).cloned())
+    }
+
+    async fn stream(
+        &self,
+        range: Range<u64>,
+        mut each: impl FnMut(Block) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        for number in range {
+            self.streamed.set(self.streamed.get() + 1);
+            each(self.block(number).await?.unwrap())?;
+        }
+        Ok(())
+    }
+}
+
+pub fn ledger(version: &str, cache: &Path) -> Ledger<Recorded> {
+    Ledger {
+        channel: "mychannel".into(),
+        source: Recorded::new(version),
+        cache: Dir::anywhere(&cache.join("cache")).unwrap(),
+    }
+}
+
+fn index_file(cache: &TempDir) -> PathBuf {
+    cache.path().join("cache/mychannel.1.sqlite")
+}
+
+fn selection(collection: Option<&str>, text: &str) -> Selection {
+    Selection {
+        chaincode: "store".into(),
+        collection: collection.map(Into::into),
+        text: text.into(),
+    }
+}
+
+/// As `key=value`.
+async fn state(ledger: &Ledger<Recorded>, collection: Option<&str>, prefix: &str) -> Vec<String> {
+    let read = |index: &Index| index.state(&selection(collection, prefix), None, usize::MAX);
+    let entries = ledger.indexed(&Silent, read).await.unwrap().into_iter();
+    let lines = entries.map(|entry| format!("{}={}", entry.key, entry.value.short(16)));
+    lines.collect()
+}
+
+async fn history(ledger: &Ledger<Recorded>, key: &str) -> Vec<String> {
+    let read = |index: &Index| match index.key(&selection(None, key))? {
+        Some(key) => index.history(&key, None, 9),
+        None => Ok(Vec::new()),
+    };
+    let changes = ledger.indexed(&Silent, read).await.unwrap().into_iter();
+    let values = changes.map(|change| change.value.map_or("-".into(), |value| value.short(16)));
+    values.collect()
+}
+
+async fn invalid(ledger: &Ledger<Recorded>, validity: &str, number: usize) -> Transaction {
+    let id = &ledger.source.with_validity(validity)[number].id;
+    ledger.find(id, &Silent).await.unwrap()
+}
+
+#[tokio::test]
+async fn state_and_history_follow_the_rules_of_fabric() {
+    for version in VERSIONS {
+        let cache = TempDir::new().unwrap();
+        let ledger = &ledger(version, cache.path());
+        assert_eq!(state(ledger, None, "ph").await, ["photo=0x00ff10"]);
+        assert_eq!(
+            state(ledger, None, "color / r").await,
+            ["color / red / boat=yes"]
+        );
+        // An empty value, the policy of a missing key, and the write of an invalid transaction.
+        for key in ["gone", "nothing", "ferry"] {
+            assert_eq!(state(ledger, None, key).await, [""; 0], "{version}");
+        }
+        assert_eq!(history(ledger, "boat").await, ["first", "Eve", "-", "Ada"]);
+        assert_eq!(history(ledger, "car").await.len(), 2);
+
+        let price = state(ledger, Some("deals"), "price").await;
+        assert!(price[0].ends_with("=sha256:73475cb40a568e8d…"), "{price:?}");
+        let offer = |index: &Index| {
+            let key = index.key(&selection(Some("brief"), "offer"))?.unwrap();
+            Ok(index.history(&key, None, 1)?[0].transaction.height.block)
+        };
+        let written = ledger.indexed(&Silent, offer).await.unwrap();
+        for (later_blocks, keys) in [(2, 1), (3, 0)] {
+            ledger.source.height.set(written + 1 + later_blocks);
+            assert_eq!(state(ledger, Some("brief"), "").await.len(), keys);
+        }
+    }
+}
+
+#[tokio::test]
+async fn pages_of_the_state_have_each_key_once() {
+    let cache = TempDir::new().unwrap();
+    let read = |index: &Index| {
+        let selection = &selection(None, "");
+        let mut keys = Vec::new();
+        while let Some(entry) = index.state(selection, keys.last(), 1)?.pop() {
+            keys.push(entry.key);
+        }
+        let all = index.state(selection, None, usize::MAX)?.into_iter();
+        assert_eq!(keys, all.map(|entry| entry.key).collect::<Vec<_>>());
+        Ok(keys.pop().unwrap().collection)
+    };
+    let last = ledger(VERSIONS[1], cache.path())
+        .indexed(&Silent, read)
+        .await;
+    assert_eq!(last.unwrap().unwrap(), "deals");
+}
+
+#[tokio::test]
+async fn conflicts_name_the_key_and_the_winner_without_an_index() {
+    for version in VERSIONS {
+        let cache = TempDir::new().unwrap();
+        let ledger = &ledger(version, cache.path());
+        for (validity, key, words) in [
+            ("MVCC_READ_CONFLICT", "boat", "changed that key"),
+            ("PHANTOM_READ_CONFLICT", "box15a", "from `box10` to `box20`"),
+        ] {
+            let explanation = invalid(ledger, validity, 0).await.explanation.unwrap();
+            assert!(explanation.message.contains(words), "{explanation:?}");
+            assert_eq!(explanation.key.unwrap().key, key);
+            let winner = ledger.find(&explanation.winner.unwrap().id, &Silent).await;
+            assert_eq!(winner.unwrap().arguments[1].text, "first");
+        }
+        assert!(!index_file(&cache).exists());
+    }
+}
+
+#[tokio::test]
+async fn policy_failures_name_the_policy_that_applied() {
+    for version in VERSIONS {
+        let cache = TempDir::new().unwrap();
+        let ledger = &ledger(version, cache.path());
+        for (number, owner) in ["the chaincode `store`", "the key `car`"]
+            .iter()
+            .enumerate()
+        {
+            let transaction = invalid(ledger, "ENDORSEMENT_POLICY_FAILURE", number).await;
+            let explanation = transaction.explanation.unwrap();
+            assert!(explanation.message.ends_with(owner), "{explanation:?}");
+            assert_eq!(explanation.missing, ["Org2MSP.peer"]);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_config_transaction_shows_its_changes_and_signers() {
+    let cache = TempDir::new().unwrap();
+    let ledger = ledger(VERSIONS[1], cache.path());
+    let place = format!("{}.0", ledger.source.height.get() - 1);
+    let transaction = ledger.find(&place, &Silent).await.unwrap();
+    assert!(transaction.changes[0].starts_with("~ /Channel/Orderer BatchSize"));
+    assert_eq!(
+        transaction.signers[0].to_string(),
+        "OrdererMSP/Admin@example.com"
+    );
+}
+
+#[tokio::test]
+async fn the_index_continues_and_answers_for_the_height_of_the_peer() {
+    let cache = TempDir::new().unwrap();
+    let ledger = &ledger(VERSIONS[1], cache.path());
+    let whole = ledger.source.height.get();
+    let early = ledger.source.with_validity("MVCC_READ_CONFLICT")[0]
+        .height
+        .block
+        - 1;
+    for (height, value) in [(early, "Eve"), (whole, "first"), (early, "Eve")] {
+        ledger.source.height.set(height);
+        assert_eq!(history(ledger, "boat").await[0], value);
+    }
+    assert_eq!(ledger.source.streamed.get(), whole);
+}
+
+#[tokio::test]
+async fn the_index_of_another_ledger_or_a_snapshot_is_replaced() {
+    let cache = TempDir::new().unwrap();
+    state(&ledger(VERSIONS[0], cache.path()), None, "").await;
+    let ledger = &mut ledger(VERSIONS[1], cache.path());
+    let blocks = async |ledger: &Ledger<_>| ledger.indexed(&Silent, Index::blocks).await.unwrap();
+
+    for first in [17, 0] {
+        ledger.source.first.set(first);
+        assert_eq!(blocks(ledger).await, first..ledger.source.height.get());
+    }
+
+    // A forked peer has the same blocks, and other verdicts.
+    let last = ledger.source.blocks.last_mut().unwrap();
+    last.metadata.as_mut().unwrap().metadata[2] = vec![1];
+    ledger.source.streamed.set(0);
+    assert_eq!(blocks(ledger).await.end, ledger.source.streamed.get());
+}
+
+#[tokio::test]
+async fn an_altered_block_is_refused() {
+    let cache = TempDir::new().unwrap();
+    let mut ledger = ledger(VERSIONS[1], cache.path());
+    ledger.source.blocks[5].data = ledger.source.blocks[6].data.clone();
+    let error = ledger.indexed(&Silent, Index::blocks).await.unwrap_err();
+    assert!(matches!(error, Error::BrokenChain(5)), "{error}");
+}
+
+#[tokio::test]
+async fn a_damaged_index_repairs_itself() {
+    let cache = TempDir::new().unwrap();
+    let ledger = &ledger(VERSIONS[1], cache.path());
+    let expected = state(ledger, None, "").await;
+    let intact = fs::read(index_file(&cache)).unwrap();
+
+    let mut altered = intact.clone();
+    for start in memchr::memmem::find_iter(&intact, b"\"Bob\"") {
+        altered[start + 1] = b'R';
+    }
+    let zeroed = [&intact[..8192], &vec![0; intact.len() - 8192]].concat();
+    for damaged in [&altered, &zeroed, &intact[..10_000], &intact[1..]] {
+        fs::write(index_file(&cache), damaged).unwrap();
+        assert_eq!(state(ledger, None, "").await, expected);
+    }
+}

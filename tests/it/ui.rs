@@ -1,0 +1,271 @@
+//! The pages of `fabkube ui`, with recorded blocks and an invented status.
+
+use crate::ledger::{Recorded, ledger};
+use crate::support::root;
+use fabkube::graph::{Graph, Lane, NodeBox, OrgBox};
+use fabkube::network::Role;
+use fabkube::reconcile::history::Entry;
+use fabkube::reconcile::observed::Definition;
+use fabkube::reconcile::status::{
+    Cause, ChaincodeStatus, ChannelStatus, Finding, Health, LedgerStatus, NodeStatus, Quorum,
+    Severity, Status,
+};
+use fabkube::ui::{CertificateRow, Monitor, PlanText, Server, Site};
+use serde_json::json;
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+use std::process::{Command, Stdio};
+use time::{Duration, OffsetDateTime};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+/// A network with three orderers, and this many peers in each organization.
+struct Invented(Vec<usize>);
+
+impl Invented {
+    fn nodes(&self) -> Vec<NodeStatus> {
+        let node = |org: &str, role: Role, name: String| NodeStatus {
+            ready: Some(name != "org3-peer7"),
+            name,
+            namespace: "fabric".into(),
+            role,
+            msp_id: format!("{org}MSP"),
+            version: Some("2.5.16".into()),
+            restarts: 0,
+            outdated: false,
+        };
+        let orderers =
+            (0..3).map(|n| node("Orderer", Role::Orderer, format!("orderer-orderer{n}")));
+        let peers = (1..).zip(&self.0).flat_map(|(org, peers)| {
+            (0..*peers).map(move |n| {
+                node(
+                    &format!("Org{org}"),
+                    Role::Peer,
+                    format!("org{org}-peer{n}"),
+                )
+            })
+        });
+        orderers.chain(peers).collect()
+    }
+
+    fn site(&self, cache: &Path) -> Site<Recorded> {
+        let names = (1..=self.0.len()).map(|n| format!("Org{n}"));
+        let orgs = ["Orderer".to_owned()]
+            .into_iter()
+            .chain(names)
+            .map(|name| OrgBox {
+                msp_id: format!("{name}MSP"),
+                nodes: vec![NodeBox {
+                    name: String::new(),
+                    outside: None,
+                }],
+                outside: None,
+                name,
+            });
+        let certificates = self
+            .nodes()
+            .into_iter()
+            .zip(0..)
+            .map(|(node, n)| CertificateRow {
+                holder: node.name,
+                org: node.msp_id,
+                role: "peer",
+                is_tls: n % 2 == 1,
+                expires: OffsetDateTime::now_utc() + Duration::days(n * n * 20 - 10),
+                is_revoked: n == 4,
+            });
+        Site {
+            name: "trade".into(),
+            context: "kind-kind".into(),
+            graph: Graph {
+                title: String::new(),
+                orgs: orgs.collect(),
+                channels: vec![Lane {
+                    name: "mychannel".into(),
+                    caption: String::new(),
+                    ordering: vec![0],
+                    members: (1..=self.0.len()).collect(),
+                }],
+            },
+            ledgers: vec![ledger("2.5.16", cache)],
+            certificates: certificates.collect(),
+        }
+    }
+}
+
+impl Monitor for Invented {
+    async fn status(&self) -> Result<Status, String> {
+        let nodes = self.nodes();
+        let failing = nodes.iter().filter(|node| node.ready == Some(false));
+        let problems: Vec<_> = failing
+            .map(|node| Finding {
+                severity: Severity::Error,
+                cause: Cause::Damaged,
+                subjects: vec![node.name.clone()],
+                message: "its blocks are damaged".into(),
+                details: Vec::new(),
+                help: "run `fabkube repair`".into(),
+            })
+            .collect();
+        let ledgers = nodes.iter().map(|node| LedgerStatus {
+            name: node.name.clone(),
+            height: Some(35),
+            lag: Some(0),
+        });
+        Ok(Status {
+            health: if problems.is_empty() {
+                Health::Healthy
+            } else {
+                Health::Unhealthy
+            },
+            channels: vec![ChannelStatus {
+                name: "mychannel".into(),
+                consensus: Some("etcdraft".into()),
+                leader: Some("orderer-orderer1".into()),
+                quorum: Some(Quorum {
+                    consenters: 3,
+                    needed: 2,
+                    up: 3,
+                    unknown: 0,
+                }),
+                height: Some(35),
+                nodes: ledgers.collect(),
+            }],
+            chaincodes: vec![ChaincodeStatus {
+                name: "store".into(),
+                channel: "mychannel".into(),
+                committed: Some(Definition {
+                    version: "1.0".into(),
+                    sequence: Some(1),
+                    approvals: [("Org1MSP".into(), true), ("Org2MSP".into(), true)].into(),
+                    ..Definition::default()
+                }),
+                pending: None,
+                servers: [("org1-store".into(), true), ("org2-store".into(), true)].into(),
+                restarts: 1,
+            }],
+            problems,
+            nodes,
+            ..Status::default()
+        })
+    }
+
+    async fn plan(&self) -> Result<PlanText, String> {
+        let lines = [
+            "+ join `mychannel`: org2-peer1",
+            "~ restart: org1-peer0",
+            "    interrupts clients",
+        ];
+        Ok(PlanText {
+            is_empty: false,
+            summary: "1 to add, 1 to change, 0 to remove".into(),
+            lines: lines.map(Into::into).into(),
+        })
+    }
+
+    async fn runs(&self) -> Result<Vec<Entry>, String> {
+        let run = json!({"time": "2026-12-24T09:30:00Z", "command": "apply", "who": "ada",
+            "commit": "4f1c2ab", "changes": ["join `mychannel`: org1-peer0"], "outcome": "done"});
+        Ok(vec![serde_json::from_value(run).unwrap()])
+    }
+}
+
+/// The whole response.
+async fn get(server: &Server, path: &str) -> String {
+    let url = server.url();
+    let (host, token) = url["http://".len()..].split_once("/?token=").unwrap();
+    let port = host.rsplit(':').next().unwrap();
+    let request =
+        format!("GET {path} HTTP/1.0\r\nHost: {host}\r\nCookie: fabkube-{port}={token}\r\n\r\n");
+    let mut stream = TcpStream::connect(host).await.unwrap();
+    stream.write_all(request.as_bytes()).await.unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    response
+}
+
+#[tokio::test]
+async fn every_transaction_and_page_renders_without_the_markup_of_others() {
+    let (cache, network) = (tempfile::tempdir().unwrap(), Invented(vec![2, 2]));
+    let (site, server) = (network.site(cache.path()), Server::bind(0).await.unwrap());
+    let mut paths = [
+        "/",
+        "/changes",
+        "/certificates",
+        "/nodes/org1-peer0",
+        "/search?q=box",
+    ]
+    .map(String::from)
+    .to_vec();
+    let in_channel = [
+        "",
+        "/invalid",
+        "/blocks/3",
+        "/state?chaincode=store",
+        "/state?chaincode=%3Cscript%3E",
+        "/history?chaincode=store&key=boat",
+    ];
+    paths.extend(in_channel.map(|path| format!("/channels/mychannel{path}")));
+    let blocks = 0..site.ledgers[0].source.height.get();
+    paths.extend(blocks.map(|number| format!("/channels/mychannel/blocks/{number}/0")));
+
+    let visit = async {
+        for path in paths {
+            let page = get(&server, &path).await;
+            assert!(page.starts_with("HTTP/1.0 200"), "{path}: {page}");
+            for markup in ["<script>", "<img src=x", "\u{202e}"] {
+                assert!(!page.contains(markup), "{path}: {page}");
+            }
+        }
+    };
+    tokio::select! {
+        () = server.serve(&site, &network) => {}
+        () = visit => {}
+    }
+}
+
+/// The script prints what the peer should do. With `FABKUBE_SCREENSHOTS=FOLDER`, it also saves
+/// pictures of all pages.
+#[tokio::test]
+#[ignore = "needs chromium, node, and FABKUBE_NODE_MODULES"]
+async fn with_chromium_the_pages_work() {
+    let (small, large) = (Invented(vec![2, 2]), Invented(vec![10; 10]));
+    let cache = tempfile::tempdir().unwrap();
+    let sites = [&small, &large].map(|network| network.site(cache.path()));
+    let servers = [
+        Server::bind(0).await.unwrap(),
+        Server::bind(0).await.unwrap(),
+    ];
+    let peer = &sites[0].ledgers[0].source;
+    peer.height.set(peer.height.get() - 1);
+
+    let mut script = Command::new("node")
+        .arg(root().join("tests/browser/pages.js"))
+        .env("NODE_PATH", std::env::var("FABKUBE_NODE_MODULES").unwrap())
+        .envs([("SMALL", servers[0].url()), ("LARGE", servers[1].url())])
+        .env("CONFLICT", &peer.with_validity("MVCC_READ_CONFLICT")[0].id)
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let lines = BufReader::new(script.stdout.take().unwrap()).lines();
+    let (sender, mut orders) = tokio::sync::mpsc::unbounded_channel();
+    std::thread::spawn(move || {
+        lines
+            .map_while(Result::ok)
+            .try_for_each(|line| sender.send(line))
+    });
+    let obey = async {
+        while let Some(order) = orders.recv().await {
+            match &*order {
+                "add a block" => peer.height.set(peer.height.get() + 1),
+                order => peer.is_away.set(order == "go away"),
+            }
+        }
+    };
+    tokio::select! {
+        () = servers[0].serve(&sites[0], &small) => {}
+        () = servers[1].serve(&sites[1], &large) => {}
+        () = obey => {}
+    }
+    assert!(script.wait().unwrap().success());
+}
