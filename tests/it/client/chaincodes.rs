@@ -275,7 +275,7 @@ impl Scenario<'_> {
         assert_eq!(self.committed(transaction.clone(), height).await, "VALID");
         transaction.envelope.signature.reverse();
         self.check(peer.submit(&transaction).await, "Err(Denied");
-        self.check(peer.prepare(&sign(store("pid"))).await, "Err(Refused");
+        self.check(peer.prepare(&sign(store("pid"))).await, "Err(Disagreement");
     }
 }
 
