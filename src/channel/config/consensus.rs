@@ -31,6 +31,13 @@ pub fn of_channel(group: &ConfigGroup) -> Option<ConsensusType> {
     group.at(&["Orderer"])?.value("ConsensusType")
 }
 
+/// The options of BFT; empty for other consensus types.
+pub fn bft_options(root: &ConfigGroup) -> smartbft::Options {
+    let bft = of_channel(root).filter(|consensus| consensus.r#type == BFT);
+    bft.and_then(|bft| smartbft::Options::decode(&*bft.metadata).ok())
+        .unwrap_or_default()
+}
+
 /// The consenters of a channel in BFT's form. Those of Raft have no ID, no MSP ID and no identity.
 pub fn consenters(group: &ConfigGroup) -> Vec<smartbft::Consenter> {
     if let Some(metadata) = of_channel(group).as_ref().and_then(raft_metadata) {

@@ -1,6 +1,6 @@
 //! The members, consenters and policies of a running channel, for people.
 
-use super::consensus::{consenters, of_channel};
+use super::consensus::{BFT, bft_options, consenters, of_channel};
 use super::orgs::msp_id_of;
 use super::policy::read_policy;
 use fabric_client::proto::configtx::Config;
@@ -19,6 +19,7 @@ pub struct Outline {
     pub consensus: String,
     /// `host:port`.
     pub consenters: Vec<String>,
+    /// How long orderers wait for a block to fill. [`Self::batch_timeout_key`] names its setting.
     pub batch_timeout: String,
     /// In transactions.
     pub batch_size: u32,
@@ -50,16 +51,30 @@ impl Outline {
         let orderer = root.at(&["Orderer"]);
         let timeout = orderer.and_then(|group| group.value::<BatchTimeout>("BatchTimeout"));
         let size = orderer.and_then(|group| group.value::<BatchSize>("BatchSize"));
+        let consensus = of_channel(root).unwrap_or_default().r#type;
+        let batch_timeout = match &*consensus {
+            BFT => bft_options(root).request_batch_max_interval,
+            _ => timeout.unwrap_or_default().timeout,
+        };
         Self {
             members: orgs("Application"),
             orderer_orgs: orgs("Orderer"),
-            consensus: of_channel(root).unwrap_or_default().r#type,
+            consensus,
             consenters: (consenters(root).iter())
                 .map(|consenter| format!("{}:{}", consenter.host, consenter.port))
                 .collect(),
-            batch_timeout: timeout.unwrap_or_default().timeout,
+            batch_timeout,
             batch_size: size.unwrap_or_default().max_message_count,
             policies,
+        }
+    }
+
+    /// The key in configtx.yaml. BFT ignores `BatchTimeout` (fabric
+    /// `orderer/consensus/smartbft/util.go`).
+    pub fn batch_timeout_key(&self) -> &'static str {
+        match &*self.consensus {
+            BFT => "RequestBatchMaxInterval",
+            _ => "BatchTimeout",
         }
     }
 }

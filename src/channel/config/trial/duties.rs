@@ -2,7 +2,7 @@
 
 use super::cast::{Actor, Assumption, Cast, Kind, Known, signs};
 use super::undo::Undo;
-use crate::channel::config::consensus::{BFT, ETCDRAFT, consenters, of_channel};
+use crate::channel::config::consensus::{BFT, ETCDRAFT, bft_options, consenters, of_channel};
 use crate::channel::config::orgs::{msp_id_of, msp_of, sections};
 use crate::channel::config::policy::{find, read_policy};
 use crate::crypto::{Certificate, MspFolder, Usage};
@@ -11,7 +11,6 @@ use fabric_client::proto::configtx::ConfigGroup;
 use fabric_client::proto::configuration::OrdererAddresses;
 use fabric_client::proto::orderer::{BatchSize, BatchTimeout, RaftMetadata};
 use fabric_client::proto::peer::{Acls, ApplicationPolicy};
-use fabric_client::proto::smartbft;
 use prost::Message;
 use std::collections::BTreeSet;
 
@@ -150,13 +149,6 @@ fn each(cast: &Cast<'_>, kind: Kind, weight: Weight, policy: &str, task: &str) -
         ))
     });
     duties.collect()
-}
-
-/// Empty for other consensus types.
-fn bft_options(root: &ConfigGroup) -> smartbft::Options {
-    let bft = of_channel(root).filter(|consensus| consensus.r#type == BFT);
-    bft.and_then(|bft| smartbft::Options::decode(&*bft.metadata).ok())
-        .unwrap_or_default()
 }
 
 fn of_orderers(cast: &Cast<'_>) -> Vec<Duty> {
