@@ -17,6 +17,7 @@ pub mod scaffold;
 pub mod crypto;
 pub mod channel;
 pub mod ledger;
+pub mod bench;
 pub mod chaincode;
 pub mod party;
 pub mod profile;

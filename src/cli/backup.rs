@@ -1,6 +1,6 @@
 //! `fabkube backup`: saves and restores the volumes of a running network.
 
-use super::apply::{self, Scope, Target, ask, cancelled, refuse, text};
+use super::apply::{self, Scope, Target, confirm, refuse, text};
 use super::live_args::{self, ClusterArgs, interrupted};
 use super::progress::Bytes;
 use super::project_args::ProjectArgs;
@@ -22,7 +22,6 @@ use crate::render::Templates;
 use crate::store::Generate;
 use anyhow::anyhow;
 use indicatif::HumanBytes;
-use std::io::{self, IsTerminal};
 use std::time::Duration;
 use time::OffsetDateTime;
 
@@ -493,16 +492,6 @@ async fn delete(
         }
     }
     store.remove(name).await
-}
-
-/// Fails unless the user accepts. `what` begins with a verb.
-fn confirm(what: &str) -> anyhow::Result<()> {
-    if !io::stdin().is_terminal() {
-        let problem = Problem::new(Code::FK0928, "cannot ask without a terminal");
-        return Err(Error::from(problem.help(format!("add `--yes` to {what}"))).into());
-    }
-    let answer = ask(&format!("Type `yes` to {what}: "))?;
-    (answer == "yes").then_some(()).ok_or_else(cancelled)
 }
 
 async fn verify(

@@ -1,4 +1,4 @@
-//! Problems for other programs: JSON, SARIF (code scanning) and GitHub's workflow commands.
+//! Output formats, and problems for other programs: JSON, SARIF (code scanning) and GitHub's workflow commands.
 
 use super::terminal::Text;
 use crate::diag::{Code, Place, Problem, Problems, Severity};
@@ -15,6 +15,13 @@ pub enum Format {
     Sarif,
     /// Annotations in GitHub Actions
     Github,
+}
+
+/// The formats of most commands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum TextOrJson {
+    Text,
+    Json,
 }
 
 /// All problems in a format.

@@ -11,7 +11,7 @@ const GROUPS: [(&str, &str); 7] = [
     ),
     (
         "Develop applications",
-        "chaincode ledger ui connect profile",
+        "chaincode ledger ui bench connect profile",
     ),
     (
         "Use kubectl or GitOps",

@@ -5,10 +5,10 @@ use super::project_args::ProjectArgs;
 use super::table::Table;
 use super::terminal::one_line;
 use super::{duration, print, report};
+use crate::cli::formats::TextOrJson;
 use crate::cluster::{self, Cluster};
 use crate::reconcile::Desired;
 use crate::reconcile::history::Entry;
-use clap::ValueEnum;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -16,16 +16,10 @@ pub struct Args {
     #[arg(long, value_name = "RUNS", default_value_t = 10)]
     max: usize,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Text)]
-    output: Format,
+    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    output: TextOrJson,
     #[command(flatten)]
     cluster: ClusterArgs,
-}
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Format {
-    Text,
-    Json,
 }
 
 impl Args {
@@ -37,15 +31,15 @@ impl Args {
             let entries = &entries[entries.len().saturating_sub(self.max)..];
 
             match self.output {
-                Format::Json => print(serde_json::to_string_pretty(entries)? + "\n"),
-                Format::Text if entries.is_empty() => {
+                TextOrJson::Json => print(serde_json::to_string_pretty(entries)? + "\n"),
+                TextOrJson::Text if entries.is_empty() => {
                     report::line(format!(
                         "no run has changed the network `{}` yet",
                         desired.name
                     ));
                     Ok(())
                 }
-                Format::Text => print(text(entries)),
+                TextOrJson::Text => print(text(entries)),
             }
         })
     }

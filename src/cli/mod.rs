@@ -3,6 +3,7 @@
 mod agent;
 mod apply;
 mod backup;
+mod bench;
 mod chaincode;
 mod channel;
 mod check;
@@ -134,6 +135,14 @@ enum Command {
     /// machine can reach it, and only with the token in that address.
     #[command(after_help = "Examples:\n  fabkube ui\n  fabkube ui --port 8080 --no-open")]
     Ui(ui::Args),
+    /// Measure a chaincode under load, and name what limits the network
+    ///
+    /// Arguments can contain `{counter}`, a number that no run repeats; `{counter:0}`, which counts
+    /// from 0; `{random:N}`, a number below N; and `{payload:N}`, a random text of N bytes.
+    #[command(after_help = "Examples:\n  \
+                            fabkube bench assets Create 'car{counter:0}' Ada --clients 100\n  \
+                            fabkube bench assets Read car1 --query --rate 200 -o json")]
+    Bench(bench::Args),
     /// Print the log of a node, a chaincode, an organization or the operator
     #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets --follow")]
     Logs(logs::Args),
@@ -277,6 +286,7 @@ pub fn main() -> ExitCode {
         Command::History(args) => args.run(&project),
         Command::Ledger(args) => args.run(&project),
         Command::Ui(args) => args.run(&project),
+        Command::Bench(args) => args.run(&project),
         Command::Logs(args) => args.run(&project),
         Command::Connect(args) => args.run(&project),
         Command::Explain(args) => args.run(),

@@ -3,6 +3,7 @@
 
 mod agent;
 pub mod backup;
+mod bench;
 mod converge;
 mod destroy;
 mod diagnosis;
@@ -18,6 +19,7 @@ mod running;
 mod transactions;
 
 pub use agent::{Agent, Loaded, load};
+pub use bench::Bench;
 pub use converge::{Event, Run};
 pub use destroy::{Teardown, Volumes};
 pub use engine::Engine;

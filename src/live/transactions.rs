@@ -10,7 +10,7 @@ use fabric_client::{
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.
-const TIME_TO_DISCOVER: Duration = Duration::from_secs(30);
+pub(super) const TIME_TO_DISCOVER: Duration = Duration::from_secs(30);
 
 /// A transaction that was sent to the orderers.
 pub struct Outcome {
@@ -27,9 +27,9 @@ pub struct Reply {
 }
 
 /// The peer that a call starts at.
-struct Gateway<'a> {
-    node: &'a Node,
-    peer: Peer,
+pub(super) struct Gateway<'a> {
+    pub node: &'a Node,
+    pub peer: Peer,
     height: u64,
     timeout: Duration,
 }
@@ -112,7 +112,8 @@ impl Caller {
         })
     }
 
-    async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, Failure> {
+    /// The org's peer with the highest ledger, on a new connection.
+    pub(super) async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, Failure> {
         let Source {
             node, height, peer, ..
         } = self.source(None).await?;
@@ -291,7 +292,7 @@ fn has_org(group: &EndorserGroup, node: &Node) -> bool {
 }
 
 /// Whether an error of sending proves that the transaction will not be committed.
-fn is_refusal(error: &Error) -> bool {
+pub(super) fn is_refusal(error: &Error) -> bool {
     matches!(
         error,
         Error::Denied(_) | Error::NotFound(_) | Error::Refused(_) | Error::Unsupported(_)

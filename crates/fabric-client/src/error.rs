@@ -67,6 +67,14 @@ pub enum Error {
     Refused(String),
 }
 
+/// The most requests that one service of a peer handles at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ConcurrencyLimit {
+    /// Its key under `peer.limits.concurrency` in core.yaml.
+    pub key: &'static str,
+    pub requests: u32,
+}
+
 type Variant = fn(String) -> Error;
 
 /// Parts of Fabric's texts, and what they mean. The first match counts.
@@ -132,6 +140,24 @@ impl Error {
             self,
             Self::NoRoute(_) | Self::Connection(_) | Self::Timeout(_) | Self::Unavailable(_)
         )
+    }
+
+    /// The limit by which a peer has refused the call (fabric
+    /// `internal/peer/node/grpc_limiters.go`).
+    pub fn exceeded_limit(&self) -> Option<ConcurrencyLimit> {
+        let (Self::Unavailable(text) | Self::NoEndorsers(text)) = self else {
+            return None;
+        };
+        let (_, rest) = text.split_once("too many requests for /")?;
+        let (service, rest) = rest.split_once(", exceeding concurrency limit (")?;
+        Some(ConcurrencyLimit {
+            key: match service {
+                "gateway.Gateway" => "gatewayService",
+                "protos.Endorser" => "endorserService",
+                _ => "deliverService",
+            },
+            requests: rest.split_once(')')?.0.parse().ok()?,
+        })
     }
 
     /// Whether a chaincode on Fabric's contract API for Go, Node or Java lacks the function.
@@ -280,6 +306,15 @@ mod tests {
                 Error::Unsupported(text.into())
             );
         }
+    }
+
+    #[test]
+    fn refusal_names_the_exceeded_limit() {
+        let text =
+            "peer0: too many requests for /protos.Endorser, exceeding concurrency limit (25)";
+        let limit = Error::from_text(text.into()).exceeded_limit().unwrap();
+        assert_eq!((limit.key, limit.requests), ("endorserService", 25));
+        assert_eq!(Error::Chaincode(text.into()).exceeded_limit(), None);
     }
 
     #[test]

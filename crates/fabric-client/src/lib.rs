@@ -30,7 +30,7 @@ pub use definition::StoredDefinition;
 pub use deliver::{Blocks, Commit, Position};
 pub use effects::{Effects, Height, RangeRead, Read, StateKey, Update, Write, key_policy};
 pub use endpoint::{Connection, Dialer, Endpoint, Tls, TlsIdentity};
-pub use error::{Error, Result};
+pub use error::{ConcurrencyLimit, Error, Result};
 pub use operations::{Metrics, Operations};
 pub use orderer::Orderer;
 pub use participation::{ChannelStatus, Participation, Relation, State};

@@ -58,10 +58,24 @@ impl Operations {
 }
 
 /// A node's metrics, in Prometheus' text format. They keep removed channels until it restarts.
-#[derive(Clone, Debug)]
-pub struct Metrics(String);
+#[derive(Clone, Debug, Default)]
+pub struct Metrics(pub String);
 
 impl Metrics {
+    /// The sum of a metric's series that have all these labels, each given as a name and a value.
+    pub fn total(&self, metric: &str, labels: &[(&str, &str)]) -> f64 {
+        let labels: Vec<_> = (labels.iter())
+            .map(|(name, value)| format!("{name}=\"{value}\""))
+            .collect();
+        let values = self.0.lines().filter_map(|line| {
+            let (series, value) = line.strip_prefix(metric)?.rsplit_once(' ')?;
+            let has = |label: &String| series.split(['{', ',', '}']).any(|own| own == label);
+            let is_selected = series.is_empty() || series.starts_with('{');
+            (is_selected && labels.iter().all(has)).then(|| value.parse::<f64>().ok())?
+        });
+        values.sum()
+    }
+
     /// The number of blocks, by channel.
     pub fn heights(&self) -> BTreeMap<&str, u64> {
         self.by_channel("ledger_blockchain_height").collect()
@@ -92,6 +106,14 @@ impl Metrics {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn total_adds_the_series_with_the_labels() {
+        let metrics =
+            Metrics("a{x=\"1\",y=\"2\"} 1\na{x=\"1\"} 2\na{xx=\"1\"} 4\na_sum 8\n".into());
+        assert_eq!(metrics.total("a", &[("x", "1")]), 3.0);
+        assert_eq!(metrics.total("a", &[]), 7.0);
+    }
 
     #[test]
     fn heights_can_have_exponents() {

@@ -134,6 +134,16 @@ pub(super) enum Question {
     Repair,
 }
 
+/// Fails unless the user accepts. `what` begins with a verb.
+pub fn confirm(what: &str) -> anyhow::Result<()> {
+    if !std::io::IsTerminal::is_terminal(&std::io::stdin()) {
+        let problem = Problem::new(Code::FK0928, "cannot ask without a terminal");
+        return Err(Stop::Refused(problem.help(format!("add `--yes` to {what}")).into()).into());
+    }
+    let answer = terminal::ask(&format!("Type `yes` to {what}: "))?;
+    (answer == "yes").then_some(()).ok_or_else(cancelled)
+}
+
 pub fn cancelled() -> anyhow::Error {
     report::error("cancelled");
     Stop::Reported.into()

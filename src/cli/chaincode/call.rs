@@ -22,14 +22,14 @@ pub struct Call {
     function: String,
     /// Its arguments; put `--` before those that begin with `-`
     #[arg(value_name = "ARG", allow_negative_numbers = true)]
-    arguments: Vec<String>,
+    pub(in crate::cli) arguments: Vec<String>,
     /// Private input that is not stored in the ledger; `KEY=@FILE` reads it from a file;
     /// repeatable
     #[arg(long, value_name = "KEY=VALUE")]
     transient: Vec<Transient>,
     /// How long to wait for the chaincode, and then for the commit
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = duration::timeout)]
-    timeout: Duration,
+    pub(in crate::cli) timeout: Duration,
     #[command(flatten)]
     caller: CallerArgs,
 }
@@ -126,7 +126,8 @@ impl Call {
         })
     }
 
-    fn run(
+    /// Runs a command with the call, and explains its failure.
+    pub(in crate::cli) fn run(
         &self,
         project: &ProjectArgs,
         call: impl AsyncFnOnce(&Caller, &Invocation) -> anyhow::Result<()>,

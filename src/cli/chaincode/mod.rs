@@ -7,6 +7,8 @@ mod failure;
 mod id;
 mod package;
 
+pub(super) use call::Call;
+
 use super::project_args::ProjectArgs;
 use crate::pipeline::WantedPackages;
 use clap::Subcommand;

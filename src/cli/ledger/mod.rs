@@ -7,12 +7,13 @@ use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::terminal::one_line;
 use super::{print, report};
+use crate::cli::formats::TextOrJson;
 use crate::diag::{Code, Problem, Stop, names_or};
 use crate::fs::Dir;
 use crate::ledger::{self, Index, Ledger, Selection, Summary};
 use crate::live::{Caller, Live, Peers};
 use anyhow::anyhow;
-use clap::{Subcommand, ValueEnum};
+use clap::Subcommand;
 use fabric_client::proto::common::Block;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -73,8 +74,8 @@ pub enum Command {
 #[derive(Debug, clap::Args)]
 pub struct Common {
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Text)]
-    output: Format,
+    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    output: TextOrJson,
     #[command(flatten)]
     caller: CallerArgs,
 }
@@ -88,12 +89,6 @@ pub struct Keys {
     collection: Option<String>,
     #[command(flatten)]
     common: Common,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Format {
-    Text,
-    Json,
 }
 
 impl Command {
@@ -130,8 +125,8 @@ impl Command {
                     .await
                     .map_err(explained)?;
                 match common.output {
-                    Format::Text => print(text::transaction(&found)),
-                    Format::Json => print(serde_json::to_string_pretty(&found)? + "\n"),
+                    TextOrJson::Text => print(text::transaction(&found)),
+                    TextOrJson::Json => print(serde_json::to_string_pretty(&found)? + "\n"),
                 }
             }),
             Self::State { keys, prefix } => keys.state(prefix.as_deref().unwrap_or(""), project),
@@ -141,7 +136,7 @@ impl Command {
 }
 
 /// Lists of transactions can be endless, so as JSON, each is an object on a line of its own.
-impl Format {
+impl TextOrJson {
     fn heading(self) -> String {
         match self {
             Self::Text => text::blocks_heading(),
@@ -202,15 +197,15 @@ impl Keys {
                 return Err(Stop::Refused(problem.into()).into());
             }
             match output {
-                Format::Json => print(serde_json::to_string_pretty(&rows)? + "\n"),
-                Format::Text if rows.is_empty() => {
+                TextOrJson::Json => print(serde_json::to_string_pretty(&rows)? + "\n"),
+                TextOrJson::Text if rows.is_empty() => {
                     report::line(match wanted {
                         "" => "there are no keys".to_owned(),
                         _ => format!("no key of `{}` matches `{wanted}`", self.chaincode),
                     });
                     Ok(())
                 }
-                Format::Text => print(table(&rows)),
+                TextOrJson::Text => print(table(&rows)),
             }
         })
     }

@@ -3,8 +3,12 @@
 //! in a network without TLS.
 
 use crate::error::required;
-use crate::proto::rpc::gateway::{EndorseResponse, EvaluateResponse, Request};
-use crate::{Peer, Proposal, Result, Transaction};
+use crate::proto::rpc::gateway::{
+    CommitStatusRequest, CommitStatusResponse, EndorseResponse, EvaluateResponse, Request,
+};
+use crate::signer::signed;
+use crate::{Commit, Peer, Proposal, Result, Transaction, ValidationCode};
+use prost::Message;
 
 impl Peer {
     /// Runs a proposal on a peer that has the chaincode, and returns the chaincode's answer.
@@ -38,6 +42,25 @@ impl Peer {
             signed: Some(transaction.envelope.clone()),
         };
         self.grpc.call("/gateway.Gateway/Submit", request).await
+    }
+
+    /// Waits until the peer has committed a transaction, as Fabric's SDKs do. The wait counts
+    /// toward the peer's limit `gatewayService`.
+    pub async fn commit_status(&self, transaction: &Transaction) -> Result<Commit> {
+        let request = CommitStatusRequest {
+            transaction_id: transaction.id.clone(),
+            channel_id: transaction.channel.clone(),
+            identity: self.signer.identity().encode_to_vec(),
+        };
+        let request = signed(&*self.signer, &request)?;
+        let answer: CommitStatusResponse = self
+            .grpc
+            .call("/gateway.Gateway/CommitStatus", request)
+            .await?;
+        Ok(Commit {
+            block: answer.block_number,
+            code: ValidationCode(answer.result),
+        })
     }
 }
 

@@ -27,6 +27,26 @@ pub struct EndorseResponse {
     pub prepared_transaction: Option<Envelope>,
 }
 
+/// It is sent as the payload of an [`Envelope`], which has the same fields as
+/// `SignedCommitStatusRequest`.
+#[derive(Clone, PartialEq, Message)]
+pub struct CommitStatusRequest {
+    #[prost(string, tag = "1")]
+    pub transaction_id: String,
+    #[prost(string, tag = "2")]
+    pub channel_id: String,
+    #[prost(bytes, tag = "3")]
+    pub identity: Vec<u8>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub struct CommitStatusResponse {
+    #[prost(int32, tag = "1")]
+    pub result: i32,
+    #[prost(uint64, tag = "2")]
+    pub block_number: u64,
+}
+
 /// `google.rpc.Status`.
 #[derive(Clone, PartialEq, Message)]
 pub struct Status {

@@ -1,0 +1,124 @@
+//! Arguments with placeholders, which differ from call to call.
+
+use rand_core::{OsRng, RngCore};
+use std::num::NonZeroU64;
+use std::str::FromStr;
+use std::time::UNIX_EPOCH;
+
+/// The most that Fabric accepts in one message.
+const LARGEST_PAYLOAD: u64 = 100 << 20;
+
+/// One argument of a chaincode's function.
+#[derive(Clone, Debug)]
+pub struct Argument(Vec<Part>);
+
+#[derive(Clone, Debug)]
+enum Part {
+    Text(String),
+    Counter { first: u64 },
+    Random { below: NonZeroU64 },
+    Payload { bytes: usize },
+}
+
+impl Part {
+    /// Reads what is between braces. `None` if it does not look like a placeholder, as in JSON.
+    fn placeholder(text: &str) -> Option<Result<Self, String>> {
+        let (name, number) = match text.split_once(':') {
+            Some((name, number)) => (name, Some(number.parse::<u64>().ok())),
+            None => (text, None),
+        };
+        if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphabetic()) {
+            return None;
+        }
+        let part = match (name, number) {
+            // No run makes a call each microsecond, so a later run repeats no number.
+            ("counter", None) => Some(Self::Counter {
+                first: UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64,
+            }),
+            ("counter", Some(Some(first))) => Some(Self::Counter { first }),
+            ("random", Some(Some(keys))) => {
+                NonZeroU64::new(keys).map(|below| Self::Random { below })
+            }
+            ("payload", Some(Some(bytes @ ..=LARGEST_PAYLOAD))) => Some(Self::Payload {
+                bytes: bytes as usize,
+            }),
+            _ => None,
+        };
+        Some(part.ok_or_else(|| format!("invalid placeholder `{{{text}}}`")))
+    }
+}
+
+impl FromStr for Argument {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let mut pieces = text.split('{');
+        let mut parts = vec![Part::Text(pieces.next().unwrap_or_default().to_owned())];
+        for piece in pieces {
+            let placeholder = piece.split_once('}');
+            match placeholder.and_then(|(inner, rest)| Some((Part::placeholder(inner)?, rest))) {
+                Some((part, rest)) => parts.extend([part?, Part::Text(rest.to_owned())]),
+                None => parts.push(Part::Text(format!("{{{piece}"))),
+            }
+        }
+        Ok(Self(parts))
+    }
+}
+
+impl Argument {
+    /// Its bytes in the call with this number. The first call has 0.
+    pub fn for_call(&self, number: u64) -> Vec<u8> {
+        let texts = self.0.iter().map(|part| match *part {
+            Part::Text(ref text) => text.clone(),
+            Part::Counter { first } => first.wrapping_add(number).to_string(),
+            Part::Random { below } => (OsRng.next_u64() % below).to_string(),
+            Part::Payload { bytes } => {
+                // Databases would compress a constant text.
+                let mut random = vec![0; bytes.div_ceil(2)];
+                OsRng.fill_bytes(&mut random);
+                hex::encode(random)[..bytes].to_owned()
+            }
+        });
+        texts.collect::<String>().into_bytes()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn third_call(text: &str) -> Result<String, String> {
+        Ok(String::from_utf8(text.parse::<Argument>()?.for_call(2)).unwrap())
+    }
+
+    #[test]
+    fn placeholders_work_inside_json() {
+        let json = third_call(r#"{"id":"car{counter:10}","parts":{},"owner":{"id":{random:1}}}"#);
+        assert_eq!(
+            json.unwrap(),
+            r#"{"id":"car12","parts":{},"owner":{"id":0}}"#
+        );
+        assert_eq!(third_call("{payload:7}").unwrap().len(), 7);
+    }
+
+    #[test]
+    fn counter_starts_above_the_numbers_of_earlier_runs() {
+        assert!(third_call("{counter}").unwrap().len() >= 16);
+    }
+
+    #[test]
+    fn invalid_placeholders_are_rejected() {
+        for text in [
+            "{countr}",
+            "{random}",
+            "{random:0}",
+            "{payload:1k}",
+            "{payload:999999999}",
+        ] {
+            assert_eq!(
+                third_call(text),
+                Err(format!("invalid placeholder `{text}`"))
+            );
+        }
+    }
+}
