@@ -129,9 +129,9 @@ peer:
     tag: ""
     # Pin the image to this digest (`sha256:…`); the tag is then ignored. Works for every image.
     digest: ""
-  # The log level (FABRIC_LOGGING_SPEC). At `debug`, a peer also logs its environment with CouchDB's password; `debug:nodeCmd=info`
-  # prevents that.
-  logSpec: info
+  # The log level (FABRIC_LOGGING_SPEC). `info` adds several lines for each call. At `debug`, a peer also logs its environment with
+  # CouchDB's password; `debug:nodeCmd=info` prevents that.
+  logSpec: info:comm.grpc.server,endorser,gateway=warning
   # The log format (FABRIC_LOGGING_FORMAT): `json`, `logfmt` or a Fabric format string. Empty: colored text.
   logFormat: ""
   # Metrics of the node.
@@ -231,7 +231,7 @@ orderer:
     registry: ""
     repository: hyperledger/fabric-orderer
     tag: ""
-  logSpec: info
+  logSpec: info:comm.grpc.server=warning
   logFormat: ""
   metrics:
     provider: prometheus
@@ -273,7 +273,8 @@ couchdb:
     tag: 3.4.2
   # The name of CouchDB's administrator. The password is generated.
   user: fabric
-  # The log level: `debug`, `info`, `notice`, `warning`, `error`, `critical`, `alert`, `emergency` or `none`. Empty: `info`.
+  # The log level: `debug`, `info`, `notice`, `warning`, `error`, `critical`, `alert`, `emergency` or `none`. Empty: `warning`.
+  # Up to `notice`, CouchDB logs each request.
   logLevel: ""
   # Additional settings for CouchDB, by section: `{couchdb: {max_dbs_open: 1000}}`.
   config: {}

@@ -15,6 +15,7 @@ pub struct Choices {
     pub peers: u32,
     pub orderers: u32,
     pub channels: Vec<Channel>,
+    pub database: Database,
     pub chaincode: Option<Chaincode>,
     /// The domain of the orderers; each organization has one below it.
     pub domain: String,
@@ -28,6 +29,13 @@ pub struct Choices {
 pub enum Consensus {
     Raft,
     Bft,
+}
+
+/// The state database of all peers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Database {
+    CouchDb,
+    LevelDb,
 }
 
 /// A channel and its organizations; no names mean all organizations.
@@ -172,6 +180,9 @@ fn values(choices: &Choices) -> Option<NewFile> {
     if let Some(name) = &choices.namespace {
         let _ = writeln!(text, "namespaces: {{name: {}}}", json!(name));
     }
+    if choices.database == Database::LevelDb {
+        text.push_str("peer: {stateDatabase: leveldb}\n");
+    }
     if let Some(registry) = &choices.registry {
         let _ = writeln!(text, "chaincode: {{registry: {}}}", json!(registry));
     }
@@ -280,8 +291,8 @@ Application: &ApplicationDefaults
   Capabilities: {{V2_5: true}}
 
 Orderer: &OrdererDefaults
-{}  # Orderers create a block after this time, or earlier if it is full.
-  BatchTimeout: 2s
+{}  # Raft creates a block after this time, or earlier if it is full. `fabkube explain performance` helps to choose it.
+  BatchTimeout: 300ms
   BatchSize:
     MaxMessageCount: 500
     AbsoluteMaxBytes: 10 MB

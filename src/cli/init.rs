@@ -5,7 +5,7 @@ use super::{deploy, report};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, Mode};
 use crate::input::sources::misplaced;
-use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
+use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, Database, NewFile, Origin};
 use clap::ValueEnum;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -30,6 +30,9 @@ pub struct Args {
     /// The consensus protocol; BFT needs Fabric 3
     #[arg(long, value_enum, default_value_t = ConsensusArg::Raft)]
     consensus: ConsensusArg,
+    /// The state database of the peers, which cannot be changed later
+    #[arg(long, value_enum, default_value_t = DatabaseArg::Couchdb)]
+    database: DatabaseArg,
     /// A channel with all organizations, or only with those after `=`; repeatable (default:
     /// mychannel)
     #[arg(long = "channel", value_name = "NAME[=ORG,ORG]", value_parser = channel)]
@@ -49,6 +52,23 @@ pub struct Args {
 enum ConsensusArg {
     Raft,
     Bft,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum DatabaseArg {
+    /// Supports rich queries on JSON, and needs a second container for each peer
+    Couchdb,
+    /// About twice as fast, but reads only keys and ranges of keys
+    Leveldb,
+}
+
+impl From<DatabaseArg> for Database {
+    fn from(given: DatabaseArg) -> Self {
+        match given {
+            DatabaseArg::Couchdb => Self::CouchDb,
+            DatabaseArg::Leveldb => Self::LevelDb,
+        }
+    }
 }
 
 fn channel(text: &str) -> Result<Channel, String> {
@@ -118,6 +138,7 @@ impl Args {
             && self.orderers.is_none()
             && self.chaincode.is_none()
             && self.consensus == ConsensusArg::Raft
+            && self.database == DatabaseArg::Couchdb
             && self.peers == PEERS
             && self.domain == DOMAIN
     }
@@ -147,6 +168,7 @@ impl Args {
                 Consensus::Bft => 4,
             }),
             channels,
+            database: self.database.into(),
             chaincode: self.chaincode.clone(),
             domain: self.domain.clone(),
             namespace: project.namespace().map(str::to_owned),
@@ -206,6 +228,22 @@ fn ask(choices: &mut Choices) -> io::Result<()> {
                 break;
             }
             Err(reason) => report::line(&reason),
+        }
+    }
+    for value in DatabaseArg::value_variants()
+        .iter()
+        .filter_map(ValueEnum::to_possible_value)
+    {
+        let help = value.get_help().cloned().unwrap_or_default();
+        report::line(format!("  {}: {help}", value.get_name()));
+    }
+    while let Some(name) = answer("State database", "couchdb")? {
+        match DatabaseArg::from_str(&name, true) {
+            Ok(database) => {
+                choices.database = database.into();
+                break;
+            }
+            Err(_) => report::line("enter `couchdb` or `leveldb`"),
         }
     }
     Ok(())

@@ -8,6 +8,7 @@ fn new_project_passes_check_and_is_not_overwritten() {
         &[][..],
         &["--org", "Acme", "--peers", "1", "--orderers", "1"],
         &[
+            "--database=leveldb",
             "--consensus",
             "bft",
             "--org=Acme",

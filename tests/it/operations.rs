@@ -66,7 +66,7 @@ fn log_settings_resolve_from_component_to_org_to_node() {
             "
             peer: {logFormat: json}
             orderer: {logSpec: warn}
-            couchdb: {logLevel: warning}
+            couchdb: {logLevel: notice}
             orgs:
               org1.example.com: {peer: {logSpec: 'info:gossip=debug'}, nodes: {peer1: {logSpec: \
              error, couchdb: {logLevel: error}}}}
@@ -76,30 +76,30 @@ fn log_settings_resolve_from_component_to_org_to_node() {
         ),
         "
         ConfigMap/org1-peer0
-        + [log]
-        + level = warning
+        - level = warning
+        + level = notice
         ConfigMap/org1-peer1
-        + [log]
+        - level = warning
         + level = error
         StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
-        - value: info
+        - value: info:comm.grpc.server=warning
         + value: warn
         StatefulSet/org1-peer0
         - checksum/config
         + checksum/config
-        - value: info
+        - value: info:comm.grpc.server,endorser,gateway=warning
         + value: info:gossip=debug
         + - name: FABRIC_LOGGING_FORMAT
         + value: json
         StatefulSet/org1-peer1
         - checksum/config
         + checksum/config
-        - value: info
+        - value: info:comm.grpc.server,endorser,gateway=warning
         + value: error
         + - name: FABRIC_LOGGING_FORMAT
         + value: json
         StatefulSet/org2-peer1
-        - value: info
+        - value: info:comm.grpc.server,endorser,gateway=warning
         + value: debug
         ",
     );

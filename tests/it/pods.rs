@@ -102,8 +102,8 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
         + Security: 256
         - checksum/material
         + checksum/material
-        - value: info
-        + value: info:orderer.common.server,bccsp_p11=warn
+        - value: info:comm.grpc.server=warning
+        + value: info:comm.grpc.server=warning:orderer.common.server,bccsp_p11=warn
         + - name: ORDERER_GENERAL_BCCSP_DEFAULT
         + value: PKCS11
         + - name: ORDERER_GENERAL_BCCSP_PKCS11_LIBRARY
@@ -122,8 +122,8 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
         - checksum/material
         + checksum/config
         + checksum/material
-        - value: info
-        + value: info:nodeCmd,bccsp_p11=warn
+        - value: info:comm.grpc.server,endorser,gateway=warning
+        + value: info:comm.grpc.server,endorser,gateway=warning:nodeCmd,bccsp_p11=warn
         + - name: CORE_PEER_BCCSP_DEFAULT
         + value: PKCS11
         + - name: CORE_PEER_BCCSP_PKCS11_LIBRARY

@@ -62,7 +62,7 @@ gateway: {expose: {type: loadBalancer, domain: a.example.org}}",
         "operations: {tls: {enabled: true}}",
     ),
     ("`logFormat: json`", "{logFormat: json}"),
-    ("`couchdb.logLevel`", "couchdb: {logLevel: warning}"),
+    ("`couchdb.logLevel`", "couchdb: {logLevel: error}"),
     ("`ca.enabled`", "ca: {enabled: true}"),
     ("`cli.enabled`", "cli: {enabled: true}"),
     (

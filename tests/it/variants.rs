@@ -268,6 +268,8 @@ fn image_registry_tag_digest_and_pull_secrets_are_applied() {
          registry.example.com/mirror/mycouch@sha256:\
          abcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcdefabcd
         + imagePullPolicy: Always
+        - value: \"+Q 65536 +sbwt none +sbwtdcpu none +sbwtdio none\"
+        + value: \"+Q 65536 +sbwt none\"
         - image: docker.io/hyperledger/fabric-peer:2.5.16
         - imagePullPolicy: IfNotPresent
         + image: registry.example.com/mirror/hyperledger/fabric-peer:2.5.15
@@ -284,7 +286,7 @@ fn orderers_can_use_rolling_updates() {
         StatefulSet/orderer-orderer0 StatefulSet/orderer-orderer1 StatefulSet/orderer-orderer2
         - type: OnDelete
         + type: RollingUpdate
-        - value: info
+        - value: info:comm.grpc.server=warning
         + value: debug
         ",
     );
@@ -316,7 +318,7 @@ fn set_overrides_files_and_fabric_version_is_the_default_tag() {
         StatefulSet/org1-peer0
         - image: docker.io/hyperledger/fabric-peer:2.5.16
         + image: docker.io/hyperledger/fabric-peer:2.5.10
-        - value: info
+        - value: info:comm.grpc.server,endorser,gateway=warning
         + value: debug
         - storage: 10Gi
         + storage: 8Gi

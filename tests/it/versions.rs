@@ -150,8 +150,6 @@ fn newer_fabric_bootstraps_from_the_same_genesis_block() {
         - LedgerType: file
         + MaxRecvMsgSize: 104857600
         + MaxSendMsgSize: 104857600
-        - SendBufferSize: 10
-        + SendBufferSize: 100
         - RootCAs: []
         - GenesisMethod: file
         - GenesisFile: null

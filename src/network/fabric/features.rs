@@ -19,8 +19,6 @@ pub struct Features {
     pub message_sizes: bool,
     /// Orderers support `General.Backoff` and `General.Throttling`.
     pub backoff: bool,
-    /// `General.Cluster.SendBufferSize` of Fabric's own orderer.yaml.
-    pub cluster_send_buffer: u32,
     /// Orderers that reach each other at their gRPC port present that port's certificate by
     /// default (2.2.2 and 2.3; `initializeClusterClientConfig` in
     /// `orderer/common/server/main.go`).
@@ -74,7 +72,6 @@ impl FabricVersion {
             channel_participation: since(2, 3),
             message_sizes: since(2, 4),
             backoff: since(3, 0),
-            cluster_send_buffer: if since(2, 5) { 100 } else { 10 },
             cluster_shows_server_certificate: self >= FabricVersion::new(2, 2, 2),
             raft_knows_keys: self >= FabricVersion::new(2, 2, 1)
                 || (!since(2, 0) && self >= FabricVersion::new(1, 4, 9)),

@@ -102,7 +102,7 @@ fn project() -> Project {
             "render --output-dir manifests --secrets redact -s Service/acme-peer0",
         ))
         .ok();
-    project.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 3s");
+    project.replace("configtx.yaml", "BatchTimeout: 300ms", "BatchTimeout: 3s");
     project
         .run(&words(
             "channel update --from channel-artifacts/mychannel.block -o update.pb",

@@ -169,7 +169,7 @@ fn check_leaders(cx: &Context<'_>, org: &Org) {
     let features = cx.version.features();
     let leads = |own: &Overrides| own.flag(LEADER).unwrap_or(features.own_deliveries);
     let elects = |own: &Overrides| own.flag(ELECTION).unwrap_or(!features.own_deliveries);
-    let gossips = |own: &Overrides| own.flag(BLOCK_GOSSIP).unwrap_or(!features.delivery_policy);
+    let gossips = |own: &Overrides| own.flag(BLOCK_GOSSIP).unwrap_or(!features.gateway);
     let transfers = |own: &Overrides| own.flag(STATE_TRANSFER).unwrap_or(!features.own_deliveries);
     let peers = || org.nodes.iter().map(|peer| &peer.overrides);
     let has_source =

@@ -165,6 +165,10 @@ fn consequences(features: &Features, own: &Overrides) -> Vec<(&'static str, &'st
     if own.flag(LEADER) == Some(true) {
         all.push((LEADER, ELECTION, Free::Bool(false)));
     }
+    // A leader passes blocks on to the peers that do not ask orderers.
+    if features.gateway && own.flag(STATE_TRANSFER) == Some(true) {
+        all.push((STATE_TRANSFER, BLOCK_GOSSIP, Free::Bool(true)));
+    }
     if own.flag(ELECTION) == Some(true) {
         all.push((ELECTION, LEADER, Free::Bool(false)));
         // Only the elected peer asks orderers, so the others need its new and its past blocks.

@@ -2,7 +2,7 @@
 //! pods.
 
 use crate::diag::{Code, Problem};
-use crate::input::choices::DatabaseKind;
+use crate::input::choices::{CouchDbLogLevel, DatabaseKind};
 use crate::input::given;
 use crate::input::values::{CouchDbSettings, NodeSettings};
 use crate::network::addresses::{port, without_user};
@@ -59,11 +59,12 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
     // than any block. This is the default of CouchDB 2, and still that of
     // `max_http_request_size`.
     ini += "max_document_size = 4294967296\n";
-    if couchdb.log_level.is_set() {
-        let level = &couchdb.log_level;
-        settings::choice(cx, level, "CouchDB log level");
-        ini += &format!("[log]\nlevel = {level}\n");
-    }
+    // The data of one peer gains nothing from two shards, but each block would write to both.
+    ini += "[cluster]\nq = 1\n";
+    let level = Some(&couchdb.log_level).filter(|level| level.is_set());
+    let level = level.and_then(|level| settings::choice(cx, level, "CouchDB log level"));
+    let level = level.unwrap_or(CouchDbLogLevel::Warning).as_str();
+    ini += &format!("[log]\nlevel = {level}\n");
     for (section, keys) in couchdb.config.iter() {
         let Free::Map(keys) = &keys.value else {
             let message = format!("`couchdb.config.{section}` must be a map of keys and values");
@@ -156,11 +157,26 @@ fn env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec<EnvVar>
     let own = pod::env(cx, &couchdb.extra_env, &env);
     if !own.iter().any(|variable| variable.name == FLAGS) {
         // Erlang allocates memory for every file that the runtime allows to open: 1.5 GB for a
-        // billion.
-        env.push(EnvVar::plain(FLAGS, "+Q 65536"));
+        // billion. Its idle schedulers would spin, and take CPU from the peer.
+        let mut flags = "+Q 65536 +sbwt none".to_owned();
+        if has_erlang_21(couchdb) {
+            flags += " +sbwtdcpu none +sbwtdio none";
+        }
+        env.push(EnvVar::plain(FLAGS, flags));
     }
     env.extend(own);
     env
+}
+
+/// Whether the image is known to have Erlang 21 or later. Erlang does not start with an unknown
+/// flag, and some images of CouchDB 3.2 have Erlang 20.
+fn has_erlang_21(couchdb: &CouchDbSettings) -> bool {
+    let numbers = couchdb
+        .image
+        .tag
+        .split('.')
+        .map_while(|part| part.parse().ok());
+    !given(&couchdb.image.digest) && numbers.collect::<Vec<u32>>() >= vec![3, 3]
 }
 
 /// The administrator of CouchDB. The name must be valid in the section `[admins]` of an ini file,

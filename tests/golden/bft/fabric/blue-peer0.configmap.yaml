@@ -21,6 +21,10 @@ data:
     [couchdb]
     users_db_security_editable = true
     max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false
@@ -150,7 +154,7 @@ data:
         concurrency:
           endorserService: 2500
           deliverService: 2500
-          gatewayService: 500
+          gatewayService: 2500
       maxRecvMsgSize: 104857600
       maxSendMsgSize: 104857600
     chaincode:

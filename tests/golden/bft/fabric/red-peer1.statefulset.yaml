@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: compass
         org: red
       annotations:
-        checksum/config: "92312165b514f0ecea263e5959536ca323b8846ca274d194b3acfdd36194d576"
+        checksum/config: "aa79fa9ab7bb2bcc05cb24db0af713b3e5e68768637c520aa72fc8f33be2257b"
         checksum/material: "3b5188ce7f7120f35d0caaa493132daac709aab00b2839e5b4d47e86b5af172e"
     spec:
       serviceAccountName: red-peer1
@@ -74,7 +74,7 @@ spec:
                   name: red-peer1-couchdb
                   key: password
             - name: ERL_FLAGS
-              value: "+Q 65536"
+              value: "+Q 65536 +sbwt none +sbwtdcpu none +sbwtdio none"
           securityContext:
             runAsUser: 5984
             runAsGroup: 5984
@@ -126,7 +126,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer1.red.example.com
             - name: CORE_PEER_NETWORKID

@@ -21,6 +21,10 @@ data:
     [couchdb]
     users_db_security_editable = true
     max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false
@@ -112,7 +116,7 @@ data:
       client:
         connTimeout: 3s
       deliveryclient:
-        blockGossipEnabled: true
+        blockGossipEnabled: false
         reconnectTotalTimeThreshold: 3600s
         connTimeout: 3s
         reConnectBackoffThreshold: 3600s
@@ -146,7 +150,7 @@ data:
         concurrency:
           endorserService: 2500
           deliverService: 2500
-          gatewayService: 500
+          gatewayService: 2500
       maxRecvMsgSize: 104857600
       maxSendMsgSize: 104857600
     chaincode:

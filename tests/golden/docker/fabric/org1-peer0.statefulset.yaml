@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org1
       annotations:
-        checksum/config: "86729907fddf1fdbef7575ec386d2736484ad1196905439ad74cef221d0f32c0"
+        checksum/config: "be6352c990fb9d9a8ba3e4a2180ea04320ed49f973ef7f54d750ac356d50ce46"
         checksum/material: "0268a62235c9abe79067f7de26433c302be4a49223009a0572d062d8e357bff0"
     spec:
       serviceAccountName: org1-peer0
@@ -112,7 +112,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer0.org1.example.com
             - name: CORE_PEER_NETWORKID

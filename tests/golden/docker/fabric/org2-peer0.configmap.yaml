@@ -105,7 +105,7 @@ data:
       client:
         connTimeout: 3s
       deliveryclient:
-        blockGossipEnabled: true
+        blockGossipEnabled: false
         reconnectTotalTimeThreshold: 3600s
         connTimeout: 3s
         reConnectBackoffThreshold: 3600s
@@ -139,7 +139,7 @@ data:
         concurrency:
           endorserService: 2500
           deliverService: 2500
-          gatewayService: 500
+          gatewayService: 2500
       maxRecvMsgSize: 104857600
       maxSendMsgSize: 104857600
     vm:

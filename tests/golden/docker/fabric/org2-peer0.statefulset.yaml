@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org2
       annotations:
-        checksum/config: "86729907fddf1fdbef7575ec386d2736484ad1196905439ad74cef221d0f32c0"
+        checksum/config: "be6352c990fb9d9a8ba3e4a2180ea04320ed49f973ef7f54d750ac356d50ce46"
         checksum/material: "5477d021f3997b465e8380c52cb8364601325bb3c38c4ab0bf3330af8a2cfe43"
     spec:
       serviceAccountName: org2-peer0
@@ -69,7 +69,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer0.org2.example.com
             - name: CORE_PEER_NETWORKID

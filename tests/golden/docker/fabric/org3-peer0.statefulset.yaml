@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org3
       annotations:
-        checksum/config: "86729907fddf1fdbef7575ec386d2736484ad1196905439ad74cef221d0f32c0"
+        checksum/config: "be6352c990fb9d9a8ba3e4a2180ea04320ed49f973ef7f54d750ac356d50ce46"
         checksum/material: "cfdf4a93a5f368c504da6b9697c1fa9c695604c9b47b30d0c70b7a6844882091"
     spec:
       serviceAccountName: org3-peer0
@@ -71,7 +71,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: POD_IP
               valueFrom:
                 fieldRef:

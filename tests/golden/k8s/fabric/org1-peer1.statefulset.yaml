@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: jobs
         org: org1
       annotations:
-        checksum/config: "d2bf05bd82c1a99fc6a7b1498a0b1cb3ac9a3d6877b90983ddf80bade1f07846"
+        checksum/config: "ea24348be3390fca6dd6c9735830e8f39c07675d2afee71685c143298901cf62"
         checksum/material: "d7f3859dd79cbeae5e293fa196831649fb6b5d9c5bb048034e05520124cd8b47"
     spec:
       serviceAccountName: org1-peer1
@@ -74,7 +74,7 @@ spec:
                   name: org1-peer1-couchdb
                   key: password
             - name: ERL_FLAGS
-              value: "+Q 65536"
+              value: "+Q 65536 +sbwt none +sbwtdcpu none +sbwtdio none"
           securityContext:
             runAsUser: 5984
             runAsGroup: 5984
@@ -147,7 +147,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer1.org1.example.com
             - name: CORE_PEER_NETWORKID

@@ -50,7 +50,7 @@ spec:
               ServerInterval: 7200s
               ServerTimeout: 20s
             Cluster:
-              SendBufferSize: 10
+              SendBufferSize: 100
               ClientCertificate: null
               ClientPrivateKey: null
               RootCAs: []
@@ -166,7 +166,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server=warning
             - name: ORDERER_GENERAL_LISTENADDRESS
               value: "0.0.0.0"
             - name: ORDERER_GENERAL_LISTENPORT

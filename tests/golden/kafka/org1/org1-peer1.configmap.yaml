@@ -21,6 +21,10 @@ data:
     [couchdb]
     users_db_security_editable = true
     max_document_size = 4294967296
+    [cluster]
+    q = 1
+    [log]
+    level = warning
   core.yaml: |
     peer:
       addressAutoDetect: false

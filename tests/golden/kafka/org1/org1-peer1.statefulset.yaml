@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: ordered-by-kafka
         org: org1
       annotations:
-        checksum/config: "1b281cccac7cc08603d8ebaf52f94009f7df8206bcc675872269452ed66edd76"
+        checksum/config: "d5ac47a4960d53b99dbf34087f8a9185caff21ddbcb232b5fc7046bb81574c53"
         checksum/material: "00cf4cf814fe7967081c764db1964ca9b19b620766715d0cff30e80a360a45da"
     spec:
       serviceAccountName: org1-peer1
@@ -76,7 +76,7 @@ spec:
                   name: org1-peer1-couchdb
                   key: password
             - name: ERL_FLAGS
-              value: "+Q 65536"
+              value: "+Q 65536 +sbwt none +sbwtdcpu none +sbwtdio none"
           securityContext:
             runAsUser: 5984
             runAsGroup: 5984
@@ -170,7 +170,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer1.org1.example.com
             - name: CORE_PEER_NETWORKID

@@ -165,7 +165,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server=warning
             - name: FABRIC_LOGGING_FORMAT
               value: json
             - name: ORDERER_GENERAL_LISTENADDRESS

@@ -48,6 +48,14 @@ spec:
           annotations:
             summary: "{{ $labels.node }} is behind in {{ $labels.channel }}"
             description: It has fewer blocks than other nodes had ten minutes ago.
+        - alert: FabricPeerRefusesCalls
+          expr: sum by (network, namespace, node) (rate(grpc_server_unary_requests_completed{network="trade",namespace=~"ord|org1|org2", code="Unknown", service=~"gateway_Gateway|protos_Endorser"}[5m])) > 0.1
+          for: 2m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.node }} refuses {{ $value | humanize }} calls per second"
+            description: It is overloaded, or a client lacks permission. `fabkube logs` shows the reason, and `fabkube explain performance` the remedies.
         - alert: FabricCertificateExpires
           expr: (fabkube_certificate_not_after{network="trade",namespace=~"ord|org1|org2"} - time()) / 86400 < 30
           labels:

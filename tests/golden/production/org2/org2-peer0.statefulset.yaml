@@ -34,7 +34,7 @@ spec:
         example.com/team: blockchain
         org: org2
       annotations:
-        checksum/config: "6948a5bd8f7dbb3c81b8b28bbcae26ae71476722bdf76685552341ed8e81a3f9"
+        checksum/config: "0db3026f1d7951a4019f1f260067c5e42722ab93c3d0e07d7a69006dc836385e"
         checksum/material: "cef0a96c9fd2f69fc4b479970c7eaed83ba53396d5106fe2f46c606c28cde491"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
@@ -95,7 +95,7 @@ spec:
                   name: org2-peer0-couchdb
                   key: password
             - name: ERL_FLAGS
-              value: "+Q 65536"
+              value: "+Q 65536 +sbwt none +sbwtdcpu none +sbwtdio none"
           securityContext:
             runAsUser: 5984
             runAsGroup: 5984
@@ -149,7 +149,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: FABRIC_LOGGING_FORMAT
               value: json
             - name: CORE_PEER_ID

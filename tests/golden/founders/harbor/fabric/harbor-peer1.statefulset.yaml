@@ -33,7 +33,7 @@ spec:
         app.kubernetes.io/part-of: harbor
         org: harbor
       annotations:
-        checksum/config: "fe09a7d44e67007e18fff806b91075559eef1f8687302afb631d3c18f4e305cc"
+        checksum/config: "8c0bdd4422db766ef98e442ced3cc1f319e2dea6f7d90b379d861ee407825992"
         checksum/material: "3b4b3d2dade6c0ef974767864d94692efd6b007e901f7dc1794ba4cf3cb71240"
     spec:
       serviceAccountName: harbor-peer1
@@ -74,7 +74,7 @@ spec:
                   name: harbor-peer1-couchdb
                   key: password
             - name: ERL_FLAGS
-              value: "+Q 65536"
+              value: "+Q 65536 +sbwt none +sbwtdcpu none +sbwtdio none"
           securityContext:
             runAsUser: 5984
             runAsGroup: 5984
@@ -126,7 +126,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info
+              value: info:comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer1.harbor.example.com
             - name: CORE_PEER_NETWORKID
