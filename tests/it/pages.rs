@@ -48,6 +48,7 @@ pages! {
     operator "docs/operator.md"
     ordering "docs/ordering.md"
     parties "docs/parties.md"
+    performance "docs/performance.md"
     pivt "docs/pivt.md"
     populate "docs/populate.md"
     production "docs/production.md"
@@ -136,6 +137,7 @@ const LIVE: &[&str] = &[
     "fabkube chaincode events",
     "fabkube ledger",
     "fabkube ui",
+    "fabkube bench",
     "fabkube channel fetch",
 ];
 
