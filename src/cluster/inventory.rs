@@ -1,7 +1,9 @@
 //! Compares the objects in the cluster with their manifests, and reads volume claims.
 
 use super::diff::{self, Field};
-use super::labels::{FORMER_OWNER, MANAGER, NETWORK, NOTE, is_kubectl, label, selector};
+use super::labels::{
+    FORMER_OWNER, MANAGED_BY, MANAGER, NETWORK, NOTE, is_kubectl, label, selector,
+};
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, LAST_APPLIED, Manifests, PRUNED, collection};
 use super::write::Mode;
 use super::{Cluster, Error, concurrently, objects};
@@ -44,7 +46,7 @@ enum Owner<'a> {
 fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     let instance = label(live, NETWORK);
     let is_of_fabkube = !instance.is_empty()
-        && (label(live, "app.kubernetes.io/managed-by") == MANAGER
+        && (label(live, MANAGED_BY) == MANAGER
             || label(live, "app.kubernetes.io/part-of") == instance);
     let mut managers = live["metadata"]["managedFields"]
         .as_array()

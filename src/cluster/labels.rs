@@ -5,6 +5,8 @@ use serde_json::Value;
 /// The field manager.
 pub const MANAGER: &str = "fabkube";
 
+pub const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
+
 pub const NETWORK: &str = "app.kubernetes.io/instance";
 
 /// The label of claims whose StatefulSet fabkube has deleted: the name of the network. Claim
@@ -16,7 +18,7 @@ pub const NOTE: &str = "record";
 
 /// Selects everything that fabkube has created for a network.
 pub fn selector(network: &str) -> String {
-    format!("app.kubernetes.io/managed-by=fabkube,{NETWORK}={network}")
+    format!("{MANAGED_BY}={MANAGER},{NETWORK}={network}")
 }
 
 /// Empty if the object does not have it.

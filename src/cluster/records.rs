@@ -1,7 +1,7 @@
 //! What fabkube notes in ConfigMaps: the record of each channel, the signatures of agents, and the
 //! markers of backups and restores.
 
-use super::labels::{MANAGER, NETWORK, NOTE};
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, NOTE};
 use super::manifests::collection;
 use super::{Cluster, Error, objects, unexpected};
 use crate::network::{check_channel_name, names};
@@ -54,8 +54,7 @@ impl Cluster {
     /// The records and signatures in a namespace. Fails with [`Error::Record`] if a record cannot
     /// be read: without it, old files could undo revocations.
     pub async fn notes(&self, namespace: &str) -> Result<Notes, Error> {
-        let selector =
-            format!("app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component={NOTE}");
+        let selector = format!("{MANAGED_BY}={MANAGER},app.kubernetes.io/component={NOTE}");
         let path = collection("v1", "ConfigMap", namespace).url_path;
         let selection = ListParams::default().labels(&selector);
 

@@ -1,6 +1,6 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
-use super::labels::selector;
+use super::labels::{MANAGED_BY, MANAGER, selector};
 use super::objects::{self, Claim, ContainerStatus, Event};
 use super::{CONCURRENCY, Cluster, Error, HELPER};
 use crate::network::names;
@@ -10,7 +10,9 @@ use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::BTreeMap;
 
-const SELECTOR: &str = "app.kubernetes.io/managed-by=fabkube,app.kubernetes.io/component!=flow";
+/// Helm replaces `managed-by` on the objects of a chart, but not in their pod templates.
+const SELECTOR: &str =
+    "app.kubernetes.io/managed-by in (fabkube,Helm),app.kubernetes.io/component!=flow";
 
 /// Reasons of waiting containers (kubernetes `pkg/kubelet/images/types.go`).
 const IMAGE_ERRORS: [&str; 4] = [
@@ -35,7 +37,8 @@ impl Cluster {
             tokio::join!(pods, apps("statefulsets"), apps("deployments"));
         let pods = &pods?;
 
-        let all = stream::iter(sets?.into_iter().chain(deployments?)).map(|found| async move {
+        let listed = sets?.into_iter().chain(deployments?);
+        let all = stream::iter(listed.filter(is_of_fabkube)).map(|found| async move {
             let key = Key {
                 namespace: namespace.to_owned(),
                 name: found.metadata.name.clone(),
@@ -234,6 +237,14 @@ impl Cluster {
     }
 }
 
+fn is_of_fabkube(workload: &objects::Workload) -> bool {
+    let all = [&workload.metadata, &workload.spec.template.metadata];
+    let mut managers = all
+        .iter()
+        .filter_map(|metadata| metadata.labels.get(MANAGED_BY));
+    managers.any(|manager| manager == MANAGER)
+}
+
 /// `revision` is the newest one of its StatefulSet.
 fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
     let status = &pod.status;
@@ -363,6 +374,16 @@ mod tests {
                 container: "db".into()
             }
         );
+    }
+
+    #[test]
+    fn helm_workloads_count_only_with_pods_of_fabkube() {
+        let counts = |pods: &str| {
+            let of = |manager| json!({"labels": {MANAGED_BY: manager}});
+            let set = json!({"metadata": of("Helm"), "spec": {"template": {"metadata": of(pods)}}});
+            is_of_fabkube(&serde_json::from_value(set).unwrap())
+        };
+        assert!(counts("fabkube") && !counts("Helm"));
     }
 
     #[test]
