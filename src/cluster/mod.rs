@@ -13,6 +13,7 @@ mod lease;
 mod logs;
 mod manifests;
 mod objects;
+mod proxy;
 mod records;
 mod relay;
 mod tunnel;
@@ -176,8 +177,12 @@ impl Cluster {
                         context: Some(context.clone()),
                         ..KubeConfigOptions::default()
                     };
+                    let configured = proxy::in_kubeconfig(&file, &context);
                     let config = Config::from_custom_kubeconfig(file, &options).await;
-                    (context, config.map_err(no_config)?)
+                    let mut config = config.map_err(no_config)?;
+                    let variable = |name: &str| env::var(name).ok();
+                    config.proxy_url = proxy::choose(&config.cluster_url, configured, variable)?;
+                    (context, config)
                 }
                 _ => {
                     let missing = Error::NoConfig(
@@ -191,7 +196,10 @@ impl Cluster {
             };
         config.default_retry = false;
         // Without a password that the URL may contain.
-        let server = without_user(&config.cluster_url);
+        let mut server = without_user(&config.cluster_url);
+        if let Some(proxy) = &config.proxy_url {
+            server += &format!(" through the proxy {}", without_user(proxy));
+        }
         Ok(Self::with_client(context, server, log_in(config).await?))
     }
 

@@ -1,0 +1,109 @@
+//! Chooses the proxy for the API server as kubectl does (Go's `x/net/http/httpproxy`). kube compares
+//! `NO_PROXY` with the proxy's address instead of the server's.
+
+use super::Error;
+use http::Uri;
+use hyper_util::client::proxy::matcher::Matcher;
+use kube::config::Kubeconfig;
+use std::net::IpAddr;
+
+/// The `proxy-url` of a context's cluster.
+pub(super) fn in_kubeconfig(file: &Kubeconfig, context: &str) -> Option<String> {
+    let context = file.contexts.iter().find(|named| named.name == context)?;
+    let name = &context.context.as_ref()?.cluster;
+    let cluster = file.clusters.iter().find(|named| named.name == *name)?;
+    let url = cluster.cluster.as_ref()?.proxy_url.clone();
+    url.filter(|url| !url.is_empty())
+}
+
+/// The proxy for a server: the `configured` one, or else that of the environment, which `variable`
+/// reads. Fails if its address is invalid.
+pub(super) fn choose(
+    server: &Uri,
+    configured: Option<String>,
+    variable: impl Fn(&str) -> Option<String>,
+) -> Result<Option<Uri>, Error> {
+    let read = |name: &str| {
+        let values = [variable(name), variable(&name.to_lowercase())];
+        values.into_iter().flatten().find(|value| !value.is_empty())
+    };
+    let of_environment = || match server.scheme_str() {
+        _ if is_exempt(server, &read("NO_PROXY").unwrap_or_default()) => None,
+        Some("http") => read("HTTP_PROXY"),
+        _ => read("HTTPS_PROXY"),
+    };
+    let Some(address) = configured.or_else(of_environment) else {
+        return Ok(None);
+    };
+    let scheme = if address.contains("://") {
+        ""
+    } else {
+        "http://"
+    };
+    // The address can contain a password.
+    let invalid = |_| Error::NoConfig("the address of its proxy is invalid".to_owned());
+    format!("{scheme}{address}")
+        .parse()
+        .map(Some)
+        .map_err(invalid)
+}
+
+fn is_exempt(server: &Uri, no_proxy: &str) -> bool {
+    let host = server.host().unwrap_or_default();
+    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    let entries = no_proxy.split(',').map(str::trim);
+    if host == "localhost"
+        || address.is_ok_and(|address| address.is_loopback())
+        || entries.clone().any(|entry| entry == "*")
+    {
+        return true;
+    }
+
+    // Unlike Go, the matcher knows neither ports nor `*.example.com`.
+    let port = format!(":{}", server.port_u16().unwrap_or(443));
+    let entries = entries.map(|entry| entry.strip_suffix(&port).unwrap_or(entry));
+    let entries: Vec<_> = entries.map(|entry| entry.trim_start_matches('*')).collect();
+    let matcher = Matcher::builder().all("proxy").no(entries.join(","));
+    matcher.build().intercept(server).is_none()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn proxy(server: &str, configured: Option<&str>, no_proxy: &str) -> Option<String> {
+        let variable = |name: &str| match name {
+            "https_proxy" => Some("10.0.0.1:3128".to_owned()),
+            "NO_PROXY" => Some(no_proxy.to_owned()),
+            _ => None,
+        };
+        let chosen = choose(
+            &server.parse().unwrap(),
+            configured.map(Into::into),
+            variable,
+        );
+        chosen.unwrap().map(|proxy| proxy.to_string())
+    }
+
+    #[test]
+    fn exempt_servers_are_reached_directly() {
+        for (server, no_proxy) in [
+            ("https://127.0.0.1:6443", ""),
+            ("https://[::1]:6443", ""),
+            ("https://192.168.1.9", "a.com, 192.168.0.0/16"),
+            ("https://192.168.1.9", "*"),
+            ("https://api.corp.com", "corp.com"),
+            ("https://api.corp.com:6443", "*.corp.com:6443"),
+        ] {
+            assert_eq!(proxy(server, None, no_proxy), None, "{server}");
+        }
+    }
+
+    #[test]
+    fn other_servers_are_reached_through_the_proxy() {
+        let chosen = proxy("https://api.corp.com", None, "10.0.0.0/8,corp.com:6443");
+        assert_eq!(chosen.unwrap(), "http://10.0.0.1:3128/");
+        let chosen = proxy("https://localhost", Some("socks5://tunnel:1080"), "*");
+        assert_eq!(chosen.unwrap(), "socks5://tunnel:1080/");
+    }
+}
