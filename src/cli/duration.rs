@@ -1,19 +1,19 @@
 //! Timeouts on the command line, and times in messages.
 
-/// Reads a timeout: `30s`, `10m` or `1h`.
-pub fn timeout(text: &str) -> Result<std::time::Duration, &'static str> {
-    let seconds = [('s', 1), ('m', 60), ('h', 3600)]
-        .into_iter()
-        .find_map(|(unit, seconds)| {
-            text.strip_suffix(unit)?
-                .parse::<u32>()
-                .ok()?
-                .checked_mul(seconds)
-        });
-    let seconds = seconds
-        .filter(|seconds| *seconds > 0)
-        .ok_or("expected a duration such as `30s`, `10m` or `1h`")?;
-    Ok(std::time::Duration::from_secs(seconds.into()))
+use std::time::Duration;
+
+/// Reads a timeout in Go's syntax, as kubectl does: `30s`, `10m` or `1h30m`.
+pub fn timeout(text: &str) -> Result<Duration, &'static str> {
+    // Fabric would read a number without a unit as nanoseconds.
+    let nanoseconds = crate::network::duration(text)
+        .ok()
+        .filter(|_| text.ends_with(['s', 'm', 'h']));
+    let duration = nanoseconds
+        .and_then(|nanoseconds| nanoseconds.try_into().ok())
+        .map(Duration::from_nanos);
+    duration
+        .filter(|duration| duration.as_secs() > 0)
+        .ok_or("expected a duration such as `30s`, `10m` or `1h30m`")
 }
 
 /// A time for people: `2026-12-25 21:30 UTC`.
@@ -35,4 +35,25 @@ pub fn timestamp() -> String {
         "{}-{hour:02}{minute:02}{second:02}",
         now.date().to_string().replace('-', "")
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn timeouts_combine_units_and_last_at_least_a_second() {
+        assert_eq!(timeout("1h30m"), Ok(Duration::from_secs(5400)));
+        for text in [
+            "",
+            "30",
+            "5000000000",
+            "0s",
+            "-1m",
+            "10ms",
+            "99999999999999h",
+        ] {
+            assert!(timeout(text).is_err(), "{text}");
+        }
+    }
 }
