@@ -61,13 +61,6 @@ impl Error {
     }
 }
 
-/// When the output of the tools appears on stderr.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Output {
-    Always,
-    OnFailure,
-}
-
 /// How an image gets to the cluster.
 #[derive(Debug, PartialEq, Eq)]
 enum Delivery<'a> {
@@ -97,12 +90,11 @@ impl<'a> Delivery<'a> {
 /// Docker, Podman or Buildah.
 pub struct Builder {
     program: &'static str,
-    output: Output,
 }
 
 impl Builder {
     /// The first one that works.
-    pub fn find(output: Output) -> Result<Self, Error> {
+    pub fn find() -> Result<Self, Error> {
         let runs = |program, arguments: &[&str]| {
             let ended = Command::new(program).args(arguments).output();
             ended.is_ok_and(|ended| ended.status.success())
@@ -114,7 +106,7 @@ impl Builder {
         };
         let program = ["docker", "podman", "buildah"].into_iter().find(works);
         let program = program.ok_or(Error::NoBuilder)?;
-        Ok(Self { program, output })
+        Ok(Self { program })
     }
 
     /// Builds a server's image, and pushes it or loads it into the cluster of a kubeconfig context.
@@ -140,7 +132,7 @@ impl Builder {
                     image: image.clone(),
                     builder,
                 };
-                self.run(Command::new(builder).args(["push", image]), failure)
+                Self::run(Command::new(builder).args(["push", image]), failure)
             }
             Delivery::Load(program, arguments) => {
                 let archive = scratch.path().join("image.tar");
@@ -152,9 +144,9 @@ impl Builder {
                     }
                     _ => save.args(["save", "--output"]).arg(&archive).arg(image),
                 };
-                self.run(&mut save, Error::Load(builder))?;
+                Self::run(&mut save, Error::Load(builder))?;
                 let mut load = Command::new(program);
-                self.run(load.args(arguments).arg(archive), Error::Load(program))
+                Self::run(load.args(arguments).arg(archive), Error::Load(program))
             }
         }
     }
@@ -189,13 +181,11 @@ impl Builder {
         }
         // Unlike the others, Buildah caches nothing by default.
         command.args((self.program == "buildah").then_some("--layers"));
-        self.run(command.arg(copy), Error::Build(dir))
+        Self::run(command.arg(copy), Error::Build(dir))
     }
 
-    fn run(&self, command: &mut Command, failure: Error) -> Result<(), Error> {
-        if self.output == Output::Always {
-            command.stdout(io::stderr()).stderr(io::stderr());
-        }
+    /// Shows the program's output only if it fails.
+    fn run(command: &mut Command, failure: Error) -> Result<(), Error> {
         let ended = command.stdin(Stdio::null()).output();
         let ended = ended.map_err(|source| Error::Start {
             program: command.get_program().to_string_lossy().into_owned(),

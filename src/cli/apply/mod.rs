@@ -23,7 +23,6 @@ use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::terminal::{Text, one_line};
 use super::{Exit, duration, report, status};
-use crate::chaincode::image::Output;
 use crate::channel::Signable;
 use crate::cluster::Cluster;
 use crate::diag::{Problem, Problems, Stop, first};
@@ -292,17 +291,7 @@ impl Args {
         args.reported(|problems| pipeline::save_stages(project, problems))?;
         if !plan.is_empty() || !fs::named::exists(&project.lock_file())? {
             self.generate(target, files)?;
-            // While the user edits, only errors are of interest.
-            target
-                .build(
-                    &unbuilt,
-                    if self.watch {
-                        Output::OnFailure
-                    } else {
-                        Output::Always
-                    },
-                )
-                .await?;
+            target.build(&unbuilt).await?;
             plan.steps.retain(|step| step.action != Action::Prepare);
         }
 

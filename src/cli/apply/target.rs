@@ -1,7 +1,6 @@
 //! The files as they were read, and access to their network.
 
 use super::text;
-use crate::chaincode::image::Output;
 use crate::cli::chaincode::build;
 use crate::cluster::Cluster;
 use crate::live::{Deployment, Live};
@@ -98,14 +97,14 @@ impl Target {
 
     /// Builds the images of these servers. That happens on another thread, so that Ctrl-C is
     /// noticed.
-    pub async fn build(&self, servers: &BTreeSet<Key>, output: Output) -> anyhow::Result<()> {
+    pub async fn build(&self, servers: &BTreeSet<Key>) -> anyhow::Result<()> {
         let all = build::built_servers(&self.network);
         let wanted: Vec<_> = all
             .filter(|server| servers.contains(&Key::from(&server.workload)))
             .cloned()
             .collect();
         let context = self.live.cluster.context.clone();
-        let build = move || build::images(wanted.iter(), &context, output).map(drop);
+        let build = move || build::images(wanted.iter(), &context).map(drop);
         Ok(tokio::task::spawn_blocking(build).await??)
     }
 

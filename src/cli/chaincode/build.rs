@@ -1,6 +1,6 @@
 //! `fabkube chaincode build`, and the same step of `apply`.
 
-use crate::chaincode::image::{self, Builder, Output};
+use crate::chaincode::image::{self, Builder};
 use crate::cli::live_args::{self, ClusterArgs};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
@@ -23,7 +23,7 @@ impl Args {
                 true => String::new(),
                 false => cluster?.context,
             };
-            let images = images(built_servers(&network), &context, Output::Always)?;
+            let images = images(built_servers(&network), &context)?;
             if images.is_empty() {
                 report::line("nothing to build: no chaincode has a `path` without an `image`");
             }
@@ -47,7 +47,6 @@ pub fn built_servers(network: &Network) -> impl Iterator<Item = &ChaincodeServer
 pub fn images<'a>(
     servers: impl Iterator<Item = &'a ChaincodeServer>,
     context: &str,
-    output: Output,
 ) -> Result<Vec<&'a str>, Stop> {
     let builds = servers
         .filter_map(|server| Some((&*server.image.reference, (server, server.build.as_ref()?))));
@@ -56,11 +55,7 @@ pub fn images<'a>(
         return Ok(Vec::new());
     }
 
-    let output = match report::is_quiet() {
-        true => Output::OnFailure,
-        false => output,
-    };
-    let builder = Builder::find(output).map_err(explained)?;
+    let builder = Builder::find().map_err(explained)?;
     for (image, (server, build)) in &builds {
         let dir = build.sources.context.dir.path("".as_ref());
         let dir = dir.display();
