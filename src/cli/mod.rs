@@ -140,7 +140,7 @@ enum Command {
     /// Arguments can contain `{counter}`, a number that no run repeats; `{counter:0}`, which counts
     /// from 0; `{random:N}`, a number below N; and `{payload:N}`, a random text of N bytes.
     #[command(after_help = "Examples:\n  \
-                            fabkube bench assets Create 'car{counter:0}' Ada --clients 100\n  \
+                            fabkube bench assets Create 'car{counter}' Ada --clients 100\n  \
                             fabkube bench assets Read car1 --query --rate 200 -o json")]
     Bench(bench::Args),
     /// Print the log of a node, a chaincode, an organization or the operator
