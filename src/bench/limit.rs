@@ -258,7 +258,7 @@ fn batch_wait(tally: &Tally, evidence: &Evidence) -> f64 {
     share * timeout.min(tally.commit.mean() / 1e6)
 }
 
-/// 0 if there is no whole.
+/// Divides two numbers. Returns 0 unless the divisor is positive.
 fn ratio(part: f64, whole: f64) -> f64 {
     if whole > 0.0 { part / whole } else { 0.0 }
 }

@@ -1,4 +1,5 @@
-//! Output formats, and problems for other programs: JSON, SARIF (code scanning) and GitHub's workflow commands.
+//! Output formats, and problems for other programs: JSON, SARIF (code scanning) and GitHub's
+//! workflow commands.
 
 use super::terminal::Text;
 use crate::diag::{Code, Place, Problem, Problems, Severity};
