@@ -80,7 +80,8 @@ impl Dir {
         }
     }
 
-    /// The bytes of a regular file, or `None` if it does not exist.
+    /// The bytes of a regular file, or `None` if it does not exist. Lines of text end with LF, so
+    /// that nothing depends on how git has checked it out.
     pub fn read(&self, below: &Path) -> Result<Option<Vec<u8>>> {
         let mut bytes = Vec::new();
         Ok(self.read_into(below, &mut bytes)?.map(|()| bytes))
@@ -128,7 +129,10 @@ impl Dir {
         match read.map_err(failed("read", &self.path(below)))? > length {
             // The files in `/proc` seem to be empty, and some never end.
             true => Err(Reason::Special.at(&self.path(below))),
-            false => Ok(Some(())),
+            false => {
+                unify_line_ends(bytes);
+                Ok(Some(()))
+            }
         }
     }
 
@@ -263,4 +267,21 @@ impl Dir {
         }
         Ok(path)
     }
+}
+
+/// Replaces CRLF with LF, unless control characters show that the file is binary. Works in place,
+/// because a copy of a secret would not be wiped.
+fn unify_line_ends(bytes: &mut Vec<u8>) {
+    let is_binary = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+    if memchr::memchr(b'\r', bytes).is_none() || bytes.iter().any(is_binary) {
+        return;
+    }
+    let mut length = 0;
+    for index in 0..bytes.len() {
+        if !bytes[index..].starts_with(b"\r\n") {
+            bytes[length] = bytes[index];
+            length += 1;
+        }
+    }
+    bytes.truncate(length);
 }
