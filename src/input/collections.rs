@@ -9,31 +9,16 @@ use crate::fs::Dir;
 use crate::yaml::{Content, Dialect, Node};
 use std::path::Path;
 
-/// Replaces paths with the content of their files, in the tree of network.yaml. Paths are relative
-/// to `dir`.
-pub fn bring_in(tree: &mut Node, dir: &Path, problems: &mut Problems) -> Result<(), Stop> {
-    let chaincodes = tree
-        .get_mut("network")
-        .and_then(|network| network.get_mut("chaincodes"));
-    let Some(Content::Sequence(chaincodes)) = chaincodes.map(|chaincodes| &mut chaincodes.content)
-    else {
-        return Ok(());
-    };
-    for collections in chaincodes
-        .iter_mut()
-        .filter_map(|chaincode| chaincode.get_mut("collections"))
+/// Replaces the path in the tree of a chaincode with the content of that file. It is relative to
+/// `dir`.
+pub fn bring_in(chaincode: &mut Node, dir: &Path, problems: &mut Problems) -> Result<(), Stop> {
+    if let Some(collections) = chaincode.get_mut("collections")
+        && let Some(path) = collections.text().filter(|_| !collections.is_null())
     {
-        if let Some(path) = collections.text().filter(|_| !collections.is_null()) {
-            let list = read(
-                &Dir::named(dir)?,
-                Path::new(path),
-                &collections.place,
-                problems,
-            )?;
-            match list {
-                Some(list) => *collections = list,
-                None => collections.content = Content::Sequence(Vec::new()),
-            }
+        let place = &collections.place;
+        match read(&Dir::named(dir)?, Path::new(path), place, problems)? {
+            Some(list) => *collections = list,
+            None => collections.content = Content::Sequence(Vec::new()),
         }
     }
     Ok(())

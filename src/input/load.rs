@@ -194,7 +194,13 @@ fn load_network(
     }
     tree.overlay(values.above);
     let dir = file.parent().map(Path::to_path_buf).unwrap_or_default();
-    collections::bring_in(&mut tree, &dir, problems)?;
+    if let Some(network) = tree.get_mut("network") {
+        expand_channels(network);
+        for chaincode in items(network, "chaincodes") {
+            expand_channels(chaincode);
+            collections::bring_in(chaincode, &dir, problems)?;
+        }
+    }
     let mut content: NetworkFile = yaml::read(&tree, LENIENT, problems).unwrap_or_default();
     let Some((choice, profile)) = project
         .channel
@@ -221,6 +227,22 @@ fn load_network(
         place,
     }];
     Ok(Some(NetworkInput::new(content, dir, project)))
+}
+
+/// Turns `channels: [mychannel]` into `channels: [{name: mychannel}]`.
+fn expand_channels(parent: &mut Node) {
+    for channel in items(parent, "channels").filter(|item| item.text().is_some()) {
+        let key = Node::plain("name", channel.place.clone());
+        channel.content = Content::Mapping(vec![(key, channel.clone())]);
+    }
+}
+
+/// The items of the list at a key; none if it has another type.
+fn items<'a>(parent: &'a mut Node, key: &str) -> std::slice::IterMut<'a, Node> {
+    match parent.get_mut(key).map(|list| &mut list.content) {
+        Some(Content::Sequence(items)) => items.iter_mut(),
+        _ => Default::default(),
+    }
 }
 
 fn has_value(tree: &Node) -> bool {

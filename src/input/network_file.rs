@@ -44,7 +44,8 @@ pub struct ChaincodeEntry {
     pub language: Spanned<Choice<Language>>,
     /// The local orgs that install it. `None`: the orgs of its channels.
     pub orgs: Option<Vec<Spanned<String>>>,
-    pub channels: Vec<Spanned<ChaincodeChannelEntry>>,
+    /// `None`: the network's channel, if it has only one.
+    pub channels: Option<Vec<Spanned<ChaincodeChannelEntry>>>,
     /// The sequence number of its definition. This key and all below are added by fabkube.
     pub sequence: Option<Spanned<u64>>,
     pub init_required: Option<Spanned<bool>>,

@@ -18,8 +18,7 @@ impl Reading<'_> {
             other.name.value == name.value && other.place != entry.place
         };
         if let Some(other) = self
-            .entry
-            .channels
+            .channel_entries
             .iter()
             .take_while(|other| other.place != entry.place)
             .find(is_it)
@@ -99,7 +98,7 @@ impl Reading<'_> {
     /// Warns of channels that cannot use the chaincode.
     pub(super) fn check_channels(&self, channels: &[ChaincodeChannel]) {
         let chaincode = &self.entry.name.value;
-        for entry in &self.entry.channels {
+        for entry in &self.channel_entries {
             let of = channels
                 .iter()
                 .find(|of| of.name == entry.name.value && !of.orgs.is_empty());

@@ -14,14 +14,14 @@ mod servers;
 
 use crate::diag::{Code, Problem, names_or};
 use crate::input::given_text;
-use crate::input::network_file::ChaincodeEntry;
+use crate::input::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
 use crate::lock;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content, Install,
-    Lifecycle, OrgId, OrgKind,
+    Beginning, Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content,
+    Install, Lifecycle, OrgId, OrgKind,
 };
 use crate::yaml::Spanned;
 use runtime::Runtimes;
@@ -62,6 +62,7 @@ pub fn build(
     for entry in &network.content.network.chaincodes {
         let reading = Reading {
             entry,
+            channel_entries: channel_entries(entry, channels),
             orgs,
             runtimes,
             channels,
@@ -78,6 +79,26 @@ pub fn build(
     chaincodes
 }
 
+/// The channels that a chaincode lists; without a list, the network's only application channel.
+fn channel_entries(
+    entry: &Spanned<ChaincodeEntry>,
+    channels: &[Channel],
+) -> Vec<Spanned<ChaincodeChannelEntry>> {
+    let is_application = |channel: &&Channel| channel.begins_with != Beginning::SystemBlock;
+    let candidates: Vec<_> = channels.iter().filter(is_application).collect();
+    match (&entry.channels, &candidates[..]) {
+        (Some(listed), _) => listed.clone(),
+        (None, [only]) => {
+            let channel = ChaincodeChannelEntry {
+                name: Spanned::new(only.name.clone(), entry.place.clone()),
+                ..ChaincodeChannelEntry::default()
+            };
+            vec![Spanned::new(channel, entry.place.clone())]
+        }
+        (None, _) => Vec::new(),
+    }
+}
+
 /// The revision of an org's servers for one version of a chaincode, from the lock file.
 fn revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> &'a str {
     let folder = lock::key(&org.kind.dir(&org.domain));
@@ -88,6 +109,8 @@ fn revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> 
 /// One chaincode of network.yaml, and the data needed to read it.
 struct Reading<'a> {
     entry: &'a Spanned<ChaincodeEntry>,
+    /// See [`channel_entries`].
+    channel_entries: Vec<Spanned<ChaincodeChannelEntry>>,
     orgs: &'a [OrgDraft],
     runtimes: &'a Runtimes,
     channels: &'a [Channel],
@@ -101,7 +124,7 @@ impl Reading<'_> {
             version,
             language: _,
             orgs,
-            channels,
+            channels: _,
             sequence,
             init_required,
             init_arguments,
@@ -135,7 +158,8 @@ impl Reading<'_> {
             );
         }
         let listed = orgs.as_ref().map(|listed| self.listed(listed));
-        let mut channels: Vec<ChaincodeChannel> = channels
+        let mut channels: Vec<ChaincodeChannel> = self
+            .channel_entries
             .iter()
             .filter_map(|channel| self.channel(channel, listed.as_deref()))
             .collect();
@@ -157,8 +181,8 @@ impl Reading<'_> {
                 Code::FK0814,
                 format!("no org installs the chaincode `{}`", name.value),
             );
-            let help = "add a channel or an org with peers to the chaincode: `channels: [{name: \
-                        mychannel}]` or `orgs: [Org1]`";
+            let help = "add a channel or an org with peers to the chaincode: `channels: \
+                        [mychannel]` or `orgs: [Org1]`";
             self.cx.report(problem.at(&self.entry.place).help(help));
         }
         let members: Vec<&str> = self.msp_ids(&channels);
