@@ -152,6 +152,9 @@ pub struct DeployedOrg {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OrgLock {
+    /// With this, its administrator can still sign when the files no longer have the org.
+    #[serde(rename = "mspId", skip_serializing_if = "String::is_empty")]
+    pub msp_id: String,
     pub ca: String,
     pub tlsca: String,
     /// The signing key of its `Admin`.

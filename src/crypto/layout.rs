@@ -128,6 +128,12 @@ pub fn user_dir(org: &Org, user: &User) -> PathBuf {
     member_dir(org, Member::User(user))
 }
 
+/// The MSP folder of the administrator in an org's folder, whose name is its domain.
+pub(super) fn admin_msp(org: &Path) -> PathBuf {
+    let admin = format!("Admin@{}", org.file_name().unwrap_or_default().display());
+    org.join(USERS).join(admin).join("msp")
+}
+
 /// The file with a node's TLS root, below the store.
 pub fn tls_root(org: &Org, node: &Node) -> PathBuf {
     tls_ca(org, Member::Node(node))

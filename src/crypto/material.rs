@@ -297,6 +297,9 @@ impl Material {
                 continue;
             }
             let known = lock.orgs.entry(lock::key(&org.dir())).or_default();
+            if network.has_member(&org.msp_id) {
+                known.msp_id.clone_from(&org.msp_id);
+            }
             for (authority, pinned) in [
                 (Usage::Identity, &mut known.ca),
                 (Usage::Tls, &mut known.tlsca),

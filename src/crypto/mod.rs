@@ -68,7 +68,9 @@ pub use renew::{
 pub use revocations::Revocations;
 pub use sealed::{Audience, Sealed, Unsealed, seal, unseal, warn_of_unsealed};
 pub use secret::Secret;
-pub use signing_identity::{SigningIdentity, administrators, former_administrators};
+pub use signing_identity::{
+    SigningIdentity, administrators, former_administrators, removed_administrators,
+};
 pub use stages::stage_in_cluster;
 pub use trace::{issued, names_hosts_alone};
 pub use trust::{ChannelMsp, Trusted};

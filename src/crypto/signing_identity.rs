@@ -183,6 +183,25 @@ pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<Signi
     Ok(found)
 }
 
+/// The administrators of orgs that the files no longer have, if their keys are still in the store.
+/// In a channel of two orgs, each must sign its own removal.
+pub fn removed_administrators(request: &Request<'_>) -> Vec<SigningIdentity> {
+    let Request { network, store, .. } = *request;
+    let is_in_files = |msp_id: &str| {
+        network.has_member(msp_id) || network.orgs.iter().any(|org| org.msp_id == msp_id)
+    };
+    let mut found = Vec::new();
+    for (folder, org) in &request.lock.orgs {
+        if !org.msp_id.is_empty() && !is_in_files(&org.msp_id) {
+            let dir = layout::admin_msp(Path::new(folder));
+            let read =
+                SigningIdentity::read_below(store.dir(), &dir, &org.msp_id, &mut Problems::new());
+            found.extend(read.into_iter().flatten());
+        }
+    }
+    found
+}
+
 fn unsupported_key(certificate: &Certificate) -> String {
     format!(
         "Fabric does not accept signatures with a key of type {}",

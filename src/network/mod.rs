@@ -228,6 +228,15 @@ impl Network {
             && !self.nodes().any(|node| is_found(node) || is_alias(node))
     }
 
+    /// Whether any channel has an organization with this MSP ID.
+    pub fn has_member(&self, msp_id: &str) -> bool {
+        let mut members = self
+            .channels
+            .iter()
+            .flat_map(|channel| channel.config.orgs());
+        members.any(|(_, member)| member.msp_id == msp_id)
+    }
+
     /// The full DNS name of a node's Service.
     pub fn service_fqdn(&self, node: &Node) -> String {
         addresses::service_fqdn(&node.name, &node.namespace, &self.cluster_domain)

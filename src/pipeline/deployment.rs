@@ -129,6 +129,11 @@ fn prepare(
         only.is_none_or(|only| only.id == org.id) && (has_admin || wallet.authorities.is_empty())
     };
     let signers = network.orgs.iter().zip(&wallets).filter(signs);
+    let mut removed = crypto::removed_administrators(&keys);
+    removed.retain(|_| only.is_none());
+    let signers = signers
+        .map(|(org, _)| org.msp_id.clone())
+        .chain(removed.iter().map(|admin| admin.msp_id().to_owned()));
 
     let all = objects(
         &generated,
@@ -149,13 +154,14 @@ fn prepare(
     let scope = Scope {
         mode,
         orgs: only.map(|org| [desired.orgs[org.id.index()].name.clone()].into()),
-        signers: signers.map(|(org, _)| org.msp_id.clone()).collect(),
+        signers: signers.collect(),
         checksum: Manifests::bundle_checksum(&all),
         ..Scope::default()
     };
 
     let mut administrators = crypto::administrators(&keys, problems)?;
     administrators.extend(crypto::former_administrators(network, store.dir())?);
+    administrators.extend(removed);
     let locked = generated.previous.orgs.values();
     let locked = locked.flat_map(|org| [&org.ca, &org.tlsca]);
     let current = desired.orgs.iter();
