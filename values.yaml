@@ -11,6 +11,9 @@ network:
   # The network's name, used in the labels `app.kubernetes.io/part-of` and `app.kubernetes.io/instance`.
   name: fabric
 
+# The context in your kubeconfig that all commands use. `--context` overrides it. Empty: the current context.
+kubeContext: ""
+
 # The Fabric release to run.
 fabric:
   # A patch release (`2.5.16`) or a release line (`2.5`, its newest patch). Empty: chosen from your configtx.yaml (`fabkube explain versions`).

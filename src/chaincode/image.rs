@@ -87,6 +87,11 @@ impl<'a> Delivery<'a> {
     }
 }
 
+/// Whether a context is that of a cluster on this machine.
+pub fn is_local(context: &str) -> bool {
+    Delivery::local(context).is_ok()
+}
+
 /// Docker, Podman or Buildah.
 pub struct Builder {
     program: &'static str,

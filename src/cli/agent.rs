@@ -1,6 +1,6 @@
 //! `fabkube agent`: the command in the pods of the operator, of flows and of scheduled backups.
 
-use super::live_args::{ClusterArgs, interrupted};
+use super::live_args::{Access, interrupted};
 use super::project_args::ProjectArgs;
 use super::{Exit, apply, backup, duration};
 use crate::cluster::{Backoff, Cluster, EventKind};
@@ -55,7 +55,7 @@ fn key(text: &str) -> Result<Key, &'static str> {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        ClusterArgs::default().run(project, async |cluster| {
+        Access::default().run(project, async |cluster| {
             let loaded = self.load(&cluster).await?;
             match &self.task {
                 Task::Operator => {

@@ -199,7 +199,7 @@ impl Command {
             store => store,
         };
 
-        cluster.run_optional(args, async |cluster| {
+        cluster.access(&generated.network).run_optional(args, async |cluster| {
             let mut store = match &settings {
                 settings::Store::Folder { path }
                     if !matches!(self, Self::Create { .. }) && !path.exists() =>
@@ -320,7 +320,7 @@ impl Restore {
         drop(bar);
         report::line(format!("restored `{name}`"));
 
-        let commands = &options.cluster.commands(args);
+        let commands = &live_args::commands(args, &live.cluster);
         let Some(files) = files.filter(|_| fit.accepts_old_keys) else {
             let apply = commands.deploy();
             report::next(&[format!(

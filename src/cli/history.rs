@@ -26,7 +26,7 @@ impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load(project)?;
         let desired = Desired::new(&network, &wallets);
-        self.cluster.run(project, async |cluster| {
+        self.cluster.access(&network).run(project, async |cluster| {
             let entries = runs(&desired, &cluster).await?;
             let entries = &entries[entries.len().saturating_sub(self.max)..];
 

@@ -1,6 +1,6 @@
 //! Options and errors of the commands that talk to the running network.
 
-use super::project_args::ProjectArgs;
+use super::project_args::{ProjectArgs, option};
 use super::terminal::{Text, one_line};
 use super::{Exit, report};
 use crate::cluster::{self, Cluster};
@@ -18,7 +18,7 @@ use fabric_client::Error;
 
 #[derive(Debug, Default, clap::Args)]
 pub struct ClusterArgs {
-    /// The context in your kubeconfig (default: the current one)
+    /// The context in your kubeconfig (default: `kubeContext` in values.yaml, or the current one)
     #[arg(long, value_name = "NAME")]
     context: Option<String>,
 }
@@ -34,9 +34,8 @@ pub struct CallerArgs {
     /// Sign as this user, such as `User1` or `Admin` (default: the organization's first user)
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// The cluster with the peers.
     #[command(flatten)]
-    pub cluster: ClusterArgs,
+    cluster: ClusterArgs,
 }
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.
@@ -96,6 +95,21 @@ pub fn commit(project: &ProjectArgs) -> Option<String> {
 }
 
 impl ClusterArgs {
+    /// The cluster of a network.
+    pub fn access(&self, network: &Network) -> Access {
+        Access {
+            context: self.context.clone().or(network.kube_context.clone()),
+        }
+    }
+}
+
+/// The cluster that a command uses. By default, that of the current context or of the pod.
+#[derive(Default)]
+pub struct Access {
+    context: Option<String>,
+}
+
+impl Access {
     /// Runs a command with access to the cluster, and adds remedies to its errors.
     pub fn run(
         &self,
@@ -111,38 +125,50 @@ impl ClusterArgs {
         project: &ProjectArgs,
         command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
-        let result =
-            runtime.block_on(async { command(Cluster::new(self.context.as_deref()).await).await });
-        // A DNS lookup that hangs must not delay the exit.
-        runtime.shutdown_background();
-
-        result.map_err(|error| self.with_help(error, project))
+        block_on(self.with_cluster(project, command))
     }
 
-    /// Adds the remedy to an error of the cluster or of a node.
-    pub fn with_help(&self, error: anyhow::Error, project: &ProjectArgs) -> anyhow::Error {
-        match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
-            (Some(error), _) => {
-                anyhow!("{}\n  help: {}", one_line(&error.to_string()), error.help())
+    /// The same within a running command.
+    pub async fn with_cluster(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let context = self.context.as_deref();
+        let result = command(Cluster::new(context).await).await;
+        result.map_err(|error| {
+            match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
+                (Some(error), _) => {
+                    anyhow!("{}\n  help: {}", one_line(&error.to_string()), error.help())
+                }
+                (_, Some(failure)) => explained(failure, &commands_for(project, context)),
+                _ => error,
             }
-            (_, Some(failure)) => explained(failure, &self.commands(project)),
-            _ => error,
-        }
+        })
     }
+}
 
-    /// Writes commands for the same project and cluster.
-    pub fn commands(&self, project: &ProjectArgs) -> Commands {
-        Commands {
-            fabkube_options: project.repeated(),
-            kubectl_options: self
-                .context
-                .iter()
-                .map(|context| format!(" --context {context}"))
-                .collect(),
-        }
+/// Runs the asynchronous part of a command.
+pub fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let result = runtime.block_on(command);
+    // A DNS lookup that hangs must not delay the exit.
+    runtime.shutdown_background();
+    result
+}
+
+/// Writes commands for the same project and cluster.
+pub fn commands(project: &ProjectArgs, cluster: &Cluster) -> Commands {
+    commands_for(project, cluster.selected.as_deref())
+}
+
+/// The same for the name of a context.
+fn commands_for(project: &ProjectArgs, context: Option<&str>) -> Commands {
+    Commands {
+        fabkube_options: project.repeated(),
+        kubectl_options: context.map_or(String::new(), |name| option("--context", name)),
     }
 }
 
@@ -176,7 +202,7 @@ impl CallerArgs {
             report::line(format!("note: {note}"));
         }
 
-        self.cluster.run(project, async |cluster| {
+        self.cluster.access(&network).run(project, async |cluster| {
             let desired = Desired::new(&network, &wallets);
             let org = desired.orgs[org.index()].name.clone();
             let live = Live::new(desired, wallets, cluster).into();

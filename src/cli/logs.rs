@@ -52,9 +52,9 @@ impl Args {
                 })
             },
         };
-        self.cluster.run(project, async |cluster| {
+        self.cluster.access(&network).run(project, async |cluster| {
             if cluster.logs(&logs).await? == 0 {
-                let commands = self.cluster.commands(project);
+                let commands = live_args::commands(project, &cluster);
                 // `status` does not see the Jobs that peers start.
                 let mut builders = network.orgs.iter().filter_map(Org::k8s_builder);
                 let next = match builders.find(|builder| {

@@ -51,6 +51,15 @@ pub struct ProjectArgs {
     pub messages: MessageArgs,
 }
 
+/// An option with its value for a shell, after a space.
+pub fn option(name: &str, value: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c);
+    match value.chars().all(is_plain) {
+        true => format!(" {name} {value}"),
+        false => format!(" {name} '{}'", value.replace('\'', r"'\''")),
+    }
+}
+
 impl ProjectArgs {
     /// Runs a stage of the command, and prints its problems to stderr.
     pub fn reported<T>(
@@ -101,13 +110,8 @@ impl ProjectArgs {
             paths("--crypto-dir", self.crypto_dir.as_slice()),
             paths("--artifacts-dir", self.artifacts_dir.as_slice()),
         ];
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:".contains(c);
-        let mut text = String::new();
-        for (option, value) in options.concat() {
-            let quote = if value.chars().all(is_plain) { "" } else { "'" };
-            text += &format!(" {option} {quote}{value}{quote}");
-        }
-        text
+        let options = options.concat().into_iter();
+        options.map(|(name, value)| option(name, &value)).collect()
     }
 
     /// `-n`.

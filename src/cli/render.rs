@@ -1,7 +1,7 @@
 //! `fabkube render`: prints the manifests, writes them to a folder or compares them with a folder.
 
 use super::progress::Bar;
-use super::project_args::ProjectArgs;
+use super::project_args::{ProjectArgs, option};
 use super::template_args::TemplateArgs;
 use super::{deploy, print, report, terminal};
 use crate::crypto::Names;
@@ -136,7 +136,7 @@ impl Args {
             SecretsArg::Redact => "review them; to deploy, render with `--secrets include` or \
                                    `--secrets omit`"
                 .to_owned(),
-            _ => format!("`kubectl apply -R -f {}`", dir.display()),
+            _ => format!("`{} apply -R -f {}`", rendered.kubectl, dir.display()),
         });
         report::next(&next);
         Ok(())
@@ -218,6 +218,11 @@ impl Args {
         report::made(Path::new(""), generated.artifacts.made());
         report::made(Path::new(""), &generated.ports);
         let populates = self.populate && generated.network.agents.operator.is_none();
+        let context = generated.network.kube_context.as_deref();
+        let kubectl = format!(
+            "kubectl{}",
+            context.map_or(String::new(), |name| option("--context", name))
+        );
         let mut next = Vec::new();
         if populates {
             let mut orgs = generated.network.orgs.iter();
@@ -279,13 +284,13 @@ impl Args {
                 ", also in the other namespaces"
             };
             next.push(format!(
-                "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout \
+                "after `kubectl apply`, wait for the network: `{kubectl} -n {namespace} rollout \
                  status deployment/{name}`{others}"
             ));
         } else if !self.populate && (is_created || grows || !generated.artifacts.made().is_empty())
         {
             next.push(format!(
-                "join the channels: `fabkube render --populate{again} | kubectl apply -f -` \
+                "join the channels: `fabkube render --populate{again} | {kubectl} apply -f -` \
                  (`fabkube explain populate`)"
             ));
         }
@@ -311,6 +316,7 @@ impl Args {
             objects,
             entries,
             next,
+            kubectl,
         })
     }
 }
@@ -345,6 +351,8 @@ struct Rendered {
     /// For `--secrets store`.
     entries: String,
     next: Vec<String>,
+    /// With the option for the project's context.
+    kubectl: String,
 }
 
 fn matches(pattern: &Pattern, object: &Object) -> bool {

@@ -53,8 +53,8 @@ impl Args {
         let mut files = Watch::default();
         files.restart(&args.project(None));
         let (network, wallets) = live_args::load(args)?;
-        self.cluster.run(args, async |cluster| {
-            let mut session = self.session(args, &network, wallets, &cluster)?;
+        self.cluster.access(&network).run(args, async |cluster| {
+            let mut session = Self::session(args, &network, wallets, &cluster)?;
             let port = self.port.unwrap_or(0);
             let server = Server::bind(port).await.with_context(|| {
                 format!("cannot listen on port {port}; choose another with `--port`")
@@ -77,7 +77,7 @@ impl Args {
                 files.restart(&args.project(None));
                 match live_args::load(args) {
                     Ok((network, wallets)) => {
-                        session = self.session(args, &network, wallets, &cluster)?;
+                        session = Self::session(args, &network, wallets, &cluster)?;
                     }
                     // `load` has printed the errors. The last good files count, except for the plan.
                     Err(_) => session.target = OnceCell::new(),
@@ -89,7 +89,6 @@ impl Args {
     }
 
     fn session<'a>(
-        &self,
         args: &'a ProjectArgs,
         network: &Network,
         wallets: Vec<Wallet>,
@@ -125,7 +124,7 @@ impl Args {
         };
         Ok(Session {
             args,
-            commands: self.cluster.commands(args),
+            commands: live_args::commands(args, cluster),
             live,
             site,
             target: OnceCell::new(),

@@ -60,6 +60,9 @@ pub const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
 /// How many pods or nodes are asked at once.
 pub const CONCURRENCY: usize = 16;
 
+/// The name of the context in a pod without a kubeconfig.
+pub const IN_CLUSTER: &str = "in-cluster";
+
 /// Why a request failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
@@ -112,8 +115,8 @@ impl Error {
     pub fn help(&self) -> &'static str {
         match self {
             Self::NoConfig(_) => {
-                "set `KUBECONFIG` to the file that kubectl uses, and `--context` to a name in \
-                 `kubectl config get-contexts`"
+                "set `KUBECONFIG` to the file that kubectl uses, and `--context` or `kubeContext` \
+                 in values.yaml to a name in `kubectl config get-contexts`"
             }
             Self::Login(_) => "log in again, until `kubectl get pods` works",
             Self::Certificate(_) => {
@@ -154,8 +157,10 @@ type Prepared = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
 /// A Kubernetes cluster. Clones share their connections.
 #[derive(Clone)]
 pub struct Cluster {
-    /// The name of the context, or `in-cluster`.
+    /// The name of the context, or [`IN_CLUSTER`].
     pub context: String,
+    /// The same, if it was selected by its name, and not as the current one.
+    pub selected: Option<String>,
     /// Who runs this process: the name of a user, or of a pod.
     pub user: String,
     server: String,
@@ -169,38 +174,39 @@ pub struct Cluster {
 impl Cluster {
     /// Reads the kubeconfig, or uses the pod's own account if there is none. Does not connect yet.
     pub async fn new(context: Option<&str>) -> Result<Self, Error> {
-        let file = kubeconfig().map_err(no_config)?;
-        let (context, mut config) =
-            match context.map(str::to_owned).or(file.current_context.clone()) {
-                Some(context) if !context.is_empty() => {
-                    let options = KubeConfigOptions {
-                        context: Some(context.clone()),
-                        ..KubeConfigOptions::default()
-                    };
-                    let configured = proxy::in_kubeconfig(&file, &context);
-                    let config = Config::from_custom_kubeconfig(file, &options).await;
-                    let mut config = config.map_err(no_config)?;
-                    let variable = |name: &str| env::var(name).ok();
-                    config.proxy_url = proxy::choose(&config.cluster_url, configured, variable)?;
-                    (context, config)
-                }
-                _ => {
-                    let missing = Error::NoConfig(
-                        "no kubeconfig with a current context was found".to_owned(),
-                    );
-                    (
-                        "in-cluster".to_owned(),
-                        Config::incluster().map_err(|_| missing)?,
-                    )
-                }
-            };
+        let (file, selected) = (kubeconfig().map_err(no_config)?, context.map(str::to_owned));
+        let (context, mut config) = match selected.clone().or(file.current_context.clone()) {
+            Some(context) if !context.is_empty() => {
+                let options = KubeConfigOptions {
+                    context: Some(context.clone()),
+                    ..KubeConfigOptions::default()
+                };
+                let configured = proxy::in_kubeconfig(&file, &context);
+                let config = Config::from_custom_kubeconfig(file, &options).await;
+                let mut config = config.map_err(no_config)?;
+                let variable = |name: &str| env::var(name).ok();
+                config.proxy_url = proxy::choose(&config.cluster_url, configured, variable)?;
+                (context, config)
+            }
+            _ => {
+                let missing =
+                    Error::NoConfig("no kubeconfig with a current context was found".to_owned());
+                (
+                    IN_CLUSTER.to_owned(),
+                    Config::incluster().map_err(|_| missing)?,
+                )
+            }
+        };
         config.default_retry = false;
         // Without a password that the URL may contain.
         let mut server = without_user(&config.cluster_url);
         if let Some(proxy) = &config.proxy_url {
             server += &format!(" through the proxy {}", without_user(proxy));
         }
-        Ok(Self::with_client(context, server, log_in(config).await?))
+        Ok(Self {
+            selected,
+            ..Self::with_client(context, server, log_in(config).await?)
+        })
     }
 
     /// `server` is the address in messages.
@@ -216,6 +222,7 @@ impl Cluster {
         let user = user.unwrap_or("fabkube".to_owned());
         Self {
             context,
+            selected: None,
             holder: format!("{user}-{:08x}", OsRng.next_u32()),
             user,
             server,

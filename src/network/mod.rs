@@ -106,6 +106,9 @@ pub struct Network {
     #[serde(skip)]
     pub has_mutual_tls: bool,
     pub addressing: Addressing,
+    /// The context in the user's kubeconfig, if the files name one.
+    #[serde(skip)]
+    pub kube_context: Option<String>,
     /// `cluster.local` in most clusters.
     pub cluster_domain: String,
     /// Whether the cluster is OpenShift, which assigns the user and group IDs of pods.

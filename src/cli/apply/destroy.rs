@@ -31,7 +31,7 @@ impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load(args)?;
         let desired = Desired::new(&network, &wallets);
-        self.cluster.run(args, async |cluster| {
+        self.cluster.access(&network).run(args, async |cluster| {
             report::line(text::heading(&desired, &cluster.context));
             self.destroy(&Live::new(desired, wallets, cluster), args)
                 .await
@@ -39,7 +39,7 @@ impl Args {
     }
 
     async fn destroy(&self, live: &Live, args: &ProjectArgs) -> anyhow::Result<()> {
-        let (name, commands) = (&live.desired.name, self.cluster.commands(args));
+        let (name, commands) = (&live.desired.name, live_args::commands(args, &live.cluster));
         let teardown = live
             .teardown()
             .await?

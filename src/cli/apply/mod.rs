@@ -17,14 +17,13 @@ pub(super) use consent::{cancelled, confirm};
 pub(super) use state::finish;
 pub(super) use target::Target;
 
-use super::live_args::{self, ClusterArgs, interrupted};
+use super::live_args::{self, Access, ClusterArgs, interrupted};
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::terminal::{Text, one_line};
 use super::{Exit, duration, report, status};
 use crate::channel::Signable;
-use crate::cluster::Cluster;
 use crate::diag::{Problem, Problems, Stop, first};
 use crate::fs;
 use crate::input::watch::Watch;
@@ -125,6 +124,10 @@ impl Scope {
         })
     }
 
+    fn access(&self, files: &Files) -> Access {
+        self.cluster.access(&files.prepared.generated.network)
+    }
+
     /// Writes nothing.
     fn read(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Files> {
         args.reported(|problems| self.files(project, problems))
@@ -189,8 +192,7 @@ impl Args {
         let mut watch = Watch::default();
         watch.restart(project);
         let files = self.scope.read(project, args)?;
-        let apply = async |cluster| self.apply(files, cluster, args, interrupted()).await;
-        self.scope.cluster.run(args, apply)?;
+        live_args::block_on(self.apply(files, args, interrupted()))?;
         if let Some(file) = watch.change() {
             report::error(format!(
                 "warning: `{}` has changed since it was read\n  help: apply again to include that",
@@ -204,18 +206,22 @@ impl Args {
     async fn apply(
         &self,
         files: Files,
-        cluster: Cluster,
         args: &ProjectArgs,
         stop: impl Future,
     ) -> anyhow::Result<()> {
-        let mut target = Target::new(files.prepared, cluster);
-        let mut state = State::new(Command::Apply, args);
-        let ended = tokio::select! {
-            biased;
-            _ = stop => None,
-            ended = self.ask_and_apply(&mut target, &files.templates, &mut state, args) => Some(ended),
+        let access = self.scope.access(&files);
+        let apply = async |cluster: Result<_, _>| {
+            let mut target = Target::new(files.prepared, cluster?);
+            let mut state = State::new(Command::Apply, args);
+            let run = self.ask_and_apply(&mut target, &files.templates, &mut state, args);
+            let ended = tokio::select! {
+                biased;
+                _ = stop => None,
+                ended = run => Some(ended),
+            };
+            state.end(&target, ended).await
         };
-        state.end(&target, ended).await
+        access.with_cluster(args, apply).await
     }
 
     /// Nothing is written before the plan is accepted.
@@ -228,6 +234,7 @@ impl Args {
     ) -> anyhow::Result<()> {
         let mut files = Staged::new(&self.scope, templates, args);
         files.follow_cluster(target).await?;
+        target.suggest_context().await;
         let given = proposals::read(&self.scope.proposal, args)?;
         let mut waiting = self.sign(target, given, &state.journal, args).await?;
         loop {
@@ -295,7 +302,7 @@ impl Args {
             plan.steps.retain(|step| step.action != Action::Prepare);
         }
 
-        let commands = &self.scope.cluster.commands(args);
+        let commands = &live_args::commands(args, &target.live.cluster);
         while !plan.is_empty() {
             plan = match state
                 .converge(target, plan, &consent, self.timeout, commands)

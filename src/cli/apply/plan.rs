@@ -37,7 +37,7 @@ impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let files = self.scope.read(&args.project(None), args)?;
         let given = proposals::read(&self.scope.proposal, args)?;
-        self.scope.cluster.run(args, async |cluster| {
+        self.scope.access(&files).run(args, async |cluster| {
             let mut target = Target::new(files.prepared, cluster);
             let mut files = Staged::new(&self.scope, &files.templates, args);
             files.follow_cluster(&mut target).await?;

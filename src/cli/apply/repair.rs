@@ -56,7 +56,8 @@ impl Args {
         let node = self
             .node(&desired)
             .map_err(|problem| refuse(args, &[problem]))?;
-        self.cluster.run(args, async |cluster| {
+        let access = self.cluster.access(&prepared.generated.network);
+        access.run(args, async |cluster| {
             let (mut target, mut state) = (
                 Target::new(prepared, cluster),
                 State::new(Command::Repair, args),
@@ -98,7 +99,7 @@ impl Args {
         state: &mut State,
         args: &ProjectArgs,
     ) -> anyhow::Result<Option<()>> {
-        let commands = &self.cluster.commands(args);
+        let commands = &live_args::commands(args, &target.live.cluster);
         let (mut done, mut ending) = (Vec::new(), None);
         // The user may know of damage that nothing shows, such as a changed value in CouchDB.
         let mut suspect = node;

@@ -1,8 +1,10 @@
 //! The files as they were read, and access to their network.
 
 use super::text;
+use crate::chaincode::image;
 use crate::cli::chaincode::build;
-use crate::cluster::Cluster;
+use crate::cli::report;
+use crate::cluster::{Cluster, IN_CLUSTER};
 use crate::live::{Deployment, Live};
 use crate::lock::Replacements;
 use crate::network::{ChaincodeServer, Network};
@@ -106,6 +108,25 @@ impl Target {
         let context = self.live.cluster.context.clone();
         let build = move || build::images(wanted.iter(), &context).map(drop);
         Ok(tokio::task::spawn_blocking(build).await??)
+    }
+
+    /// Before the first run in a remote cluster, advises to name its context in the files.
+    pub async fn suggest_context(&self) {
+        let Live {
+            cluster, desired, ..
+        } = &*self.live;
+        if self.network.kube_context.is_none()
+            && cluster.context != IN_CLUSTER
+            && !image::is_local(&cluster.context)
+            && (cluster.history(&desired.name, desired.home()).await)
+                .is_ok_and(|runs| runs.is_empty())
+        {
+            report::line(format!(
+                "note: write `kubeContext: {:?}` in values.yaml, so that all commands use this \
+                 cluster",
+                cluster.context
+            ));
+        }
     }
 
     /// Whether a later stage follows. See [`super::stages`].

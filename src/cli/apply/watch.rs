@@ -1,7 +1,7 @@
 //! `fabkube apply --watch`.
 
 use super::Args;
-use crate::cli::live_args::interrupted;
+use crate::cli::live_args::{block_on, interrupted};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{exit_code, report};
 use crate::input::watch::Watch;
@@ -15,8 +15,7 @@ const POLL_PERIOD: Duration = Duration::from_millis(250);
 /// Applies until Ctrl-C. A change also ends the run before it, which may be waiting for a
 /// chaincode that crashes.
 pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Result<()> {
-    let cluster_args = &apply.scope.cluster;
-    cluster_args.run(args, async |cluster| {
+    block_on(async {
         let (mut watch, interrupted) = (Watch::default(), interrupted().shared());
         loop {
             watch.restart(project);
@@ -30,15 +29,11 @@ pub fn run(apply: &Args, project: &Project, args: &ProjectArgs) -> anyhow::Resul
             };
             let stop = stop.shared();
             let ended = match apply.scope.read(project, args) {
-                Ok(files) => {
-                    apply
-                        .apply(files, cluster.clone(), args, stop.clone())
-                        .await
-                }
+                Ok(files) => apply.apply(files, args, stop.clone()).await,
                 Err(error) => Err(error),
             };
             if let Err(error) = ended {
-                exit_code(cluster_args.with_help(error, args));
+                exit_code(error);
             }
 
             if stop.peek().is_none() {

@@ -17,23 +17,25 @@ pub struct Args {
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (network, _) = live_args::load(project)?;
-        self.cluster.run_optional(project, async |cluster| {
-            let mut builds = built_servers(&network).filter_map(|server| server.build.as_ref());
-            let context = match builds.all(|build| build.is_pushed) {
-                true => String::new(),
-                false => cluster?.context,
-            };
-            let images = images(built_servers(&network), &context)?;
-            if images.is_empty() {
-                report::line("nothing to build: no chaincode has a `path` without an `image`");
-            }
-            print(
-                images
-                    .iter()
-                    .map(|image| format!("{image}\n"))
-                    .collect::<String>(),
-            )
-        })
+        self.cluster
+            .access(&network)
+            .run_optional(project, async |cluster| {
+                let mut builds = built_servers(&network).filter_map(|server| server.build.as_ref());
+                let context = match builds.all(|build| build.is_pushed) {
+                    true => String::new(),
+                    false => cluster?.context,
+                };
+                let images = images(built_servers(&network), &context)?;
+                if images.is_empty() {
+                    report::line("nothing to build: no chaincode has a `path` without an `image`");
+                }
+                print(
+                    images
+                        .iter()
+                        .map(|image| format!("{image}\n"))
+                        .collect::<String>(),
+                )
+            })
     }
 }
 

@@ -1,7 +1,7 @@
 //! `fabkube chaincode invoke` and `query`.
 
 use super::failure;
-use crate::cli::live_args::CallerArgs;
+use crate::cli::live_args::{self, CallerArgs};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, one_line};
 use crate::cli::{duration, report};
@@ -100,7 +100,10 @@ impl Call {
                 transaction,
                 commit,
             } = caller.invoke(invocation, self.timeout, note).await?;
-            let (id, commands) = (&transaction.id, self.caller.cluster.commands(project));
+            let (id, commands) = (
+                &transaction.id,
+                live_args::commands(project, &caller.live.cluster),
+            );
             let lookup =
                 commands.on_cluster(&format!("ledger tx {id} --channel {}", caller.channel));
             let Commit { block, code } = commit.map_err(|failure| {
@@ -160,7 +163,7 @@ impl Call {
                     return Err(failure::disagreement(&caller, &invocation, self.timeout).await);
                 }
                 Error::Crashed(_) => {
-                    let commands = self.caller.cluster.commands(project);
+                    let commands = live_args::commands(project, &caller.live.cluster);
                     return Err(failure::crash(&caller, &self.name, project, &commands).await);
                 }
                 Error::Chaincode(_) if failure.error.is_unknown_function() => {
@@ -179,7 +182,7 @@ impl Call {
                         .chaincodes()
                         .any(|chaincode| chaincode.name == self.name) =>
                 {
-                    let commands = self.caller.cluster.commands(project);
+                    let commands = live_args::commands(project, &caller.live.cluster);
                     bail!(
                         "{}\n  help: run {} to find the cause; if the network is healthy, run {}",
                         one_line(&failure.to_string()),

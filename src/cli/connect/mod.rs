@@ -60,7 +60,7 @@ impl Args {
             .map(|wanted| args.reported(|problems| Debugged::new(&local, wanted, problems)));
         let debugged = debugged.transpose()?;
 
-        self.cluster.run(args, async |cluster| {
+        self.cluster.access(network).run(args, async |cluster| {
             let found = cluster.workloads(&network.org(local.org).namespace).await?;
             let mut servers = debugged.iter().flat_map(Debugged::servers);
             let missing = match found
@@ -73,7 +73,7 @@ impl Args {
                 false => Some(&network.name),
             };
             if let Some(name) = missing {
-                let deploy = self.cluster.commands(args).deploy();
+                let deploy = live_args::commands(args, &cluster).deploy();
                 report::error(format!(
                     "error: `{name}` does not run in the cluster `{}`\n  help: run {deploy}",
                     cluster.context

@@ -62,10 +62,10 @@ impl Args {
             files.restart(&project.project(None));
         }
         let (network, wallets) = live_args::load(project)?;
-        self.cluster.run(project, async |cluster| {
+        self.cluster.access(&network).run(project, async |cluster| {
             let monitor = Monitor {
+                commands: live_args::commands(project, &cluster),
                 live: Live::new(Desired::new(&network, &wallets), wallets, cluster),
-                commands: self.cluster.commands(project),
                 format: self.output,
             };
             let until = Instant::now() + self.timeout;

@@ -74,6 +74,7 @@ pub fn is_default<T>(setting: &Spanned<T>) -> bool {
 #[serde(default, rename_all = "camelCase")]
 pub struct Settings {
     pub network: NetworkSettings,
+    pub kube_context: String,
     pub fabric: FabricSettings,
     pub addressing: Spanned<Choice<Addressing>>,
     pub cluster_domain: Spanned<String>,

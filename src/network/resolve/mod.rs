@@ -74,6 +74,8 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         tls: cx.tls,
         has_mutual_tls: cx.has_mutual_tls(),
         addressing: cx.addressing,
+        kube_context: Some(cx.inputs.values.settings.kube_context.clone())
+            .filter(|name| !name.is_empty()),
         cluster_domain: cx.cluster_domain.clone(),
         external_secrets: external_secrets::external_secrets(cx),
         openshift: cx.inputs.values.settings.openshift.enabled,

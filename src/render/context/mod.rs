@@ -184,6 +184,7 @@ pub(super) fn shared(network: &Network) -> Variable {
         tls,
         has_mutual_tls: _,
         addressing,
+        kube_context: _,
         cluster_domain,
         openshift,
         external_secrets: _,
