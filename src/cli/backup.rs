@@ -557,7 +557,7 @@ fn content(index: &Index) -> String {
 fn time(index: &Index) -> String {
     let time =
         OffsetDateTime::from_unix_timestamp(index.created).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    duration::minute(time)
+    crate::diag::minute(time)
 }
 
 pub(super) fn explained(error: Error, args: &ProjectArgs) -> anyhow::Error {

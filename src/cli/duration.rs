@@ -16,17 +16,6 @@ pub fn timeout(text: &str) -> Result<Duration, &'static str> {
         .ok_or("expected a duration such as `30s`, `10m` or `1h30m`")
 }
 
-/// A time for people: `2026-12-25 21:30 UTC`.
-pub fn minute(time: time::OffsetDateTime) -> String {
-    let time = time.checked_to_offset(time::UtcOffset::UTC).unwrap_or(time);
-    format!(
-        "{} {:02}:{:02} UTC",
-        time.date(),
-        time.hour(),
-        time.minute()
-    )
-}
-
 /// The current time in UTC, for names: `20261225-213000`.
 pub fn timestamp() -> String {
     let now = time::OffsetDateTime::now_utc();

@@ -4,9 +4,10 @@ use super::live_args::{self, ClusterArgs};
 use super::project_args::ProjectArgs;
 use super::table::Table;
 use super::terminal::one_line;
-use super::{duration, print, report};
+use super::{print, report};
 use crate::cli::formats::TextOrJson;
 use crate::cluster::{self, Cluster};
+use crate::diag::minute;
 use crate::reconcile::Desired;
 use crate::reconcile::history::Entry;
 
@@ -64,7 +65,7 @@ fn text(entries: &[Entry]) -> String {
     let mut table = Table::new(&["TIME", "COMMAND", "OUTCOME", "COMMIT", "WHO"]);
     for entry in entries {
         table.row(&[
-            duration::minute(entry.time),
+            minute(entry.time),
             word(serde_json::json!(entry.command)),
             word(serde_json::json!(entry.outcome)),
             entry.commit.clone().unwrap_or("-".to_owned()),

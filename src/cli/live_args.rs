@@ -110,13 +110,22 @@ pub struct Access {
 }
 
 impl Access {
-    /// Runs a command with access to the cluster, and adds remedies to its errors.
+    /// Runs a command with access to the cluster, and adds remedies to its errors. Warns of a wrong
+    /// clock first.
     pub fn run(
         &self,
         project: &ProjectArgs,
         command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        self.run_optional(project, async |cluster| command(cluster?).await)
+        self.run_optional(project, async |cluster| {
+            let mut cluster = cluster?;
+            cluster.compare_clocks().await;
+            if let Some(mut problem) = cluster.wrong_clock() {
+                problem.severity = Severity::Warning;
+                report::error(report::in_color(&problem));
+            }
+            command(cluster).await
+        })
     }
 
     /// The same for a command that may not need a cluster.
@@ -128,8 +137,24 @@ impl Access {
         block_on(self.with_cluster(project, command))
     }
 
-    /// The same within a running command.
-    pub async fn with_cluster(
+    /// The same for a command that plans changes, which a wrong clock stops.
+    pub async fn for_changes(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let checked = async |cluster: Result<Cluster, cluster::Error>| {
+            let mut cluster = cluster?;
+            cluster.compare_clocks().await;
+            match cluster.wrong_clock() {
+                Some(problem) => Err(Stop::from(problem).into()),
+                None => command(cluster).await,
+            }
+        };
+        self.with_cluster(project, checked).await
+    }
+
+    async fn with_cluster(
         &self,
         project: &ProjectArgs,
         command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,

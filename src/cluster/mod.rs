@@ -3,6 +3,7 @@
 
 mod agents;
 mod backoff;
+mod clock;
 mod diff;
 mod exec;
 mod forward;
@@ -169,6 +170,8 @@ pub struct Cluster {
     holder: String,
     /// Until the API server has answered once, its address may simply be wrong.
     has_answered: Arc<AtomicBool>,
+    /// How far this machine's clock is ahead. Zero before [`Self::compare_clocks`].
+    clock_lead: time::Duration,
 }
 
 impl Cluster {
@@ -228,6 +231,7 @@ impl Cluster {
             server,
             client,
             has_answered: Arc::default(),
+            clock_lead: time::Duration::ZERO,
         }
     }
 

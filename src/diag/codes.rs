@@ -623,6 +623,8 @@ codes! {
         "Policies compare MSP IDs exactly, but people do not. An organization with such an ID can be added to\na policy without anyone noticing it in the review."
     FK0932 Warning "a genesis block without your organization"
         "If you join a running channel, this is expected: a member adds you with an update. If you create the\nchannel together, its founder has left you out, and you would have no vote."
+    FK0933 Error "a wrong clock, or a certificate from the future"
+        "Nodes refuse certificates that are not valid yet, and requests that are more than 15 minutes off.\nIf this machine and the cluster differ by more than 4 minutes, `plan` and `apply` stop, and other\ncommands warn."
 }
 
 impl fmt::Display for Code {

@@ -35,6 +35,17 @@ pub fn names_or(intro: &str, names: &[&str], none: &str) -> String {
     }
 }
 
+/// A time for people: `2026-12-25 21:30 UTC`.
+pub fn minute(time: time::OffsetDateTime) -> String {
+    let time = time.checked_to_offset(time::UtcOffset::UTC).unwrap_or(time);
+    format!(
+        "{} {:02}:{:02} UTC",
+        time.date(),
+        time.hour(),
+        time.minute()
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -210,8 +210,8 @@ impl Args {
         stop: impl Future,
     ) -> anyhow::Result<()> {
         let access = self.scope.access(&files);
-        let apply = async |cluster: Result<_, _>| {
-            let mut target = Target::new(files.prepared, cluster?);
+        let apply = async |cluster| {
+            let mut target = Target::new(files.prepared, cluster);
             let mut state = State::new(Command::Apply, args);
             let run = self.ask_and_apply(&mut target, &files.templates, &mut state, args);
             let ended = tokio::select! {
@@ -221,7 +221,7 @@ impl Args {
             };
             state.end(&target, ended).await
         };
-        access.with_cluster(args, apply).await
+        access.for_changes(args, apply).await
     }
 
     /// Nothing is written before the plan is accepted.

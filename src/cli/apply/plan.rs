@@ -37,7 +37,8 @@ impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let files = self.scope.read(&args.project(None), args)?;
         let given = proposals::read(&self.scope.proposal, args)?;
-        self.scope.access(&files).run(args, async |cluster| {
+        let access = self.scope.access(&files);
+        live_args::block_on(access.for_changes(args, async |cluster| {
             let mut target = Target::new(files.prepared, cluster);
             let mut files = Staged::new(&self.scope, &files.templates, args);
             files.follow_cluster(&mut target).await?;
@@ -70,7 +71,7 @@ impl Args {
                  help: try again when the nodes work; `fabkube status` shows their problems"
             );
             printed
-        })
+        }))
     }
 }
 

@@ -3,7 +3,7 @@
 use super::consent::{Answers, Question};
 use super::state::State;
 use super::{Scope, Target, explain, refuse, text};
-use crate::cli::live_args::{ClusterArgs, interrupted};
+use crate::cli::live_args::{self, ClusterArgs, interrupted};
 use crate::cli::progress::Bytes;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;

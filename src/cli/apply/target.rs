@@ -5,6 +5,7 @@ use crate::chaincode::image;
 use crate::cli::chaincode::build;
 use crate::cli::report;
 use crate::cluster::{Cluster, IN_CLUSTER};
+use crate::diag::{Code, Problem, minute};
 use crate::live::{Deployment, Live};
 use crate::lock::Replacements;
 use crate::network::{ChaincodeServer, Network};
@@ -59,6 +60,7 @@ impl Target {
         self.live.check_no_restore().await?;
         let observed = self.live.survey(&self.deployment).await?;
         let mut plan = reconcile::plan(&self.live.desired, &observed);
+        plan.refusals.extend(self.early_certificate());
 
         let servers: Vec<_> = self.unbuilt(&observed).collect();
         let images: BTreeSet<_> = servers
@@ -78,6 +80,20 @@ impl Target {
                 .map(|server| Key::from(&server.workload))
                 .collect(),
         ))
+    }
+
+    /// The certificate that begins last, if that is in the cluster's future.
+    fn early_certificate(&self) -> Option<Problem> {
+        let all = self.live.desired.local.certificates.iter();
+        let last = all.max_by_key(|certificate| certificate.begins)?;
+        let message = format!(
+            "the certificate of `{}` is not valid before {}",
+            last.holder,
+            minute(last.begins)
+        );
+        let help = "wait until then, or issue it again with `fabkube crypto renew`";
+        (last.begins > self.live.cluster.now())
+            .then(|| Problem::new(Code::FK0933, message).help(help))
     }
 
     /// The servers of chaincodes that fabkube builds, and that do not run with their image yet.

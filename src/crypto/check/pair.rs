@@ -3,7 +3,7 @@
 use super::{Check, SOON};
 use crate::crypto::found::{self, FoundPair, Pair};
 use crate::crypto::plan::{Member, Usage};
-use crate::diag::{Code, Place, Problem, Severity};
+use crate::diag::{Code, Place, Problem, Severity, minute};
 use crate::store::Keys;
 
 impl Check<'_> {
@@ -33,12 +33,17 @@ impl Check<'_> {
     pub(super) fn validity(&self, pair: &FoundPair, code: Code, help: &str) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let (begin, end) = (certificate.not_before, certificate.not_after);
-        let (code, what) = if self.now > end {
-            (code, format!("expired on {}", end.date()))
+        let (code, what, help) = if self.now > end {
+            (code, format!("expired on {}", end.date()), help.to_owned())
         } else if self.now < begin {
-            (code, format!("is not valid before {}", begin.date()))
+            let help = "correct this machine's clock; if it is right, wait until then".to_owned();
+            (code, format!("is not valid before {}", minute(begin)), help)
         } else if end - self.now < SOON {
-            (Code::FK0363, format!("expires on {}", end.date()))
+            (
+                Code::FK0363,
+                format!("expires on {}", end.date()),
+                help.to_owned(),
+            )
         } else {
             return None;
         };

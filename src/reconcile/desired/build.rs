@@ -113,6 +113,7 @@ impl Desired {
             Some(Certificate {
                 holder: entry.name.clone(),
                 role: entry.role,
+                begins: entry.certificate.as_ref()?.not_before,
                 expires: entry.certificate.as_ref()?.not_after,
             })
         });

@@ -365,6 +365,7 @@ pub struct Certificate {
     /// The common name of its holder.
     pub holder: String,
     pub role: EntryRole,
+    pub begins: OffsetDateTime,
     pub expires: OffsetDateTime,
 }
 

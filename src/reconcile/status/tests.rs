@@ -347,6 +347,7 @@ fn an_expired_certificate_is_reported_once() {
     let mut case = healthy();
     let expires = NOW + time::Duration::DAY;
     case.desired.local.certificates.push(desired::Certificate {
+        begins: OffsetDateTime::UNIX_EPOCH,
         holder: "a.example.com".into(),
         role: EntryRole::Peer,
         expires,
