@@ -1,5 +1,6 @@
 //! Compares the objects in the cluster with their manifests, and reads volume claims.
 
+use super::admission::{Existence, POD_SECURITY};
 use super::diff::{self, Field};
 use super::labels::{
     FORMER_OWNER, MANAGED_BY, MANAGER, NETWORK, NOTE, is_kubectl, label, selector,
@@ -94,13 +95,28 @@ impl Cluster {
                     },
                 };
                 let is_new = objects.get(&namespace) == Some(&Object::Missing);
+                // Its new labels may admit other pods.
+                let is_changing = matches!(objects.get(&namespace), Some(Object::Changed(_)));
                 let listed = found.remove(object);
                 async move {
                     let state = match is_new {
                         true => Object::Missing,
                         false => self.compare(network, manifests, object, listed).await?,
                     };
-                    Ok((object.clone(), state))
+                    let existence = match state {
+                        _ if is_new || !object.is_workload() => None,
+                        Object::Missing => Some(Existence::New),
+                        Object::Changed(_) => Some(Existence::Existing),
+                        _ => None,
+                    };
+                    let Some(existence) = existence else {
+                        return Ok((object.clone(), state));
+                    };
+                    let refusal = self.refusal_of_pod(object, &manifests.0[object], existence);
+                    let refusal = refusal
+                        .await?
+                        .filter(|reason| !(is_changing && reason.contains(POD_SECURITY)));
+                    Ok((object.clone(), refusal.map_or(state, Object::PodRefused)))
                 }
             });
             let checks: Vec<_> = checks.collect();

@@ -1,6 +1,7 @@
 //! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline,
 //! and is repeated after a failure that can pass.
 
+mod admission;
 mod agents;
 mod backoff;
 mod clock;

@@ -111,6 +111,8 @@ pub enum Object {
     Changed(Changed),
     /// A dry run failed with this message.
     Rejected(String),
+    /// A workload that has to be applied, but a dry run of its pod failed with this message.
+    PodRefused(String),
     /// It belongs to the network with this name.
     Foreign(String),
     /// Its manifest redirects to another company's node, but it serves another purpose.

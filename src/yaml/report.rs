@@ -105,7 +105,8 @@ impl Context {
         };
         let text = key.text().unwrap_or_default();
         let help = match (near(text, known), self.rules.keys) {
-            (None, _) if self.form(path).is_some() => {
+            // An example with the same key is only for places where that key is known.
+            (None, _) if self.form(path).is_some_and(|form| !form.starts_with(text)) => {
                 format!("write `{}`", self.form(path).unwrap_or_default())
             }
             (Some(name), Keys::Exact) if name.eq_ignore_ascii_case(text) => {

@@ -86,6 +86,15 @@ impl<'a> Planner<'a> {
                     .push(Problem::new(Code::FK0922, message).help(help));
                 return None;
             }
+            Object::PodRefused(reason) => {
+                let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
+                let help = "correct their settings in values.yaml, such as `peer: {resources: \
+                            {limits: {cpu: 1, memory: 1Gi}}}`, or ask the cluster's administrator \
+                            to change this rule";
+                plan.refusals
+                    .push(Problem::new(Code::FK0922, message).help(help));
+                return None;
+            }
             Object::Occupied => {
                 let namespace = &key.namespace;
                 let message = format!(
