@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Write one file per object to this folder, instead of all objects to stdout
+    /// Write one file per object and a kustomization.yaml to this folder, instead of to stdout
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
     /// Write nothing, but print how the files in `--output-dir` differ from the manifests; exit 1
@@ -110,13 +110,13 @@ impl Args {
             report::line(format!("{files} in `{}`", dir.display()));
             report::next(&[match differences.stale {
                 0 => "run it again without `--check` to update the folder".to_owned(),
-                _ => "run it again without `--check` to update the folder, and delete the \
-                      manifests that are no longer rendered"
+                _ => "delete the manifests that are no longer rendered, and run it again without \
+                      `--check` to update the folder"
                     .to_owned(),
             }]);
             return Err(Stop::Reported.into());
         }
-        let written = output::write(&objects, folder)?;
+        let written = output::write(&objects, folder, self.secrets.into())?;
         report::line(format!(
             "wrote {} manifests to `{}`",
             written.files,
@@ -129,15 +129,18 @@ impl Args {
             ));
         }
         let mut next = rendered.next;
-        if !written.left.is_empty() {
-            next.push("delete these files, and their objects in the cluster".to_owned());
-        }
         next.push(match self.secrets {
             SecretsArg::Redact => "review them; to deploy, render with `--secrets include` or \
                                    `--secrets omit`"
                 .to_owned(),
-            _ => format!("`{} apply -R -f {}`", rendered.kubectl, dir.display()),
+            _ => format!("`{} apply -k {}`", rendered.kubectl, dir.display()),
         });
+        if !written.left.is_empty() {
+            next.push(
+                "when their objects are no longer in use, delete these files, and render again"
+                    .to_owned(),
+            );
+        }
         report::next(&next);
         Ok(())
     }

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 /// Longer values are left out of descriptions.
 const LONGEST_VALUE: usize = 70;
 
-/// What Kubernetes maintains, and what lists omit.
-const IGNORED: [&str; 7] = [
+/// What Kubernetes and Argo CD maintain, and what lists omit.
+const IGNORED: [&str; 8] = [
     "apiVersion",
     "kind",
     "status",
@@ -16,6 +16,7 @@ const IGNORED: [&str; 7] = [
     "metadata.managedFields",
     "metadata.resourceVersion",
     "metadata.annotations.deployment.kubernetes.io/revision",
+    "metadata.annotations.argocd.argoproj.io/tracking-id",
 ];
 
 /// One field. A missing value is null.

@@ -5,7 +5,8 @@ use super::diff::{self, Field};
 use super::labels::{
     FORMER_OWNER, MANAGED_BY, MANAGER, NETWORK, NOTE, is_kubectl, label, selector,
 };
-use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, LAST_APPLIED, Manifests, PRUNED, collection};
+use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
+use super::tools::{self, HELM};
 use super::write::Mode;
 use super::{Cluster, Error, concurrently, objects};
 use crate::network::{names, quantity};
@@ -43,17 +44,20 @@ enum Owner<'a> {
     Unknown,
 }
 
-/// Helm replaces the label `managed-by`, and uses `instance` for its own releases.
+/// Helm replaces the label `managed-by`, and uses `instance` for its own releases. Argo CD can
+/// replace `instance`.
 fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     let instance = label(live, NETWORK);
-    let is_of_fabkube = !instance.is_empty()
-        && (label(live, MANAGED_BY) == MANAGER
-            || label(live, "app.kubernetes.io/part-of") == instance);
+    let whole = label(live, "app.kubernetes.io/part-of");
+    let is_of_fabkube =
+        !instance.is_empty() && (label(live, MANAGED_BY) == MANAGER || whole == instance);
     let mut managers = live["metadata"]["managedFields"]
         .as_array()
         .into_iter()
         .flatten();
-    let is_other = is_of_fabkube && instance != network && label(manifest, NETWORK) == network;
+    let is_other = is_of_fabkube
+        && ![instance, whole].contains(&network)
+        && label(manifest, NETWORK) == network;
     match manifest["kind"] == "Namespace" {
         true if is_other => Owner::Shared,
         // The files name it, and its administrator often creates it.
@@ -82,7 +86,7 @@ impl Cluster {
         let mut objects = BTreeMap::new();
         // Nothing can be tried in a namespace that does not exist yet.
         let (outer, inner): (Vec<_>, Vec<_>) = manifests
-            .0
+            .all
             .keys()
             .partition(|object| object.kind == "Namespace");
         for stage in [outer, inner] {
@@ -112,7 +116,7 @@ impl Cluster {
                     let Some(existence) = existence else {
                         return Ok((object.clone(), state));
                     };
-                    let refusal = self.refusal_of_pod(object, &manifests.0[object], existence);
+                    let refusal = self.refusal_of_pod(object, &manifests.all[object], existence);
                     let refusal = refusal
                         .await?
                         .filter(|reason| !(is_changing && reason.contains(POD_SECURITY)));
@@ -247,7 +251,7 @@ impl Cluster {
         object: &ObjectKey,
         listed: Option<Value>,
     ) -> Result<Object, Error> {
-        let manifest = &manifests.0[object];
+        let manifest = &manifests.all[object];
         let live = match listed {
             None => match self.get(manifests, object).await {
                 Err(error) => return rejected(error),
@@ -274,14 +278,44 @@ impl Cluster {
             return Ok(Object::Deleting);
         }
 
-        let last = live["metadata"]["annotations"][LAST_APPLIED].as_str();
-        let last: Value = last
-            .and_then(|json| serde_json::from_str(json).ok())
-            .unwrap_or_default();
+        if let Some(applied) = tools::as_applied(manifest, &live, &manifests.digest)
+            && let Object::Same | Object::Unadopted =
+                self.difference(manifests, object, &applied, &live).await?
+        {
+            return Ok(Object::Same);
+        }
+
+        let applier = tools::applier(&live);
+        Ok(
+            match self.difference(manifests, object, manifest, &live).await? {
+                // Helm refuses to change a field that somebody else has set.
+                Object::Changed(changed) => Object::Changed(Changed {
+                    is_unowned: owner == Owner::Unknown || applier == Some(HELM),
+                    applier,
+                    ..changed
+                }),
+                Object::Rejected { reason, .. } => Object::Rejected { reason, applier },
+                state => state,
+            },
+        )
+    }
+
+    /// What it would change to apply a manifest to an existing object.
+    async fn difference(
+        &self,
+        manifests: &Manifests,
+        object: &ObjectKey,
+        manifest: &Value,
+        live: &Value,
+    ) -> Result<Object, Error> {
+        let (manifest, last) = (
+            &*tools::autoscaled(manifest, live),
+            tools::last_applied(live),
+        );
         let mut removed = diff::fields(&last, manifest);
         removed.retain(|field| field.new.is_null());
         // Kubernetes adds defaults, but no data.
-        let mut differing = diff::fields(&live, manifest);
+        let mut differing = diff::fields(live, manifest);
         differing.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
         let managers = live["metadata"]["managedFields"].as_array();
         let has_kubectl = managers.is_some_and(|all| all.iter().any(is_kubectl));
@@ -293,7 +327,7 @@ impl Cluster {
             return Ok(same);
         }
 
-        let (claims, trial) = without_new_templates(&live, manifest);
+        let (claims, trial) = without_new_templates(live, manifest);
         let result = match self.patch(manifests, object, &trial, Mode::DryRun).await {
             // Until the object is adopted, the fields that kubectl has set stay beside the new
             // ones.
@@ -317,7 +351,7 @@ impl Cluster {
         };
         if let Some(result) = &result {
             differing.retain(|field| claims.is_some() && field.path.contains(TEMPLATES));
-            differing.extend(diff::fields(&live, result));
+            differing.extend(diff::fields(live, result));
         }
 
         let describe = |field: &Field<'_>| field.describe(&object.kind);
@@ -327,7 +361,7 @@ impl Cluster {
             false => Object::Changed(Changed {
                 fields: fields.into_iter().collect(),
                 claims,
-                is_unowned: owner == Owner::Unknown,
+                ..Changed::default()
             }),
         })
     }
@@ -431,7 +465,10 @@ fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>
 fn rejected(error: Error) -> Result<Object, Error> {
     match error {
         Error::Rejected(reason) | Error::Forbidden(reason) | Error::NotFound(reason) => {
-            Ok(Object::Rejected(reason))
+            Ok(Object::Rejected {
+                reason,
+                applier: None,
+            })
         }
         error => Err(error),
     }
@@ -447,9 +484,12 @@ mod tests {
         let labelled = |labels: Value| json!({"kind": "Service", "metadata": {"labels": labels}});
         let of = |network| labelled(json!(names::labels(network, "fabric", "peer", None)));
         let applied = json!({"metadata": {"managedFields": [{"manager": MANAGER}]}});
+        let mut tracked = of("net");
+        tracked["metadata"]["labels"][NETWORK] = "application".into();
         for (live, expected) in [
             (of("net"), Owner::This),
             (applied, Owner::This),
+            (tracked, Owner::This),
             (of("other"), Owner::Network("other")),
             (labelled(json!({})), Owner::Unknown),
             (labelled(json!({NETWORK: "net"})), Owner::Unknown),

@@ -120,7 +120,12 @@ impl Cluster {
                     .any(|pods| pods.namespace == namespace && pod.has_labels(&pods.selector))
             };
             all.extend(pods.iter().filter(is_wanted).filter_map(|pod| {
-                let container = &pod.spec.containers.first()?.name;
+                // As for kubectl: service meshes set this when they put their container first.
+                let named = pod
+                    .metadata
+                    .annotations
+                    .get("kubectl.kubernetes.io/default-container");
+                let container = named.unwrap_or(&pod.spec.containers.first()?.name);
                 let mut all = pod.status.container_statuses.iter();
                 let status = all.find(|status| status.name == *container)?;
                 let has_log =

@@ -3,7 +3,7 @@
 use crate::crypto::FormerKeys;
 use crate::network::names;
 use crate::reconcile::desired::{Key, Node, ObjectKey};
-use crate::render::Object;
+use crate::render::{self, Object};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde::Deserialize;
@@ -53,12 +53,18 @@ pub(super) const PRUNED: [(&str, &str); 18] = [
 
 /// Manifests by their object. They contain private keys, and cannot be printed.
 #[derive(Clone, Default)]
-pub struct Manifests(pub(super) BTreeMap<ObjectKey, Value>);
+pub struct Manifests {
+    pub(super) all: BTreeMap<ObjectKey, Value>,
+    /// See [`render::digest`].
+    pub(super) digest: String,
+}
 
-#[cfg(test)]
 impl From<BTreeMap<ObjectKey, Value>> for Manifests {
-    fn from(manifests: BTreeMap<ObjectKey, Value>) -> Self {
-        Self(manifests)
+    fn from(all: BTreeMap<ObjectKey, Value>) -> Self {
+        Self {
+            all,
+            digest: String::new(),
+        }
     }
 }
 
@@ -76,7 +82,10 @@ impl Manifests {
             is_wanted(namespace, manifest["metadata"]["labels"]["org"].as_str())
                 .then_some((ObjectKey { kind, key }, manifest))
         });
-        Self(all.collect())
+        Self {
+            all: all.collect(),
+            digest: render::digest(objects),
+        }
     }
 
     /// The checksum of the agents' bundle among some objects; empty if there is none.
@@ -91,13 +100,13 @@ impl Manifests {
 
     /// Sorted by kind, namespace and name.
     pub fn keys(&self) -> Vec<ObjectKey> {
-        self.0.keys().cloned().collect()
+        self.all.keys().cloned().collect()
     }
 
     /// See [`crate::reconcile::observed::Workload::settings`].
     pub fn settings(&self, workload: &Key) -> BTreeSet<String> {
         let manifest = ["StatefulSet", "Deployment"].into_iter().find_map(|kind| {
-            self.0.get(&ObjectKey {
+            self.all.get(&ObjectKey {
                 kind: kind.to_owned(),
                 key: workload.clone(),
             })
@@ -111,7 +120,7 @@ impl Manifests {
     /// replaces them like any old keys.
     pub fn use_former_keys(&mut self, orderer: &Node, keys: &FormerKeys) {
         let is_own = |object: &ObjectKey| object.key.namespace == orderer.key.namespace;
-        for (object, manifest) in self.0.iter_mut().filter(|(object, _)| is_own(object)) {
+        for (object, manifest) in self.all.iter_mut().filter(|(object, _)| is_own(object)) {
             if object.kind == "Secret" && orderer.secrets.contains_key(&object.key.name) {
                 for (file, content) in keys.files() {
                     if let Some(value) = manifest["data"].get_mut(file) {
@@ -142,7 +151,7 @@ impl Manifests {
     /// The collection that contains an object.
     pub(super) fn collection(&self, object: &ObjectKey) -> Request {
         let own = self
-            .0
+            .all
             .get(object)
             .and_then(|manifest| manifest["apiVersion"].as_str());
         let known = PRUNED

@@ -18,6 +18,7 @@ mod objects;
 mod proxy;
 mod records;
 mod relay;
+mod tools;
 mod tunnel;
 mod volumes;
 mod workloads;

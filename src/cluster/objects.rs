@@ -120,9 +120,14 @@ impl Pod {
         (labels.iter()).all(|(key, value)| self.metadata.labels.get(key) == Some(value))
     }
 
-    /// Of its main container's image. Admission webhooks can change the registry, and add a digest.
-    pub fn tag(&self) -> Option<&str> {
-        let name = self.spec.containers.first()?.image.split('@').next()?;
+    /// Of a container's image. Admission webhooks can change the registry, and add a digest.
+    pub fn tag(&self, container: &str) -> Option<&str> {
+        let mut all = self.spec.containers.iter();
+        let name = all
+            .find(|one| one.name == container)?
+            .image
+            .split('@')
+            .next()?;
         Some(name.rsplit('/').next()?.split_once(':')?.1)
     }
 

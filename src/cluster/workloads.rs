@@ -1,7 +1,8 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
-use super::labels::{MANAGED_BY, MANAGER, selector};
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, selector};
 use super::objects::{self, Claim, ContainerStatus, Event};
+use super::tools::HELM;
 use super::{CONCURRENCY, Cluster, Error, HELPER};
 use crate::network::names;
 use crate::reconcile::desired::Key;
@@ -99,10 +100,13 @@ impl Cluster {
                 && !matches!(&*pod.status.phase, "Failed" | "Succeeded")
         };
         let revision = found.status.update_revision.as_ref();
+        // Admission webhooks can put their own containers first in a pod.
+        let main = found.spec.template.spec.containers.first();
+        let name = main.map_or("", |container| &container.name);
         let (mut pods, mut has_old_image) = (Vec::new(), false);
         for selected in all.iter().filter(is_selected) {
-            let mut pod = read_pod(selected, revision);
-            let tags = selected.tag().zip(found.spec.template.tag());
+            let mut pod = read_pod(selected, name, revision);
+            let tags = selected.tag(name).zip(found.spec.template.tag(name));
             // A Deployment is replacing this pod. It only matters while it answers.
             if revision.is_none() && tags.is_some_and(|(own, wanted)| own != wanted) {
                 if !selected.is_ready() {
@@ -132,7 +136,8 @@ impl Cluster {
         }
 
         let label = |name: &str| found.metadata.labels.get(name).map_or("", String::as_str);
-        let main = found.spec.template.spec.containers.first();
+        // Argo CD can replace this label, except in the pod template.
+        let network = found.spec.template.metadata.labels.get(NETWORK);
         let package = main.and_then(|container| {
             container
                 .env
@@ -150,7 +155,8 @@ impl Cluster {
             is_changing: status.observed_generation < found.metadata.generation
                 || is_replacing
                 || has_old_image,
-            network: label("app.kubernetes.io/instance").to_owned(),
+            network: network.map_or(label(NETWORK), String::as_str).to_owned(),
+            is_of_helm: label(MANAGED_BY) == HELM,
             is_node: matches!(label("app.kubernetes.io/component"), "peer" | "orderer"),
             image: main
                 .map(|container| container.image.clone())
@@ -245,8 +251,8 @@ fn is_of_fabkube(workload: &objects::Workload) -> bool {
     managers.any(|manager| manager == MANAGER)
 }
 
-/// `revision` is the newest one of its StatefulSet.
-fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
+/// `main` is the name of its main container, and `revision` the newest one of its StatefulSet.
+fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
     let status = &pod.status;
     let containers = || {
         status
@@ -260,9 +266,8 @@ fn read_pod(pod: &objects::Pod, revision: Option<&String>) -> Pod {
             .iter()
             .find(|condition| condition.r#type == name && condition.status == value)
     };
-    let main = pod.spec.containers.first().map(|container| &container.name);
-    let is_running = containers()
-        .any(|container| Some(&container.name) == main && container.state.running.is_some());
+    let is_running =
+        containers().any(|container| container.name == main && container.state.running.is_some());
 
     let state = if pod.metadata.deletion_timestamp.is_some() {
         PodState::Stopping
@@ -349,7 +354,7 @@ mod tests {
                 "containerStatuses": [{"name": "peer", "state": {"waiting": {"reason": "PodInitializing"}}}],
             },
         });
-        read_pod(&serde_json::from_value(pod).unwrap(), None).state
+        read_pod(&serde_json::from_value(pod).unwrap(), "peer", None).state
     }
 
     #[test]

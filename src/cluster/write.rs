@@ -2,6 +2,7 @@
 
 use super::labels::{FORMER_OWNER, MANAGER, NETWORK, is_kubectl, label, selector};
 use super::manifests::{Manifests, annotated, collection};
+use super::tools::autoscaled;
 use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects};
 use crate::reconcile::desired::{Key, ObjectKey};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
@@ -21,7 +22,7 @@ pub enum Mode {
 impl Cluster {
     /// Creates or updates an object with a server-side apply.
     pub async fn apply(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
-        let Some(manifest) = manifests.0.get(object) else {
+        let Some(manifest) = manifests.all.get(object) else {
             return Ok(());
         };
         let live = self.get(manifests, object).await?.unwrap_or_default();
@@ -37,7 +38,7 @@ impl Cluster {
             );
             self.send_conditional::<IgnoredAny>(request).await?;
         }
-        self.patch(manifests, object, manifest, Mode::Write)
+        self.patch(manifests, object, &autoscaled(manifest, &live), Mode::Write)
             .await
             .map(drop)
     }
@@ -45,7 +46,7 @@ impl Cluster {
     /// Applies a StatefulSet without pods, and the objects that its pods mount. Does nothing if the
     /// manifests lack it.
     pub async fn apply_stopped(&self, manifests: &Manifests, set: &Key) -> Result<(), Error> {
-        let mut own = manifests.0.clone();
+        let mut own = manifests.all.clone();
         own.retain(|object, manifest| {
             object.key.namespace == set.namespace
                 && label(manifest, "app") == set.name
@@ -54,7 +55,7 @@ impl Cluster {
         for (_, manifest) in own.iter_mut().filter(|(object, _)| object.is_workload()) {
             manifest["spec"]["replicas"] = 0.into();
         }
-        let own = Manifests(own);
+        let own = Manifests::from(own);
         for object in own.keys() {
             self.apply(&own, &object).await?;
         }

@@ -625,6 +625,8 @@ codes! {
         "If you join a running channel, this is expected: a member adds you with an update. If you create the\nchannel together, its founder has left you out, and you would have no vote."
     FK0933 Error "a wrong clock, or a certificate from the future"
         "Nodes refuse certificates that are not valid yet, and requests that are more than 15 minutes off.\nIf this machine and the cluster differ by more than 4 minutes, `plan` and `apply` stop, and other\ncommands warn."
+    FK0934 Error "a network that Helm has installed"
+        "`destroy` leaves the objects of a release to Helm. Afterwards, it deletes the Secrets, and with\n`--delete-volumes` the ledgers."
 }
 
 impl fmt::Display for Code {

@@ -2,7 +2,7 @@
 
 use super::Live;
 use crate::cluster::{Error, Found, Searched, concurrently};
-use crate::diag::Problem;
+use crate::diag::{Code, Problem};
 use crate::reconcile::desired::{Key, ObjectKey};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -42,13 +42,21 @@ impl Teardown {
 }
 
 impl Live {
-    /// Finds the objects of a network, or why the cluster has another one.
+    /// Finds the objects of a network, or why they must stay.
     pub async fn teardown(&self) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
         let observed = match self.own_objects().await? {
             Ok(observed) => observed,
             Err(refusal) => return Ok(Err(refusal)),
         };
+        let mut found = observed.workloads.iter();
+        if let Some((key, _)) =
+            found.find(|(_, found)| found.is_of_helm && found.network == desired.name)
+        {
+            let message = format!("`{}` belongs to a release of Helm", key.qualified());
+            let help = "run `helm uninstall` first, which keeps the volumes";
+            return Ok(Err(Problem::new(Code::FK0934, message).help(help)));
+        }
 
         let Found {
             objects,

@@ -1,6 +1,6 @@
 //! Compares a folder of manifests with what would be rendered now. Writes nothing.
 
-use super::directory::{files, stale};
+use super::directory::{KUSTOMIZATION, files, kustomization, stale};
 use super::stream::document;
 use crate::fs::{self, Dir};
 use crate::guard;
@@ -23,20 +23,31 @@ pub struct Differences {
 pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
     let mut differences = Differences::default();
+    let read = |path: &Path| {
+        let bytes = dir.read(path)?.unwrap_or_default();
+        Ok::<_, fs::Error>(String::from_utf8_lossy(&bytes).into_owned())
+    };
     for (path, object) in &wanted {
-        let new = document(object);
-        let old = dir
-            .read(path)?
-            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-        if old.as_deref() != Some(&new) {
-            let old = old.unwrap_or_default();
+        let (old, new) = (read(path)?, document(object));
+        if old != new {
             let content = Content::of(secrets, &old, Some(object));
             differences.add(&dir.path(path), &old, &new, content);
         }
     }
-    for (path, old) in stale(dir, &wanted)? {
-        differences.add(&dir.path(&path), &old, "", Content::of(secrets, &old, None));
-        differences.stale += 1;
+    let stale = stale(dir, &wanted)?;
+    for (path, old) in &stale {
+        differences.add(&dir.path(path), old, "", Content::of(secrets, old, None));
+    }
+    differences.stale = stale.len();
+    let stale: Vec<_> = stale.into_keys().collect();
+    if let Some(new) = kustomization(objects, &stale, dir, secrets)? {
+        let (path, old) = (
+            dir.path(KUSTOMIZATION.as_ref()),
+            read(KUSTOMIZATION.as_ref())?,
+        );
+        if old != new {
+            differences.add(&path, &old, &new, Content::of(secrets, &old, None));
+        }
     }
     Ok(differences)
 }

@@ -1,11 +1,20 @@
-//! A folder with a file for each object: `<namespace>/<name>.<kind>.yaml`. Other files do not
-//! change.
+//! A folder with a file for each object, `<namespace>/<name>.<kind>.yaml`, and a kustomization that
+//! lists them. Other files do not change.
 
 use super::stream::{MARK, document};
 use crate::fs::{self, Dir, Mode};
-use crate::render::Object;
-use std::collections::BTreeMap;
+use crate::network::names;
+use crate::render::{self, Object, Secrets};
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+
+/// The file that makes a folder a base for Kustomize.
+pub(super) const KUSTOMIZATION: &str = "kustomization.yaml";
+
+/// Its first line. A file without it belongs to the user.
+const HEADER: &str =
+    "# Written by fabkube. To change the manifests, use this folder in an overlay.\n";
 
 /// The result of [`write()`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +52,7 @@ fn path(object: &Object) -> PathBuf {
 }
 
 /// Writes the folder: whole files, and only those that differ.
-pub fn write(objects: &[Object], dir: &Dir) -> Result<Written, fs::Error> {
+pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written, fs::Error> {
     let files = files(objects);
     for (path, object) in &files {
         let mode = if object.is_secret() {
@@ -53,14 +62,46 @@ pub fn write(objects: &[Object], dir: &Dir) -> Result<Written, fs::Error> {
         };
         dir.write(path, document(object).as_bytes(), mode)?;
     }
-    let left = stale(dir, &files)?
-        .into_iter()
-        .map(|(path, _)| path)
-        .collect();
+    let left: Vec<_> = stale(dir, &files)?.into_keys().collect();
+    if let Some(text) = kustomization(objects, &left, dir, secrets)? {
+        dir.write(KUSTOMIZATION.as_ref(), text.as_bytes(), Mode::Public)?;
+    }
     Ok(Written {
         files: files.len(),
         left,
     })
+}
+
+/// The text of [`KUSTOMIZATION`]; `None` if the folder is only for reviews, or has the user's own.
+/// It also lists the `stale` files: Argo CD and Flux would delete their objects, which may still be
+/// in use.
+pub(super) fn kustomization(
+    objects: &[Object],
+    stale: &[PathBuf],
+    dir: &Dir,
+    secrets: Secrets,
+) -> Result<Option<String>, fs::Error> {
+    let is_users = |text: Vec<u8>| !text.starts_with(HEADER.as_bytes());
+    if secrets == Secrets::Redact || dir.read(KUSTOMIZATION.as_ref())?.is_some_and(is_users) {
+        return Ok(None);
+    }
+    let paths = objects.iter().map(path).chain(stale.iter().cloned());
+    let paths: BTreeSet<_> = paths.map(|path| fs::slashed(&path)).collect();
+    let resources: String = paths
+        .iter()
+        .map(|path| format!("- {}\n", json!(path)))
+        .collect();
+    Ok(Some(format!(
+        "{HEADER}apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+# This label tells `fabkube plan` that the cluster has these manifests, whatever overlays add.
+labels:
+- pairs: {{{}: \"{}\"}}
+resources:
+{resources}",
+        names::RENDERED,
+        render::digest(objects)
+    )))
 }
 
 /// The manifests in a folder that are no longer rendered, with their text. Files without our mark
@@ -68,15 +109,15 @@ pub fn write(objects: &[Object], dir: &Dir) -> Result<Written, fs::Error> {
 pub fn stale(
     dir: &Dir,
     wanted: &BTreeMap<PathBuf, &Object>,
-) -> Result<Vec<(PathBuf, String)>, fs::Error> {
-    let mut stale = Vec::new();
+) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
+    let mut stale = BTreeMap::new();
     for path in dir.walk(Path::new(""))? {
         let is_manifest =
             path.extension().is_some_and(|ending| ending == "yaml") && !wanted.contains_key(&path);
         if is_manifest {
             let text = String::from_utf8_lossy(&dir.read(&path)?.unwrap_or_default()).into_owned();
             if text.starts_with(MARK) {
-                stale.push((path, text));
+                stale.insert(path, text);
             }
         }
     }

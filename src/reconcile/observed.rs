@@ -109,8 +109,12 @@ pub enum Object {
     /// It looks the same, but does not say which fields its last manifest had.
     Unadopted,
     Changed(Changed),
-    /// A dry run failed with this message.
-    Rejected(String),
+    /// A dry run failed.
+    Rejected {
+        reason: String,
+        /// See [`Changed::applier`].
+        applier: Option<&'static str>,
+    },
     /// A workload that has to be applied, but a dry run of its pod failed with this message.
     PodRefused(String),
     /// It belongs to the network with this name.
@@ -131,8 +135,10 @@ pub enum Object {
 pub struct Changed {
     /// A line for each field, which begins with its path. Values of Secrets are left out.
     pub fields: Vec<String>,
-    /// Whether nothing shows that fabkube has created it for this network.
+    /// Whether it belongs to Helm, or nothing shows that fabkube has created it for this network.
     pub is_unowned: bool,
+    /// The tool that has applied it, such as `Helm`.
+    pub applier: Option<&'static str>,
     /// The names of a StatefulSet's claim templates, if these templates differ. They are
     /// immutable.
     pub claims: Option<Vec<String>>,
@@ -209,6 +215,8 @@ pub struct Workload {
     pub network: String,
     /// Whether it is a peer or an orderer.
     pub is_node: bool,
+    /// Whether it belongs to a release of Helm.
+    pub is_of_helm: bool,
     /// Of the main container in its pod template.
     pub image: String,
     /// Digests of the annotations and the variables in its pod template, and of the tag of its

@@ -13,7 +13,7 @@ mod templates;
 
 pub use context::{Shown, View};
 pub use external_secrets::entry;
-pub use object::Object;
+pub use object::{Object, digest};
 pub use scope::{Scope, ScopeKind};
 pub use templates::{Origin, Template, Templates};
 

@@ -2,6 +2,7 @@
 
 use crate::diag::Place;
 use crate::yaml::{self, Value};
+use sha2::{Digest, Sha256};
 
 #[derive(Clone, Debug)]
 pub struct Object {
@@ -14,6 +15,18 @@ pub struct Object {
     /// The same, for problems.
     pub place: Place,
     text: String,
+}
+
+/// Identifies rendered objects. It is the same for all `--secrets`, and with `--populate`.
+pub fn digest(objects: &[Object]) -> String {
+    let counts = |object: &&Object| {
+        !object.kind.ends_with("Secret") && !object.template.starts_with("populate/")
+    };
+    let mut hash = Sha256::new();
+    for object in objects.iter().filter(counts) {
+        hash.update(object.text());
+    }
+    hex::encode(&hash.finalize()[..8])
 }
 
 impl Object {

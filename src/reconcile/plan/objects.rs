@@ -20,6 +20,11 @@ pub(super) struct Objects {
     pub are_changing: bool,
 }
 
+/// The remedy for an object that another tool has applied.
+fn applied_by(tool: &str) -> String {
+    format!("{tool} has applied this object: let it apply the change, and add `--skip-manifests`")
+}
+
 impl<'a> Planner<'a> {
     /// Applies namespaces first, and workloads after everything that their pods mount.
     pub(super) fn objects(&self) -> Objects {
@@ -70,17 +75,17 @@ impl<'a> Planner<'a> {
             Object::Missing => apply(Effect::Add, "create"),
             Object::Unadopted => apply(Effect::None, "adopt"),
             Object::Deleting => Step::waiting(key, format!("Kubernetes is deleting this {kind}")),
-            Object::Rejected(reason) => {
+            Object::Rejected { reason, applier } => {
                 let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
-                let help = match &**kind {
-                    "Namespace" => {
-                        "if the cluster's administrator creates it, write `namespaces: {create: \
-                         false}` in values.yaml"
-                    }
-                    _ => {
-                        "correct the setting in values.yaml, or get the rights in `fabkube explain \
-                         troubleshoot`"
-                    }
+                let help = match (&**kind, applier) {
+                    (_, Some(tool)) => applied_by(tool),
+                    ("Namespace", None) => "if the cluster's administrator creates it, write \
+                                            `namespaces: {create: false}` in values.yaml"
+                        .to_owned(),
+                    (_, None) => "correct the setting in values.yaml, or get the rights in \
+                                  `fabkube explain troubleshoot`; if another tool applies the \
+                                  manifests, add `--skip-manifests`"
+                        .to_owned(),
                 };
                 plan.refusals
                     .push(Problem::new(Code::FK0922, message).help(help));
@@ -111,9 +116,11 @@ impl<'a> Planner<'a> {
                 fields,
                 claims,
                 is_unowned,
+                applier,
             }) => {
                 let mut step = apply(Effect::Change, "update");
                 step.details.clone_from(fields);
+                step.details.extend(applier.map(applied_by));
                 if claims.is_some() {
                     step.action = Action::Recreate(object.clone());
                 }

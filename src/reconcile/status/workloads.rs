@@ -7,6 +7,12 @@ use crate::reconcile::observed::{Pod, PodState};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 
+/// Overlays and admission webhooks can change the registry of an image, and add a digest.
+fn is_same_image(found: &str, desired: &str) -> bool {
+    let [found, desired] = [found, desired].map(|image| image.rsplit('/').next().unwrap_or(image));
+    found == desired || found.split('@').next() == Some(desired)
+}
+
 impl Diagnosis<'_> {
     /// Whether the cluster has this project's network. If not, nothing else is worth reporting.
     pub(super) fn is_deployed(&mut self) -> bool {
@@ -147,7 +153,7 @@ impl Diagnosis<'_> {
                 deploy()
             );
             findings.push(Cause::Outdated.finding(message, help));
-        } else if found.image != desired.image {
+        } else if !is_same_image(&found.image, &desired.image) {
             let message = format!(
                 "deployed with the image `{}`, but your files say `{}`",
                 found.image, desired.image

@@ -316,6 +316,9 @@ pub fn labels(network: &str, name: &str, component: &str, org: Option<&str>) -> 
     labels
 }
 
+/// The label that the kustomization of `--output-dir` adds: a digest of the rendered objects.
+pub const RENDERED: &str = "fabkube/rendered";
+
 /// The labels of objects for nodes of a role.
 pub fn node_labels(network: &str, role: Role, org: Option<&str>) -> Labels {
     let name = match role {
