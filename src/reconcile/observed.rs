@@ -28,7 +28,8 @@ pub struct Observed {
     pub channels: BTreeMap<String, Channel>,
     /// The outdated nodes whose Secrets have other certificates than the files.
     pub other_secrets: BTreeSet<Key>,
-    /// For the status, it has only [`Inventory::stopped`] and the records.
+    /// For the status, it has only [`Inventory::stopped`], the records, and the claims in
+    /// namespaces without workloads.
     pub inventory: Inventory,
     /// Empty for a plan.
     pub activity: Activity,

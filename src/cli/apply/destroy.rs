@@ -1,6 +1,6 @@
 //! `fabkube destroy`: removes the network from the cluster.
 
-use super::{ask, cancelled, progress, refuse, text};
+use super::{ask, confirm, progress, refuse, text};
 use crate::cli::live_args::{self, ClusterArgs};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{duration, ledger, report};
@@ -8,7 +8,6 @@ use crate::diag::{Code, Problem, count, first};
 use crate::live::{Live, Teardown, Volumes};
 use crate::reconcile::Desired;
 use crate::reconcile::status::Commands;
-use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::time::Duration;
 
@@ -17,6 +16,9 @@ pub struct Args {
     /// Also delete the volumes with all ledgers; asks for the network's name, even with `--yes`
     #[arg(long)]
     delete_volumes: bool,
+    /// The network's name, to confirm `--delete-volumes` in a script
+    #[arg(long, value_name = "NAME", requires = "delete_volumes")]
+    confirm: Option<String>,
     /// Do not ask before stopping the network
     #[arg(short, long)]
     yes: bool,
@@ -62,21 +64,15 @@ impl Args {
                 "This deletes {objects} and {claims}, with all ledgers. Type `{name}` to \
                  continue: "
             );
-            if ask(&question)? != *name {
-                return Err(cancelled());
+            if self.confirm.clone().map_or_else(|| ask(&question), Ok)? != *name {
+                let problem = Problem::new(Code::FK0928, "the network's name was not confirmed");
+                let help = format!("to delete all ledgers of `{name}`, add `--confirm {name}`");
+                return Err(refuse(args, &[problem.help(help)]));
             }
-        } else if !self.yes && !io::stdin().is_terminal() {
-            let problem = Problem::new(Code::FK0928, "cannot ask without a terminal");
-            return Err(refuse(
-                args,
-                &[problem.help(format!("add `--yes` to delete {objects}"))],
-            ));
-        } else if !self.yes
-            && ask(&format!(
-                "This deletes {objects}, and keeps {claims}. Type `yes` to continue: "
-            ))? != "yes"
-        {
-            return Err(cancelled());
+        } else if !self.yes {
+            confirm(&format!(
+                "delete {objects}, and keep the ledgers in {claims}"
+            ))?;
         }
 
         let on_wait = |holder: &str| report::line(progress::locked(holder));
@@ -102,8 +98,10 @@ impl Args {
                 format!("deleted {objects} and {claims}; your keys stay in the project")
             }
             Volumes::Keep => format!(
-                "deleted {objects}; {} starts the network again with its {claims}",
-                commands.deploy()
+                "deleted {objects}; the ledgers are kept in {claims}: {} starts the network again \
+                 with them, and {} deletes them",
+                commands.deploy(),
+                commands.on_cluster("destroy --delete-volumes")
             ),
         });
         Ok(())

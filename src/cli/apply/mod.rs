@@ -13,7 +13,7 @@ pub(super) mod text;
 mod watch;
 
 pub(super) use super::terminal::ask;
-pub(super) use consent::{cancelled, confirm};
+pub(super) use consent::confirm;
 pub(super) use state::finish;
 pub(super) use target::Target;
 

@@ -80,6 +80,14 @@ impl Live {
                 (namespace.to_owned(), answers)
             });
         for (namespace, (holder, history, pods, notes)) in concurrently(answers).await {
+            if !observed
+                .workloads
+                .keys()
+                .any(|key| key.namespace == namespace)
+            {
+                let claims = optional(cluster.claims(&namespace, &[]).await)?;
+                observed.inventory.claims.extend(claims);
+            }
             let activity = &mut observed.activity;
             activity
                 .holders

@@ -64,6 +64,10 @@ impl Diagnosis<'_> {
             return true;
         }
 
+        let has_ledgers = |namespace: &str| {
+            let mut claims = observed.inventory.claims.iter();
+            claims.any(|(key, claim)| key.namespace == namespace && claim.network == desired.name)
+        };
         for namespace in desired.namespaces() {
             let mut all = observed.workloads.iter();
             let finding =
@@ -78,6 +82,14 @@ impl Diagnosis<'_> {
                          `--context`",
                     ),
                     None if observed.hidden.contains_key(namespace) => continue,
+                    None if has_ledgers(namespace) => Cause::NotDeployed.finding(
+                        "the network is not deployed, but its ledgers are kept in their volumes",
+                        format!(
+                            "run {} to start it again, or {} to delete them",
+                            commands.deploy(),
+                            commands.on_cluster("destroy --delete-volumes")
+                        ),
+                    ),
                     None => Cause::NotDeployed.finding(
                         "the network is not deployed in this namespace",
                         format!(
