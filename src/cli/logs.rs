@@ -8,6 +8,7 @@ use crate::diag::{Code, Place, Problem, Stop, names_or};
 use crate::network::{Content, Network, Org, Workload, names};
 use anyhow::bail;
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -15,8 +16,12 @@ pub struct Args {
     /// `operator`
     name: String,
     /// Keep printing new lines, also after pods restart
-    #[arg(long)]
+    #[arg(short, long)]
     follow: bool,
+    /// Override values.yaml with the settings in this file; repeatable, the last file wins
+    // This replaces the global option, which has `-f`, and passes its values to it.
+    #[arg(long, value_name = "FILE", help_heading = "Project")]
+    values: Vec<PathBuf>,
     /// Print only this many earlier lines of each pod (default: all; with `--follow`, 10)
     #[arg(long, value_name = "LINES")]
     tail: Option<u32>,

@@ -144,7 +144,7 @@ enum Command {
                             fabkube bench assets Read car1 --query --rate 200 -o json")]
     Bench(bench::Args),
     /// Print the log of a node, a chaincode, an organization or the operator
-    #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets --follow")]
+    #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets -f")]
     Logs(logs::Args),
     /// Reach the network from your machine, or debug a chaincode there
     ///
@@ -267,9 +267,14 @@ struct Exit(u8);
 /// companies, 130 Ctrl-C, 2 anything else. A closed pipe is 0.
 pub fn main() -> ExitCode {
     let matches = help::grouped(Cli::command()).get_matches();
-    let Cli { project, command } =
-        Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let Cli {
+        mut project,
+        command,
+    } = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     project.messages.apply();
+    if !matches!(command, Command::Init(_)) {
+        project.find_project();
+    }
     log::start(match command {
         _ if project.messages.verbose => LevelFilter::DEBUG,
         Command::Agent(_) => LevelFilter::INFO,

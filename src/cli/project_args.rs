@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Project")]
 pub struct ProjectArgs {
-    /// The project folder
-    #[arg(short = 'C', value_name = "DIR", default_value = ".", global = true)]
-    dir: PathBuf,
+    /// The project folder (default: the current folder, or the project that contains it)
+    #[arg(short = 'C', value_name = "DIR", global = true)]
+    dir: Option<PathBuf>,
     /// The namespace of all objects; overrides `namespaces.name` in values.yaml
     #[arg(short, long, value_name = "NAME", global = true)]
     namespace: Option<String>,
@@ -78,12 +78,19 @@ impl ProjectArgs {
 
     /// `-C`.
     pub fn dir(&self) -> &Path {
-        &self.dir
+        self.dir.as_deref().unwrap_or(Path::new("."))
+    }
+
+    /// Selects the project that contains the current folder, unless the options name one.
+    pub fn find_project(&mut self) {
+        if self.dir.is_none() && self.crypto_config.is_empty() && self.configtx.is_none() {
+            self.dir = find::enclosing_project();
+        }
     }
 
     /// The options with which another command works on the same network.
     pub fn repeated(&self) -> String {
-        self.repeated_in(&self.dir)
+        self.repeated_in(self.dir())
     }
 
     /// The same for a project in another folder.
@@ -103,7 +110,7 @@ impl ProjectArgs {
             paths("--crypto-config", &self.crypto_config),
             paths("--configtx", self.configtx.as_slice()),
             paths("--network", self.network.as_slice()),
-            paths("-f", &self.values),
+            paths("--values", &self.values),
             texts("--set", &self.set),
             texts("--set-string", &self.set_string),
             texts("--set-file", &self.set_file),
@@ -141,7 +148,7 @@ impl ProjectArgs {
 
     /// The same without a note, for commands that only use a running network.
     pub fn running_project(&self) -> Project {
-        crate::fs::set_project(&self.dir);
+        crate::fs::set_project(self.dir());
         let of_kind = |kind: SetKind, texts: &[String]| -> Vec<Assignment> {
             texts
                 .iter()
@@ -157,7 +164,7 @@ impl ProjectArgs {
             of_kind(SetKind::File, &self.set_file),
         ];
         let mut project = Project {
-            dir: self.dir.clone(),
+            dir: self.dir().to_owned(),
             crypto_config: self.crypto_config.clone(),
             configtx: self.configtx.clone(),
             network: self.network.clone(),

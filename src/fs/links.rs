@@ -30,6 +30,31 @@ pub fn set_project(dir: &Path) {
     }
 }
 
+/// The way to the nearest project above the current folder, such as `../..`; `None` if this is a
+/// project itself. Like git, it stays in the work tree, and skips what another user has planted in
+/// a shared folder such as `/tmp`.
+pub fn project_above() -> Option<PathBuf> {
+    let here = fs::canonicalize(".").ok()?;
+    let project = here.ancestors().find(|dir| {
+        let is_whole = has(dir, "fabkube.lock") || has(dir, "crypto-config.yaml");
+        is_whole || has(dir, ".git")
+    })?;
+    let mut files = PROJECT_FILES
+        .iter()
+        .filter_map(|name| project.join(name).symlink_metadata().ok())
+        .peekable();
+    files.peek()?;
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::MetadataExt;
+        let owner = here.metadata().ok()?.uid();
+        files.all(|file| file.uid() == owner).then_some(())?;
+    }
+    let levels = here.strip_prefix(project).ok()?.components();
+    let is_here = PROJECT_FILES.iter().any(|name| has(&here, name));
+    (!is_here).then(|| levels.map(|_| "..").collect())
+}
+
 /// Where a path leads.
 pub(super) struct Located {
     /// Absolute, without links and `..`. It need not exist.

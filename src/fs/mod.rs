@@ -25,7 +25,7 @@ mod write;
 pub use claim::Claim;
 pub use dir::Dir;
 pub use error::{Error, Reason, Refusal};
-pub use links::set_project;
+pub use links::{project_above, set_project};
 pub use secret_bytes::SecretBytes;
 pub use write::{Existing, Mode, NewFile, Staging};
 

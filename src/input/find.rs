@@ -1,4 +1,5 @@
-//! Finds Fabric's files in subfolders of the project, as in Fabric's test-network.
+//! Finds the project from its subfolders, and Fabric's files in subfolders of the project, as in
+//! Fabric's test-network.
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir};
@@ -14,6 +15,13 @@ const NOT_WRITTEN: &[&str] = &[
     "node_modules",
     "vendor",
 ];
+
+/// The way to the project above the current folder, unless this has Fabric's files itself or in
+/// its subfolders.
+pub fn enclosing_project() -> Option<PathBuf> {
+    let here = Project::in_dir(Path::new("."));
+    fs::project_above().filter(|_| crypto_config_files(&here).is_empty())
+}
 
 /// The configtx.yaml in a subfolder; `None` if there is none, or more than one (which is reported).
 pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
