@@ -1,5 +1,6 @@
 //! `fabkube explain`: what a problem code means, or a guide.
 
+use super::terminal::{self, Text};
 use super::{print, report};
 use crate::diag::{Code, Stop, near};
 use include_dir::{Dir, include_dir};
@@ -20,13 +21,13 @@ pub struct Args {
 impl Args {
     pub fn run(&self) -> anyhow::Result<()> {
         let Some(topic) = &self.topic else {
-            return print(list());
+            return print(Text::from(list()).wrapped(terminal::width()));
         };
         if let Ok(code) = topic.parse::<Code>() {
             let (severity, title, text) = (code.severity(), code.title(), code.explanation());
-            print(format!("{code} ({severity}): {title}\n\n{text}\n"))?;
+            print(filled(&format!("{code} ({severity}): {title}\n\n{text}\n")))?;
         } else if let Some(text) = guide(topic) {
-            print(without_comments(text))?;
+            print(filled(&without_comments(text)))?;
         } else {
             let near = near(topic, &guides().collect::<Vec<_>>())
                 .map(|name| format!("; did you mean `{name}`?"));
@@ -38,6 +39,29 @@ impl Args {
         }
         Ok(())
     }
+}
+
+/// Markdown with new line breaks in its paragraphs: for the terminal, or for a pager.
+fn filled(markdown: &str) -> Text {
+    let (mut text, mut is_code, mut is_open) = (String::new(), false, false);
+    for line in markdown.lines() {
+        let words = line.trim_start();
+        let is_fence = words.starts_with("```");
+        is_code ^= is_fence;
+        let is_prose = !is_code && !is_fence && !words.is_empty() && !words.starts_with(['#', '|']);
+        let is_item = words
+            .trim_start_matches(|c: char| c.is_ascii_digit())
+            .starts_with(". ")
+            || words.starts_with("- ");
+        if is_open && is_prose && !is_item {
+            text.pop();
+            text.extend([" ", words, "\n"]);
+        } else {
+            text.extend([line, "\n"]);
+        }
+        is_open = is_prose;
+    }
+    Text::from(text).wrapped(Some(terminal::width().unwrap_or(80).min(100)))
 }
 
 fn guide(name: &str) -> Option<&'static str> {

@@ -28,7 +28,7 @@ pub fn line(text: impl Into<Text>) {
 
 /// Prints a line to stderr in any case.
 pub fn error(text: impl Into<Text>) {
-    let mut text = text.into();
+    let mut text = text.into().wrapped(terminal::error_width());
     text.push("\n");
     terminal::eprint(text);
 }

@@ -2,6 +2,7 @@
 
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
+use super::terminal::{self, Text};
 use super::{print, report};
 use crate::diag::{Problems, Stop, count, first};
 use crate::network::{
@@ -39,7 +40,7 @@ enum Format {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        print(&project.reported(|problems| {
+        let text = project.reported(|problems| {
             let project = project.project(None);
             Ok(match self.output {
                 Format::Tree => tree(&pipeline::network(&project, Purpose::Deployment, problems)?),
@@ -48,7 +49,11 @@ impl Args {
                 ),
                 Format::Json => format!("{:#}\n", variables(&project, problems)?),
             })
-        })?)
+        })?;
+        print(
+            Text::from(text)
+                .wrapped(terminal::width().filter(|_| matches!(self.output, Format::Tree))),
+        )
     }
 }
 

@@ -22,6 +22,15 @@ impl Table {
             .push(cells.iter().map(|cell| one_line(cell)).collect());
     }
 
+    /// Removes the column with this heading.
+    pub fn remove(&mut self, heading: &str) {
+        if let Some(column) = self.rows[0].iter().position(|cell| cell == heading) {
+            self.rows
+                .iter_mut()
+                .for_each(|row| drop(row.remove(column)));
+        }
+    }
+
     /// Whether it has only its heading.
     pub fn is_empty(&self) -> bool {
         self.rows.len() == 1

@@ -7,7 +7,9 @@
 )]
 
 use crate::guard;
+use anstream::adapter::strip_str;
 use anstyle::Style;
+use console::Term;
 use std::fmt::{self, Write as _};
 use std::io::{self, IsTerminal, StdoutLock, Write};
 
@@ -36,12 +38,67 @@ impl Text {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
+
+    /// With its lines broken between words, except in code, which users copy. Without a width,
+    /// nothing changes: programs search logs by line.
+    pub fn wrapped(self, width: Option<usize>) -> Self {
+        let Some(width) = width else { return self };
+        let mut is_code = false;
+        let lines = self.0.split('\n').map(|line| {
+            is_code ^= line.trim_start().starts_with("```");
+            wrap(line, if is_code { usize::MAX } else { width })
+        });
+        Self(lines.collect::<Vec<_>>().join("\n"))
+    }
+}
+
+/// Later lines are indented past a label or a bullet.
+fn wrap(line: &str, width: usize) -> String {
+    let length = |text: &str| strip_str(text).flat_map(str::chars).count();
+    let indent = line.len() - line.trim_start_matches(' ').len();
+    let label = strip_str(line[indent..].split(' ').next().unwrap_or_default()).to_string();
+    let has_label = label.ends_with(':') || !label.contains(char::is_alphabetic);
+    let indent = indent
+        + if has_label {
+            length(&label).min("help:".len()) + 1
+        } else {
+            0
+        };
+
+    let (mut text, mut column, mut is_quoted) = (String::new(), 0, false);
+    let words = line.split_inclusive(|c| {
+        is_quoted ^= c == '`';
+        c == ' ' && !is_quoted
+    });
+    for word in words {
+        if word != " " && column > indent && column + length(word.trim_end()) > width {
+            text = format!("{}\n{:indent$}", text.trim_end(), "");
+            column = indent;
+        }
+        text += word;
+        column += length(word);
+    }
+    text
+}
+
+/// The number of columns of stdout, if it is a terminal.
+pub fn width() -> Option<usize> {
+    columns(&Term::stdout())
+}
+
+/// The same for stderr.
+pub fn error_width() -> Option<usize> {
+    columns(&Term::stderr())
+}
+
+fn columns(terminal: &Term) -> Option<usize> {
+    terminal.size_checked().map(|(_, columns)| columns.into())
 }
 
 /// Displays it without styles.
 impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        anstream::adapter::strip_str(&self.0).fmt(f)
+        strip_str(&self.0).fmt(f)
     }
 }
 
@@ -101,12 +158,20 @@ pub fn ask(question: &str) -> io::Result<String> {
 /// Asks for a text without showing it; `None` without a terminal.
 pub fn ask_secret(question: &str) -> Option<String> {
     io::stderr().is_terminal().then(|| eprint(question))?;
-    console::Term::stderr().read_secure_line().ok()
+    Term::stderr().read_secure_line().ok()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn lines_break_between_words_but_not_in_commands() {
+        let text =
+            Text::from("  help: run `fabkube apply --yes` once more\n```\na b c d e f g h i j k");
+        let expected = "  help: run\n        `fabkube apply --yes`\n        once more\n```\na b c d e f g h i j k";
+        assert_eq!(text.wrapped(Some(20)).0, expected);
+    }
 
     #[test]
     fn only_painted_text_has_escape_sequences() {

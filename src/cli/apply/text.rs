@@ -1,7 +1,7 @@
 //! A plan as text and as Markdown.
 
 use crate::cli::report;
-use crate::cli::terminal::{Text, one_line};
+use crate::cli::terminal::{self, Text, one_line};
 use crate::diag::{count, first};
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::{Desired, Plan};
@@ -41,7 +41,7 @@ pub fn text(plan: &Plan, heading: &str) -> Text {
     let gap = if lines.is_empty() { "" } else { "\n" };
     let mut text = Text::from(format!("{heading}\n{gap}"));
     text.push(lines).push(format!("{gap}{}\n", summary(plan)));
-    text
+    text.wrapped(terminal::width())
 }
 
 /// GitHub and GitLab color the lines of a `diff` block by their first character.

@@ -27,7 +27,7 @@ pub struct Args {
 enum Format {
     /// A table
     Table,
-    /// A table with the fingerprints of keys, subjects and host names
+    /// A table with paths, fingerprints of keys, subjects and host names
     Wide,
     /// JSON, for programs
     Json,
@@ -149,18 +149,9 @@ impl<'a> Line<'a> {
 }
 
 fn table(lines: &[Line<'_>], width: Width) -> String {
-    let mut heading = vec![
-        "ORG",
-        "ROLE",
-        "USAGE",
-        "COMMON NAME",
-        "KEY",
-        "NOT AFTER",
-        "DAYS LEFT",
-        "PATH",
-    ];
+    let mut heading = vec!["COMMON NAME", "ROLE", "USAGE", "NOT AFTER", "DAYS LEFT"];
     if width == Width::Wide {
-        heading.extend(["FINGERPRINT", "SUBJECT", "SANS"]);
+        heading.extend(["ORG", "KEY", "PATH", "FINGERPRINT", "SUBJECT", "SANS"]);
     }
     let mut table = Table::new(&heading);
     for Line {
@@ -171,21 +162,21 @@ fn table(lines: &[Line<'_>], width: Width) -> String {
     } in lines
     {
         let mut row = vec![
-            entry.org.clone(),
+            certificate.common_name.clone(),
             entry.role.as_str().to_owned(),
             entry.usage.as_str().to_owned(),
-            certificate.common_name.clone(),
-            certificate.key_kind.to_string(),
             not_after.clone(),
             if entry.is_revoked {
                 "revoked".to_owned()
             } else {
                 days_left.to_string()
             },
-            slashed(&entry.path),
         ];
         if width == Width::Wide {
             row.extend([
+                entry.org.clone(),
+                certificate.key_kind.to_string(),
+                slashed(&entry.path),
                 certificate.key_fingerprint.clone(),
                 certificate.subject_text.clone(),
                 certificate.sans().join(","),

@@ -90,7 +90,7 @@ fn is_revoked(subject: &Subject) -> bool {
 }
 
 fn table(verified: &Verified) -> String {
-    let mut table = Table::new(&["ORG", "ROLE", "USAGE", "NAME", "VERDICT", "PATH"]);
+    let mut table = Table::new(&["NAME", "ROLE", "USAGE", "VERDICT"]);
     for Row { subject, problems } in &verified.rows {
         let mut codes: Vec<String> = problems
             .iter()
@@ -103,9 +103,8 @@ fn table(verified: &Verified) -> String {
             true if is_revoked(subject) => "revoked".to_owned(),
             true => "ok".to_owned(),
         };
-        let mut row: Vec<String> = words(subject).map(str::to_owned).to_vec();
-        row.extend([verdict, slashed(subject.path())]);
-        table.row(&row);
+        let [_, role, usage, name] = words(subject);
+        table.row(&[name, role, usage, &verdict].map(str::to_owned));
     }
     table.text()
 }

@@ -2,7 +2,7 @@
 //! one line.
 
 use crate::cli::table::Table;
-use crate::cli::terminal::one_line;
+use crate::cli::terminal::{self, one_line};
 use crate::diag::first;
 use crate::guard::cut;
 use crate::ledger::{Change, Entry, Explanation, Summary, Transaction, Value};
@@ -40,10 +40,23 @@ pub fn blocks_row(summary: &Summary) -> String {
     ])
 }
 
+/// Whether tables leave out the sender, to fit the terminal.
+fn is_narrow() -> bool {
+    terminal::width().is_some_and(|width| width < 120)
+}
+
 /// Widths are fixed, because later rows are not known yet.
 fn blocks_line(cells: [&str; 7]) -> String {
     let [block, time, id, sender, chaincode, function, validity] =
         cells.map(|cell| one_line(if cell.is_empty() { "-" } else { cell }));
+    if is_narrow() {
+        let call = if chaincode == "-" {
+            function
+        } else {
+            format!("{chaincode} {function}")
+        };
+        return format!("{block:5}  {time:20}  {id:12.12}  {call:18}  {validity}\n");
+    }
     format!(
         "{block:5}  {time:20}  {id:12.12}  {sender:31}  {chaincode:10}  \
          {function:20}  {validity}\n"
@@ -87,6 +100,9 @@ pub fn history(changes: &[Change]) -> String {
                 .as_ref()
                 .map_or("(deleted)".to_owned(), |value| value.short(IN_TABLE)),
         ]);
+    }
+    if is_narrow() {
+        table.remove("SENDER");
     }
     table.text()
 }
