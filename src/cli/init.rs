@@ -4,8 +4,10 @@ use super::project_args::ProjectArgs;
 use super::{deploy, report};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, Mode};
+use crate::input::choices::DatabaseKind;
 use crate::input::sources::misplaced;
-use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, Database, NewFile, Origin};
+use crate::scaffold::sample::{self, Sample};
+use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
 use clap::ValueEnum;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -15,10 +17,21 @@ const DOMAIN: &str = "example.com";
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// The project folder, created if it does not exist
+    /// The project folder, created if it does not exist; the network and its namespace get its name
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
-    /// An organization with peers; repeatable (default: Org1 and Org2)
+    /// Also write a small chaincode and a client in this language
+    #[arg(
+        long,
+        value_enum,
+        value_name = "LANGUAGE",
+        conflicts_with = "chaincode"
+    )]
+    sample: Option<SampleArg>,
+    /// Write a company that only joins the channels of others: peers, but no orderers
+    #[arg(long, conflicts_with_all = ["sample", "chaincode", "channels", "orderers", "consensus"])]
+    join: bool,
+    /// An organization with peers; repeatable (default: Org1 and Org2; with `--join`, the folder's name)
     #[arg(long = "org", value_name = "NAME")]
     orgs: Vec<String>,
     /// Peers of each organization
@@ -48,6 +61,23 @@ pub struct Args {
     domain: String,
 }
 
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum SampleArg {
+    Go,
+    Node,
+    Java,
+}
+
+impl From<SampleArg> for Sample {
+    fn from(given: SampleArg) -> Self {
+        match given {
+            SampleArg::Go => Self::Go,
+            SampleArg::Node => Self::Node,
+            SampleArg::Java => Self::Java,
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum ConsensusArg {
     Raft,
@@ -62,7 +92,7 @@ enum DatabaseArg {
     Leveldb,
 }
 
-impl From<DatabaseArg> for Database {
+impl From<DatabaseArg> for DatabaseKind {
     fn from(given: DatabaseArg) -> Self {
         match given {
             DatabaseArg::Couchdb => Self::CouchDb,
@@ -105,21 +135,14 @@ fn listed(text: &str) -> Vec<String> {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let mut choices = self.choices(project);
-        if self.has_no_options() && io::stdin().is_terminal() {
-            ask(&mut choices)?;
-        }
         let dir = match (&self.folder, project.dir()) {
             (Some(dir), at) if at == Path::new(".") => dir.clone(),
             (Some(dir), at) => at.join(dir),
             (None, at) => at.to_path_buf(),
         };
-        if let Some(Origin::Folder(path)) = choices
-            .chaincode
-            .as_mut()
-            .map(|chaincode| &mut chaincode.origin)
-        {
-            *path = relative(Path::new(path), &dir)?;
+        let mut choices = self.choices(project, &dir)?;
+        if self.has_no_options() && io::stdin().is_terminal() {
+            ask(&mut choices)?;
         }
         let files = project.reported(|problems| write(&choices, &dir, problems))?;
         for file in &files {
@@ -127,8 +150,27 @@ impl Args {
         }
         // values.yaml has the namespace.
         let saved = format!(" -n {}", project.namespace().unwrap_or_default());
-        let deploy = deploy::command(&project.repeated_in(&dir).replace(&saved, ""));
-        report::next(&[format!("deploy the network: {deploy}")]);
+        let again = project.repeated_in(&dir).replace(&saved, "");
+        if self.join {
+            report::next(&[
+                "expose your peers in values.yaml (`fabkube explain exposure`)".to_owned(),
+                format!(
+                    "send the output of `fabkube export{again}` to a member of the channel (`fabkube explain parties`)"
+                ),
+            ]);
+        } else {
+            report::next(&[format!("deploy the network: {}", deploy::command(&again))]);
+        }
+        if let Some(sample) = choices.sample {
+            report::line(format!(
+                "then, in the project folder:\n  \
+                 create an asset: `fabkube chaincode invoke {} Create car1 Ada`\n  \
+                 see it in your browser: `fabkube ui`\n  \
+                 read it with the client: `{}`",
+                sample::CHAINCODE,
+                sample.client_commands()
+            ));
+        }
         Ok(())
     }
 
@@ -137,43 +179,69 @@ impl Args {
             && self.channels.is_empty()
             && self.orderers.is_none()
             && self.chaincode.is_none()
+            && self.sample.is_none()
+            && !self.join
             && self.consensus == ConsensusArg::Raft
             && self.database == DatabaseArg::Couchdb
             && self.peers == PEERS
             && self.domain == DOMAIN
     }
 
-    fn choices(&self, project: &ProjectArgs) -> Choices {
-        let consensus = match self.consensus {
-            ConsensusArg::Raft => Consensus::Raft,
-            ConsensusArg::Bft => Consensus::Bft,
+    fn choices(&self, project: &ProjectArgs, dir: &Path) -> anyhow::Result<Choices> {
+        let folder = Dir::named(dir)?;
+        let name = scaffold::name_of(
+            &folder
+                .real()
+                .file_name()
+                .unwrap_or_default()
+                .to_string_lossy(),
+        );
+        let (consensus, orderers) = match self.consensus {
+            ConsensusArg::Raft => (Consensus::Raft, 3),
+            ConsensusArg::Bft => (Consensus::Bft, 4),
         };
-        let or = |given: &[String], usual: &[&str]| match given {
-            [] => usual.iter().map(|name| (*name).to_owned()).collect(),
+        let orgs = match &self.orgs[..] {
+            [] if self.join => vec![name[..1].to_uppercase() + &name[1..]],
+            [] => listed("Org1, Org2"),
             given => given.to_vec(),
         };
         let mut channels = self.channels.clone();
-        if channels.is_empty() {
+        if channels.is_empty() && !self.join {
             channels.push(Channel {
-                name: "mychannel".to_owned(),
+                name: sample::CHANNEL.to_owned(),
                 orgs: Vec::new(),
             });
         }
-        Choices {
+        let mut chaincode = self.chaincode.clone();
+        if let Some(Chaincode {
+            origin: Origin::Folder(path),
+            ..
+        }) = &mut chaincode
+        {
+            *path = relative(Path::new(path), dir)?;
+        }
+        let of_sample = self.sample.map(|_| Chaincode {
+            name: sample::CHAINCODE.to_owned(),
+            origin: Origin::Folder(sample::FOLDER.to_owned()),
+        });
+        Ok(Choices {
+            name,
             consensus,
-            orgs: or(&self.orgs, &["Org1", "Org2"]),
+            orgs,
             peers: self.peers,
-            orderers: self.orderers.unwrap_or(match consensus {
-                Consensus::Raft => 3,
-                Consensus::Bft => 4,
-            }),
+            orderers: if self.join {
+                0
+            } else {
+                self.orderers.unwrap_or(orderers)
+            },
             channels,
             database: self.database.into(),
-            chaincode: self.chaincode.clone(),
+            chaincode: chaincode.or(of_sample),
+            sample: self.sample.map(Sample::from),
             domain: self.domain.clone(),
             namespace: project.namespace().map(str::to_owned),
             registry: self.registry.clone(),
-        }
+        })
     }
 }
 
@@ -255,17 +323,18 @@ fn answer(question: &str, default: &str) -> io::Result<Option<String>> {
     Ok(Some(answer).filter(|answer| !answer.is_empty()))
 }
 
-/// Writes all files, or none if one of them exists. Keeps private keys out of git, unless the
-/// folder has its own `.gitignore`.
+/// Writes all files, or none if one of them exists. Returns their paths; a folder stands for all
+/// its files.
 fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<PathBuf>, Stop> {
-    let files = scaffold::files(choices, problems)?;
-    let path = |file: &NewFile| match dir {
-        dir if dir == Path::new(".") => PathBuf::from(file.name),
-        dir => dir.join(file.name),
+    let mut files = scaffold::files(choices, problems)?;
+    let dir = if dir == Path::new(".") {
+        Path::new("")
+    } else {
+        dir
     };
-    let mut paths: Vec<PathBuf> = files.iter().map(path).collect();
-    for path in &paths {
-        if fs::named::exists(path)? {
+    let top = |file: &NewFile| dir.join(file.name.split_inclusive('/').next().unwrap_or_default());
+    for path in files.iter().map(top) {
+        if fs::named::exists(&path)? {
             let problem =
                 Problem::new(Code::FK0602, format!("`{}` already exists", path.display()));
             problems.push(
@@ -274,17 +343,15 @@ fn write(choices: &Choices, dir: &Path, problems: &mut Problems) -> Result<Vec<P
             return Err(Stop::Reported);
         }
     }
-    for (path, file) in paths.iter().zip(&files) {
-        fs::named::write_new(path, file.text.as_bytes(), Mode::Public)?;
+    for file in scaffold::git_files() {
+        if !fs::named::exists(&top(&file))? {
+            files.push(file);
+        }
     }
-    let ignored = dir.join(".gitignore");
-    if !fs::named::exists(&ignored)? {
-        fs::named::write_new(
-            &ignored,
-            b"# Private keys\n*_sk\n*.key\n*-key.pem\n*.secret.yaml\n",
-            Mode::Public,
-        )?;
-        paths.push(ignored);
+    for file in &files {
+        fs::named::write_new(&dir.join(file.name), file.text.as_bytes(), Mode::Public)?;
     }
+    let mut paths: Vec<_> = files.iter().map(top).collect();
+    paths.dedup();
     Ok(paths)
 }

@@ -63,9 +63,9 @@ use tracing_subscriber::filter::LevelFilter;
     version,
     propagate_version = true,
     after_help = "Examples:\n  \
-                  fabkube init --chaincode assets=./chaincode\n  \
+                  fabkube init trade --sample go && cd trade\n  \
                   fabkube apply\n  \
-                  fabkube chaincode query assets Read car1"
+                  fabkube chaincode invoke assets Create car1 Ada"
 )]
 struct Cli {
     #[command(flatten)]
@@ -81,8 +81,9 @@ enum Command {
     /// In a terminal, it asks for the most important settings if you give no options. Existing
     /// files are never overwritten.
     #[command(after_help = "Examples:\n  \
-                            fabkube init my-network\n  \
-                            fabkube init --org Acme --org Bolt --channel trade")]
+                            fabkube init my-network --sample node\n  \
+                            fabkube init --org Acme --org Bolt --channel trade\n  \
+                            fabkube init mill --join")]
     Init(init::Args),
     /// Make the running network equal to your files
     ///

@@ -1,4 +1,4 @@
-# Shared by the cluster tests. They define the function `fabkube`, and set $sample, $project, $selector, $namespace, $domain and $client.
+# Shared by the cluster tests. They define the function `fabkube`, and set $sample, $project, $selector, $namespace, $org and $domain.
 # shellcheck shell=bash
 set -Eeuo pipefail
 
@@ -54,9 +54,19 @@ in_client() {
     timeout "$1" kubectl exec -i -n "$namespace" client -- "${@:2}"
 }
 
+# Sets the array $client to the command that calls through a Service of the organization. CHANNEL_NAME and CHAINCODE_NAME are passed on.
+client_for() {
+    local user=/tmp/$domain/users/User1@$domain
+    client=(env "PEER_ENDPOINT=$1:7051" "PEER_HOST_ALIAS=$1" "TLS_CERT_PATH=$user/tls/ca.crt" "MSP_ID=${org^}MSP"
+        "CERT_DIRECTORY_PATH=$user/msp/signcerts" "KEY_DIRECTORY_PATH=$user/msp/keystore"
+        "CORE_PEER_TLS_CLIENTCERT_FILE=$user/tls/client.crt" "CORE_PEER_TLS_CLIENTKEY_FILE=$user/tls/client.key"
+        "CHANNEL_NAME=${CHANNEL_NAME:-}" "CHAINCODE_NAME=${CHAINCODE_NAME:-}" /tmp/client)
+}
+
 # Calls the chaincode at a Service of the organization. $call_seconds can change the time limit.
 client() {
-    in_client "${call_seconds:-120}" "${client[@]}" -peer "$1:7051" "${@:2}" >"$work/answer" 2>&1 || fail "$1: ${*:2}: exit code $?: $(cat "$work/answer")"
+    client_for "$1"
+    in_client "${call_seconds:-120}" "${client[@]}" "${@:2}" >"$work/answer" 2>&1 || fail "$1: ${*:2}: exit code $?: $(cat "$work/answer")"
 }
 
 pods() {

@@ -15,7 +15,6 @@
 sample=${0##*/} network=${NAME:-test-apply} project=$work/project org=org1 domain=org1.example.com
 selector=app.kubernetes.io/part-of=$network
 binary=$(command -v fabkube)
-client=(/tmp/client -org "/tmp/$domain")
 
 # The namespace of an organization, or of a node such as `org1-peer0`.
 ns() {
@@ -241,7 +240,7 @@ reveals() {
 }
 
 submit() {
-    client org1-peer-gateway-svc "${@:2}" submit Create "$1" Ada
+    client org1-peer-gateway-svc submit Create "$1" Ada
 }
 
 delete_volume() {
@@ -330,8 +329,8 @@ done
 echo end
 END
     )
-    in_client 20 sh -c 'rm -f /tmp/calls; sh -c "$0" sh "$@" >/tmp/calls 2>&1 </dev/null &' "$script" \
-        "${client[@]}" -peer org1-peer-gateway-svc:7051 </dev/null
+    client_for org1-peer-gateway-svc
+    in_client 20 sh -c 'rm -f /tmp/calls; sh -c "$0" sh "$@" >/tmp/calls 2>&1 </dev/null &' "$script" "${client[@]}" </dev/null
 }
 
 stop_calls() {

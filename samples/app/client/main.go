@@ -1,10 +1,10 @@
-// A client that calls a chaincode through the gateway of a peer.
+// A client that calls a chaincode through the gateway of a peer. `fabkube connect` sets its environment variables.
 package main
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -15,15 +15,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
-)
-
-var (
-	peer      = flag.String("peer", "localhost:7051", "`address` of a peer")
-	org       = flag.String("org", "../crypto-config/peerOrganizations/org1.example.com", "`folder` with your organization's keys")
-	mspID     = flag.String("msp-id", "Org1MSP", "MSP `ID` of your organization")
-	user      = flag.String("user", "User1@org1.example.com", "`name` of the user who signs")
-	channel   = flag.String("channel", "mychannel", "`name` of the channel")
-	chaincode = flag.String("chaincode", "assets", "`name` of the chaincode")
 )
 
 // In a new network, organizations take up to half a minute to find each other's peers. Until then, calls fail with FAILED_PRECONDITION.
@@ -37,18 +28,14 @@ const retries = `{"methodConfig": [{
 
 func main() {
 	log.SetFlags(0)
-	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "Usage: client [options] submit|evaluate TRANSACTION [ARGUMENT...]")
-		flag.PrintDefaults()
-	}
-	flag.Parse()
-	if flag.NArg() < 2 {
-		flag.Usage()
+	if len(os.Args) < 3 || (os.Args[1] != "submit" && os.Args[1] != "evaluate") {
+		log.Println("Usage: client submit|evaluate TRANSACTION [ARGUMENT...]")
 		os.Exit(2)
 	}
+	transaction, arguments := os.Args[2], os.Args[3:]
 
-	connection, err := grpc.NewClient(*peer,
-		grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: roots(), GetClientCertificate: certificate})),
+	connection, err := grpc.NewClient(env("PEER_ENDPOINT"),
+		grpc.WithTransportCredentials(credentials.NewTLS(tlsConfig())),
 		// gRPC accepts 4 MB by default, but a transaction can be as large as a block.
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(100<<20)),
 		grpc.WithDefaultServiceConfig(retries))
@@ -59,57 +46,65 @@ func main() {
 	check(err)
 	defer gateway.Close()
 
-	contract := gateway.GetNetwork(*channel).GetContract(*chaincode)
-	switch transaction, arguments := flag.Arg(1), flag.Args()[2:]; flag.Arg(0) {
-	case "submit": // enough organizations endorse it, and it changes the ledger
+	network := gateway.GetNetwork(cmp.Or(os.Getenv("CHANNEL_NAME"), "mychannel"))
+	contract := network.GetContract(cmp.Or(os.Getenv("CHAINCODE_NAME"), "assets"))
+	if os.Args[1] == "submit" {
+		// Enough organizations endorse it, and it changes the ledger.
 		answer, err := contract.SubmitTransaction(transaction, arguments...)
 		check(err)
 		fmt.Println("committed", string(answer))
-	case "evaluate": // one peer answers, and nothing changes
+	} else {
+		// One peer answers, and nothing changes.
 		answer, err := contract.EvaluateTransaction(transaction, arguments...)
 		check(err)
 		fmt.Println(string(answer))
-	default:
-		flag.Usage()
-		os.Exit(2)
 	}
 }
 
-// roots returns the certificates that peers of the organization are verified with.
-func roots() *x509.CertPool {
-	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(read(*org, "msp/tlscacerts/*"))
-	return pool
-}
-
-// certificate returns the user's TLS certificate, which peers need with mutual TLS.
-func certificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	pair, err := tls.X509KeyPair(read(*org, "users", *user, "tls/client.crt"), read(*org, "users", *user, "tls/client.key"))
-	return &pair, err
+// tlsConfig returns the settings that verify the peer. With mutual TLS, they include the user's TLS certificate.
+func tlsConfig() *tls.Config {
+	roots, err := os.ReadFile(env("TLS_CERT_PATH"))
+	check(err)
+	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: env("PEER_HOST_ALIAS")}
+	config.RootCAs.AppendCertsFromPEM(roots)
+	if certificate := os.Getenv("CORE_PEER_TLS_CLIENTCERT_FILE"); certificate != "" {
+		pair, err := tls.LoadX509KeyPair(certificate, env("CORE_PEER_TLS_CLIENTKEY_FILE"))
+		check(err)
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config
 }
 
 // signer returns the user's identity and a function that signs with the private key.
 func signer() (identity.Identity, identity.Sign) {
-	certificate, err := identity.CertificateFromPEM(read(*org, "users", *user, "msp/signcerts/*"))
+	certificate, err := identity.CertificateFromPEM(readFirst(env("CERT_DIRECTORY_PATH")))
 	check(err)
-	id, err := identity.NewX509Identity(*mspID, certificate)
+	id, err := identity.NewX509Identity(env("MSP_ID"), certificate)
 	check(err)
-	key, err := identity.PrivateKeyFromPEM(read(*org, "users", *user, "msp/keystore/*"))
+	key, err := identity.PrivateKeyFromPEM(readFirst(env("KEY_DIRECTORY_PATH")))
 	check(err)
 	sign, err := identity.NewPrivateKeySign(key)
 	check(err)
 	return id, sign
 }
 
-// read returns the content of the first file that matches the pattern.
-func read(pattern ...string) []byte {
-	path := filepath.Join(pattern...)
-	files, err := filepath.Glob(path)
+// env returns a required environment variable.
+func env(name string) string {
+	value := os.Getenv(name)
+	if value == "" {
+		log.Fatalf("%s is not set; run this program with `fabkube connect -- COMMAND`", name)
+	}
+	return value
+}
+
+// readFirst returns the content of the first file in a folder.
+func readFirst(folder string) []byte {
+	files, err := os.ReadDir(folder)
 	check(err)
 	if len(files) == 0 {
-		log.Fatalf("no file matches %s", path)
+		log.Fatalf("%s is empty", folder)
 	}
-	bytes, err := os.ReadFile(files[0])
+	bytes, err := os.ReadFile(filepath.Join(folder, files[0].Name()))
 	check(err)
 	return bytes
 }

@@ -1,24 +1,34 @@
 //! The files of a new project, which `fabkube init` writes, with comments for beginners.
 
+pub mod sample;
+
 use crate::diag::{Code, Problem, Problems, Stop};
+use crate::input::choices::DatabaseKind;
 use crate::network::names;
+use sample::Sample;
 use serde_json::json;
 use std::fmt::Write;
 
 /// What a user chooses.
 #[derive(Clone, Debug)]
 pub struct Choices {
+    /// See [`name_of`].
+    pub name: String,
     pub consensus: Consensus,
     /// The organizations with peers, by name.
     pub orgs: Vec<String>,
     /// Peers of each organization.
     pub peers: u32,
     pub orderers: u32,
+    /// Empty for a company that only joins the channels of others. It has no orderers.
     pub channels: Vec<Channel>,
-    pub database: Database,
+    pub database: DatabaseKind,
     pub chaincode: Option<Chaincode>,
+    /// The sources of that chaincode, and a client.
+    pub sample: Option<Sample>,
     /// The domain of the orderers; each organization has one below it.
     pub domain: String,
+    /// `None`: the network's name.
     pub namespace: Option<String>,
     /// See `chaincode.registry` in values.yaml.
     pub registry: Option<String>,
@@ -29,13 +39,6 @@ pub struct Choices {
 pub enum Consensus {
     Raft,
     Bft,
-}
-
-/// The state database of all peers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Database {
-    CouchDb,
-    LevelDb,
 }
 
 /// A channel and its organizations; no names mean all organizations.
@@ -80,10 +83,57 @@ pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>,
     let mut files = vec![
         file("crypto-config.yaml", crypto_config(choices)),
         file("configtx.yaml", configtx(choices)),
-        file("network.yaml", network(choices)),
+        file("values.yaml", values(choices)),
     ];
-    files.extend(values(choices));
+    if let Some(first) = choices.channels.first() {
+        files.push(file("network.yaml", network(choices)));
+        files.extend(
+            choices
+                .sample
+                .iter()
+                .flat_map(|sample| sample.files(&first.name)),
+        );
+    }
     Ok(files)
+}
+
+/// The files for git. They may exist already, because the folder can be a repository.
+pub fn git_files() -> [NewFile; 2] {
+    [
+        (
+            ".gitignore",
+            "# Private keys\n*_sk\n*.key\n*-key.pem\n*.secret.yaml\n",
+        ),
+        (
+            ".gitattributes",
+            "# The same files on every system\n* text=auto eol=lf\n*.block binary\n",
+        ),
+    ]
+    .map(|(name, text)| NewFile {
+        name,
+        text: text.to_owned(),
+    })
+}
+
+/// The name of the network in a folder, which is also valid for a namespace. It leaves room for
+/// suffixes such as `-operator`.
+pub fn name_of(folder: &str) -> String {
+    const LONGEST: usize = 30;
+    let folder = folder.trim_start_matches(|c: char| !c.is_ascii_alphabetic());
+    let words = folder.split(|c: char| !c.is_ascii_alphanumeric());
+    let mut name = words
+        .filter(|word| !word.is_empty())
+        .collect::<Vec<_>>()
+        .join("-");
+    name.truncate(LONGEST);
+    let name = name.trim_end_matches('-').to_ascii_lowercase();
+    let is_reserved =
+        name == "default" || name.starts_with("kube-") || name.starts_with("openshift");
+    if name.is_empty() || is_reserved {
+        "fabric".to_owned()
+    } else {
+        name
+    }
 }
 
 /// Names that have another meaning in YAML or in the generated files.
@@ -175,23 +225,22 @@ fn check(choices: &Choices, problems: &mut Problems) {
     }
 }
 
-fn values(choices: &Choices) -> Option<NewFile> {
-    let mut text = String::new();
-    if let Some(name) = &choices.namespace {
-        let _ = writeln!(text, "namespaces: {{name: {}}}", json!(name));
-    }
-    if choices.database == Database::LevelDb {
+fn values(choices: &Choices) -> String {
+    let mut text = format!(
+        "# Settings for Kubernetes and the nodes. `fabkube values` lists all.
+network: {{name: {}}}
+namespaces: {{name: {}}}
+",
+        json!(choices.name),
+        json!(choices.namespace.as_ref().unwrap_or(&choices.name))
+    );
+    if choices.database == DatabaseKind::LevelDb {
         text.push_str("peer: {stateDatabase: leveldb}\n");
     }
     if let Some(registry) = &choices.registry {
         let _ = writeln!(text, "chaincode: {{registry: {}}}", json!(registry));
     }
-    (!text.is_empty()).then(|| NewFile {
-        name: "values.yaml",
-        text: format!(
-            "# Settings for Kubernetes and the nodes. `fabkube values` lists all.\n{text}"
-        ),
-    })
+    text
 }
 
 fn crypto_config(choices: &Choices) -> String {
@@ -202,19 +251,24 @@ fn crypto_config(choices: &Choices) -> String {
         domain,
         ..
     } = choices;
-    let mut text = format!(
-        "# The organizations and their nodes, in the format of Fabric's cryptogen.
-OrdererOrgs:
+    let mut text =
+        "# The organizations and their nodes, in the format of Fabric's cryptogen.\n".to_owned();
+    if *orderers > 0 {
+        let _ = write!(
+            text,
+            "OrdererOrgs:
   - Name: Orderer
     Domain: {domain}
     EnableNodeOUs: true
     Specs:
 "
-    );
-    for i in 0..*orderers {
-        let _ = writeln!(text, "      - Hostname: orderer{i}");
+        );
+        for i in 0..*orderers {
+            let _ = writeln!(text, "      - Hostname: orderer{i}");
+        }
+        text.push('\n');
     }
-    text.push_str("\nPeerOrgs:\n");
+    text.push_str("PeerOrgs:\n");
     for org in orgs {
         let _ = write!(
             text,
@@ -242,6 +296,13 @@ fn configtx(choices: &Choices) -> String {
         channels,
         ..
     } = choices;
+    if channels.is_empty() {
+        return format!(
+            "# Your organization. Once the channel's members have added it to their configtx.yaml, use their file instead.
+Organizations:{}",
+            peer_orgs(choices)
+        );
+    }
     let mut text = format!(
         "# The channels and their rules, in the format of Fabric's configtxgen.
 Organizations:
@@ -259,26 +320,7 @@ Organizations:
     for i in 0..*orderers {
         let _ = writeln!(text, "      - orderer{i}.{domain}:7050");
     }
-    for org in orgs {
-        let (msp, of_org) = (format!("{org}MSP"), of_org(org, domain));
-        let _ = write!(
-            text,
-            "
-  - &{org}
-    Name: {msp}
-    ID: {msp}
-    MSPDir: crypto-config/peerOrganizations/{of_org}/msp
-    Policies:
-      Readers: {{Type: Signature, Rule: \"OR('{msp}.admin', '{msp}.peer', '{msp}.client')\"}}
-      Writers: {{Type: Signature, Rule: \"OR('{msp}.admin', '{msp}.client')\"}}
-      Admins: {{Type: Signature, Rule: \"OR('{msp}.admin')\"}}
-      Endorsement: {{Type: Signature, Rule: \"OR('{msp}.peer')\"}}
-    # Peers of other organizations first connect to this peer.
-    AnchorPeers:
-      - {{Host: peer0.{of_org}, Port: 7051}}
-"
-        );
-    }
+    text += &peer_orgs(choices);
     let _ = write!(
         text,
         "
@@ -334,6 +376,32 @@ Profiles:
     text
 }
 
+/// Entries for `Organizations`, each after an empty line.
+fn peer_orgs(choices: &Choices) -> String {
+    let (Choices { orgs, domain, .. }, mut text) = (choices, String::new());
+    for org in orgs {
+        let (msp, of_org) = (format!("{org}MSP"), of_org(org, domain));
+        let _ = write!(
+            text,
+            "
+  - &{org}
+    Name: {msp}
+    ID: {msp}
+    MSPDir: crypto-config/peerOrganizations/{of_org}/msp
+    Policies:
+      Readers: {{Type: Signature, Rule: \"OR('{msp}.admin', '{msp}.peer', '{msp}.client')\"}}
+      Writers: {{Type: Signature, Rule: \"OR('{msp}.admin', '{msp}.client')\"}}
+      Admins: {{Type: Signature, Rule: \"OR('{msp}.admin')\"}}
+      Endorsement: {{Type: Signature, Rule: \"OR('{msp}.peer')\"}}
+    # Peers of other organizations first connect to this peer.
+    AnchorPeers:
+      - {{Host: peer0.{of_org}, Port: 7051}}
+"
+        );
+    }
+    text
+}
+
 /// The orderers that agree on the order of transactions.
 fn consenters(choices: &Choices) -> String {
     let domain = &choices.domain;
@@ -373,16 +441,21 @@ fn consenters(choices: &Choices) -> String {
 }
 
 fn network(choices: &Choices) -> String {
+    let names: Vec<_> = choices
+        .channels
+        .iter()
+        .map(|channel| &*channel.name)
+        .collect();
+    let channels = names.join(", ");
     let mut text = "# The channels that fabkube creates, and the chaincodes on them.
 network:
   channels:
 "
     .to_owned();
-    for channel in &choices.channels {
+    for name in names {
         let _ = writeln!(
             text,
-            "    - name: {} # its profile in configtx.yaml has the same name",
-            channel.name
+            "    - name: {name} # its profile in configtx.yaml has the same name"
         );
     }
     if let Some(Chaincode { name, origin }) = &choices.chaincode {
@@ -390,21 +463,39 @@ network:
             Origin::Image(image) => format!("image: {image}"),
             Origin::Folder(path) => format!("path: {} # fabkube builds this folder", json!(path)),
         };
-        let channels: Vec<String> = choices
-            .channels
-            .iter()
-            .map(|channel| format!("{{name: {}}}", channel.name))
-            .collect();
         let _ = write!(
             text,
             "  chaincodes:
     - name: {name}
       version: \"1.0\"
       {origin}
-      channels: [{}]
-",
-            channels.join(", ")
+      channels: [{channels}]
+"
         );
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_folder_gives_a_valid_name() {
+        let folders = [
+            "My Trade_2",
+            "2026-ports!",
+            "сеть",
+            "kube-system",
+            "a123456789b123456789c12345678 d",
+        ];
+        let names = [
+            "my-trade-2",
+            "ports",
+            "fabric",
+            "fabric",
+            "a123456789b123456789c12345678",
+        ];
+        assert_eq!(folders.map(name_of), names);
+    }
 }
