@@ -16,10 +16,10 @@ pub enum Command {
     /// Restart changed nodes, join them to their channels, and update these channels
     #[command(after_help = "Examples:\n  fabkube flow channels | kubectl apply -f -")]
     Channels(Options),
-    /// Do the same, and deploy the chaincodes of network.yaml
+    /// Restart changed nodes, update their channels, and deploy the chaincodes of network.yaml
     #[command(
         after_help = "Examples:\n  fabkube flow chaincodes | kubectl apply -f -\n  \
-                      fabkube flow chaincodes --chaincode basic --engine argo | kubectl apply -f \
+                      fabkube flow chaincodes --chaincode assets --engine argo | kubectl apply -f \
                       -"
     )]
     Chaincodes {

@@ -103,8 +103,8 @@ enum Command {
     Destroy(apply::destroy::Args),
     /// Print the network's manifests, offline
     ///
-    /// Generates missing keys and genesis blocks, and never changes existing ones. Run it again
-    /// after each change to your files.
+    /// Generates missing keys and genesis blocks, and never changes existing ones. To change a
+    /// running network, use `fabkube apply` or the operator.
     #[command(after_help = "Examples:\n  \
                       fabkube render --populate | kubectl apply -f -\n  \
                       fabkube render --output-dir manifests --secrets redact")]
@@ -167,7 +167,7 @@ enum Command {
     /// List the container images that the network needs
     #[command(after_help = "Examples:\n  fabkube images")]
     Images(images::Args),
-    /// Generate, list, verify, renew and revoke keys and certificates
+    /// Generate, check, renew, revoke and seal keys and certificates
     #[command(
         subcommand,
         after_help = "Examples:\n  fabkube crypto generate\n  fabkube crypto list"
@@ -218,7 +218,7 @@ enum Command {
         after_help = "Examples:\n  fabkube backup create friday\n  fabkube backup restore friday"
     )]
     Backup(backup::Command),
-    /// Cure a damaged or forked node, or a lost quorum
+    /// Repair a damaged or forked node, or restore a lost quorum
     ///
     /// Shows the cure that destroys least, asks, and carries it out. It never deletes the last copy
     /// of a block. If it is interrupted, run it again.
@@ -370,7 +370,7 @@ pub fn values_reference() -> String {
 pub fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\n\
-         Generated from the program's own help; `just bless` renews it. The options of `fabkube` \
+         Generated from the program's own help; `just bless` updates it. The options of `fabkube` \
          work with every command.\n",
     );
     let mut pending = vec![(

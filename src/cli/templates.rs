@@ -16,7 +16,7 @@ pub enum Command {
     List(TemplateArgs),
     /// Copy built-in templates to a folder, where you can change them
     ///
-    /// Use them with `fabkube render --templates DIR`. Delete copies that you do not change, or
+    /// Use them with `--templates DIR`. Delete copies that you do not change, or
     /// they miss later improvements.
     #[command(after_help = "Examples:\n  fabkube templates eject 'peer/*'\n  \
                       fabkube templates eject 'peer/statefulset.yaml.j2' --output-dir \

@@ -19,13 +19,13 @@ pub enum Command {
     ///
     /// The transaction is sent only once. Exits with 0 only if it is committed and valid.
     #[command(
-        after_help = "Examples:\n  fabkube chaincode invoke assets Create car Ada\n  \
-                      fabkube chaincode invoke assets SetPrice car --org Org2 --transient \
+        after_help = "Examples:\n  fabkube chaincode invoke assets Create car1 Ada\n  \
+                      fabkube chaincode invoke assets SetPrice car1 --org Org2 --transient \
                       price=100"
     )]
     Invoke(call::Call),
     /// Print a chaincode's answer, without changing the ledger
-    #[command(after_help = "Examples:\n  fabkube chaincode query assets Read car")]
+    #[command(after_help = "Examples:\n  fabkube chaincode query assets Read car1")]
     Query(call::Call),
     /// Follow the events of a chaincode's valid transactions, as one JSON object per line
     #[command(after_help = "Examples:\n  fabkube chaincode events assets --from 0")]
@@ -41,23 +41,23 @@ pub enum Command {
     /// The same input always gives the same package. For Fabric 1.4, creates a package for `peer
     /// chaincode install`.
     #[command(after_help = "Examples:\n  \
-                            fabkube chaincode package basic\n  \
-                            fabkube chaincode package basic --org Org1 -o basic.tgz")]
+                            fabkube chaincode package assets\n  \
+                            fabkube chaincode package assets --org Org1 -o assets.tgz")]
     Package(package::Package),
     /// Print the package ID of a chaincode, like `peer lifecycle chaincode calculatepackageid`
     ///
     /// If organizations have different packages, each line starts with the name of the
     /// organization.
     #[command(after_help = "Examples:\n  \
-                            fabkube chaincode id basic\n  \
-                            fabkube chaincode id basic --org Org1")]
+                            fabkube chaincode id assets\n  \
+                            fabkube chaincode id assets --org Org1")]
     Id(id::Id),
 }
 
 /// Selects packages.
 #[derive(Debug, clap::Args)]
 struct Choice {
-    /// The chaincode in network.yaml, by name (`basic`) or by name and version (`basic_1.0`)
+    /// The chaincode in network.yaml, by name (`assets`) or by name and version (`assets_1.0`)
     #[arg(value_name = "NAME")]
     chaincode: String,
     /// Only for this organization, by name, Domain or MSP ID

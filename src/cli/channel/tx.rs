@@ -14,7 +14,7 @@ pub struct Tx {
     #[command(flatten)]
     choice: Choice,
     /// Has no effect here, because these transactions contain no hosts
-    #[arg(long)]
+    #[arg(long, hide = true)]
     as_written: bool,
     #[command(flatten)]
     output: Output,

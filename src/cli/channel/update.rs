@@ -21,7 +21,7 @@ pub struct Update {
     /// Update the channel to the configuration in this block, not to your files
     #[arg(long, value_name = "FILE", conflicts_with_all = ["profile", "as_written", "state"])]
     to: Option<PathBuf>,
-    /// Change only the consensus state; set it to `maintenance` before you change `OrdererType`
+    /// Change only the consensus state; `apply` does this itself when you change `OrdererType`
     #[arg(long, value_name = "STATE", conflicts_with_all = ["profile", "as_written"])]
     state: Option<State>,
     /// Write to this new file; several updates get numbers: `update.1.pb`, `update.2.pb`

@@ -19,8 +19,8 @@ pub enum Command {
     Kind(kind::Kind),
     /// Print CoreDNS rules that resolve the network's host names to its Services
     ///
-    /// Paste them into the `.:53` block of the Corefile. With `addressing: service`, no rules are
-    /// needed.
+    /// Paste them into the `.:53` block of the Corefile. With `addressing: service`, only
+    /// `--outside` needs rules.
     #[command(
         after_help = "Examples:\n  fabkube cluster coredns\n  fabkube cluster coredns --outside"
     )]

@@ -21,7 +21,8 @@ use clap::Subcommand;
 pub enum Command {
     /// Generate the missing keys and certificates of crypto-config.yaml
     ///
-    /// Existing files are never changed. `fabkube render` does the same when it needs keys.
+    /// Existing files are never changed. `fabkube apply` and `render` do the same when they need
+    /// keys.
     #[command(after_help = "Examples:\n  fabkube crypto generate")]
     Generate(GenerateArgs),
     /// List all certificates of the network and when they expire

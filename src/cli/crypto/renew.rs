@@ -42,7 +42,7 @@ struct Chosen {
     /// With `--new-key`: all nodes and the administrator of this organization; repeatable
     #[arg(long, value_name = "ORG", requires = "new_key")]
     org: Vec<String>,
-    /// Renew the certificate of this CA; repeatable. Then run `fabkube apply`
+    /// Renew the certificate of this CA; repeatable
     #[arg(long, value_name = "NAME")]
     ca: Vec<String>,
 }

@@ -51,7 +51,7 @@ pub enum Command {
     /// Private data is shown as hashes.
     #[command(after_help = "Examples:\n  \
                             fabkube ledger state assets\n  \
-                            fabkube ledger state assets car -o json\n  \
+                            fabkube ledger state assets car1 -o json\n  \
                             fabkube ledger state assets 'color~name / blue'")]
     State {
         #[command(flatten)]
@@ -61,8 +61,8 @@ pub enum Command {
     },
     /// List all values that a key has had, the newest first
     #[command(after_help = "Examples:\n  \
-                            fabkube ledger history assets car\n  \
-                            fabkube ledger history assets car --collection prices")]
+                            fabkube ledger history assets car1\n  \
+                            fabkube ledger history assets car1 --collection prices")]
     History {
         #[command(flatten)]
         keys: Keys,

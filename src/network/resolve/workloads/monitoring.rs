@@ -51,11 +51,7 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
                     ),
                 )
                 .at(&enabled.place)
-                .help(
-                    "write `monitoring: {serviceMonitor: {enabled: true}}`, or scrape the nodes \
-                     yourself, and add the labels that fabkube's alerts and dashboard need \
-                     (`fabkube explain monitoring`)",
-                ),
+                .help("write `monitoring: {serviceMonitor: {enabled: true}}`"),
             );
         }
     }
