@@ -18,7 +18,9 @@ jobs:
           - tests/cluster/run raft bft
           - PER_ORG=yes tests/cluster/apply rows
           - tests/cluster/apply kills
-          - tests/cluster/apply adoption
+          - tests/cluster/apply adoption last_org
+          - tests/cluster/platform helm_chart overlay quota
+          - OPERATOR=yes tests/cluster/platform helm_chart overlay
           - tests/cluster/journeys upgrade takeover parties snapshot
           - tests/cluster/ledger keys invalid calls index
           - tests/cluster/keys revoke new_keys new_cas

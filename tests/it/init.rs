@@ -6,7 +6,8 @@ use crate::support::Project;
 fn new_project_passes_check_and_is_not_overwritten() {
     for args in [
         &[][..],
-        &["--org", "Acme", "--peers", "1", "--orderers", "1"],
+        &["--sample=node", "--org=Acme", "--peers=1", "--orderers=1"],
+        &["--sample=java", "--channel=trade"],
         &[
             "--database=leveldb",
             "--consensus",
@@ -29,6 +30,20 @@ fn new_project_passes_check_and_is_not_overwritten() {
         assert!(again.contains("already exists"), "{again}");
         assert_eq!(folder.tree("net"), written);
     }
+}
+
+#[test]
+fn a_joining_company_is_named_after_its_folder() {
+    let folder = Project::empty();
+    folder.run(&["init", "mill", "--join"]).ok();
+    let export = folder
+        .run_in("mill", &["export", "--same-cluster"])
+        .ok()
+        .stdout;
+    assert!(
+        export.contains("mill-peer0.mill.svc") && !export.contains("orderer0"),
+        "{export}"
+    );
 }
 
 #[test]

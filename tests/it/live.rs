@@ -23,6 +23,14 @@ fn server(status: u16, body: &'static str) -> String {
 
 /// The address of an API server. `answer` gets the first line of each request.
 pub fn routed_server<B: Display>(answer: impl Fn(&str) -> (u16, B) + Send + 'static) -> String {
+    server_with_headers(String::new(), answer)
+}
+
+/// The same with these lines in each answer.
+pub fn server_with_headers<B: Display>(
+    headers: String,
+    answer: impl Fn(&str) -> (u16, B) + Send + 'static,
+) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {
@@ -35,7 +43,7 @@ pub fn routed_server<B: Display>(answer: impl Fn(&str) -> (u16, B) + Send + 'sta
                 .find_map(|line| line.strip_prefix("content-length: "));
             let _ = reader.read_exact(&mut vec![0; length.map_or(0, |text| text.parse().unwrap())]);
             let (status, body) = answer(head.first().map_or("", String::as_str));
-            let _ = write!(stream, "HTTP/1.0 {status} X\r\n\r\n{body}");
+            let _ = write!(stream, "HTTP/1.0 {status} X\r\n{headers}\r\n{body}");
         }
     });
     address.to_string()
@@ -46,7 +54,8 @@ fn run(server: &str, user: &str, arguments: &str) -> String {
     run_in(&Project::sample_with_stores(), server, user, arguments)
 }
 
-pub fn run_in(project: &Project, server: &str, user: &str, arguments: &str) -> String {
+/// fabkube with a kubeconfig for this server.
+pub fn command_in(project: &Project, server: &str, user: &str) -> Command {
     let config = format!(
         "current-context: c
 contexts: [{{name: c, context: {{cluster: c, user: u}}}}]
@@ -55,13 +64,17 @@ clusters: [{{name: \
 users: [{{name: u, user: {user}}}]"
     );
     project.write("kubeconfig", &config);
-    let ran = Command::new(env!("CARGO_BIN_EXE_fabkube"))
-        .args(arguments.split(' '))
+    let mut command = Command::new(env!("CARGO_BIN_EXE_fabkube"));
+    command
         .current_dir(project.path())
         .env_clear()
-        .env("KUBECONFIG", "missing:kubeconfig")
-        .output()
-        .unwrap();
+        .env("KUBECONFIG", "missing:kubeconfig");
+    command
+}
+
+pub fn run_in(project: &Project, server: &str, user: &str, arguments: &str) -> String {
+    let mut command = command_in(project, server, user);
+    let ran = command.args(arguments.split(' ')).output().unwrap();
     let printed = String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap();
     format!("{} {printed}", ran.status.code().unwrap())
 }

@@ -68,6 +68,7 @@ mod openshift;
 mod operations;
 mod pages;
 mod parties;
+mod platform;
 mod pods;
 mod populate;
 mod profile;

@@ -83,8 +83,8 @@ fn every_page_is_listed() {
     }
 }
 
-/// These pages start from scratch, while guides assume a running network. They delete the namespace
-/// `fabric` and kind's default cluster.
+/// These pages start from scratch, while guides assume a running network. They delete their
+/// namespaces and kind's default cluster.
 #[test]
 #[ignore = "needs KUBECONFIG"]
 fn readme_and_tutorial_run_on_a_cluster() {

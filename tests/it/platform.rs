@@ -1,0 +1,168 @@
+//! fabkube on other people's machines: checkouts, proxies, clocks, contexts and subfolders.
+
+use crate::live::{command_in, run_in, server_with_headers};
+use crate::support::{Project, copy_tree, root};
+use time::format_description::well_known::Rfc2822;
+use time::{Duration, OffsetDateTime};
+
+/// The address of an API server without objects, whose clock is behind by so many minutes.
+fn empty_cluster(minutes: i64) -> String {
+    let date = OffsetDateTime::now_utc() - Duration::minutes(minutes);
+    let header = format!(
+        "Date: {}\r\n",
+        date.format(&Rfc2822).unwrap().replace("+0000", "GMT")
+    );
+    server_with_headers(header, |request| match request.contains("-restore") {
+        true => (404, r#"{"kind": "Status", "code": 404}"#),
+        false => (200, r#"{"items": []}"#),
+    })
+}
+
+#[test]
+fn crlf_changes_no_manifest_and_no_file() {
+    let project = Project::empty();
+    project
+        .run(&["init", "--sample", "go", "--peers", "1", "--orderers", "1"])
+        .ok();
+    project.write(
+        "chaincode/META-INF/statedb/couchdb/indexes/owner.json",
+        "{\n\"index\": {\"fields\": [\"owner\"]}\n}\n",
+    );
+    let before = project.run(&["render"]).ok().stdout;
+    project.run(&["render", "--output-dir", "deploy"]).ok();
+    for (path, bytes) in project.tree(".") {
+        if let Ok(text) = String::from_utf8(bytes) {
+            project.write(path.to_str().unwrap(), &text.replace('\n', "\r\n"));
+        }
+    }
+    let files = project.tree(".");
+    assert!(project.run(&["render"]).ok().stdout == before);
+    project
+        .run(&["render", "--output-dir", "deploy", "--check"])
+        .ok();
+    assert!(project.tree(".") == files);
+}
+
+#[test]
+fn a_wrong_clock_is_named_and_stops_changes() {
+    let project = Project::sample_with_stores();
+    let run = |minutes, arguments| run_in(&project, &empty_cluster(minutes), "{}", arguments);
+    let status = run(20, "status");
+    assert!(
+        status.contains("warning[FK0933]: this machine's clock is 20 minutes ahead"),
+        "{status}"
+    );
+    let apply = run(-20, "apply --skip-manifests --yes");
+    assert!(
+        apply.starts_with("1 error[FK0933]") && apply.contains("behind"),
+        "{apply}"
+    );
+    let plan = run(3, "plan --skip-manifests");
+    assert!(plan.starts_with('0') && !plan.contains("clock"), "{plan}");
+}
+
+#[test]
+fn the_proxy_is_named_unless_no_proxy_has_the_server() {
+    let project = Project::sample_with_stores();
+    let status = |excepted: &str| {
+        let mut command = command_in(&project, "0.0.0.0:1", "{}");
+        command
+            .env("HTTP_PROXY", "127.0.0.1:2")
+            .env("NO_PROXY", excepted);
+        String::from_utf8(command.arg("status").output().unwrap().stderr).unwrap()
+    };
+    let [through, direct] = ["127.0.0.1", "0.0.0.0"].map(status);
+    assert!(
+        through.contains("through the proxy http://127.0.0.1:2"),
+        "{through}"
+    );
+    assert!(
+        direct.contains("cannot reach") && !direct.contains("proxy"),
+        "{direct}"
+    );
+}
+
+#[test]
+fn the_option_overrides_the_context_of_the_project() {
+    let (project, cluster) = (Project::sample_with_stores(), empty_cluster(0));
+    let run = |arguments: &str| run_in(&project, &cluster, "{}", arguments);
+    let first = run("apply --skip-manifests");
+    assert!(first.contains("write `kubeContext: \"c\"`"), "{first}");
+
+    project.write("prod.yaml", "kubeContext: prod");
+    for command in [
+        "status",
+        "plan",
+        "destroy",
+        "history",
+        "logs -f Org1",
+        "ledger blocks",
+    ] {
+        let ran = run(&format!("{command} --values prod.yaml"));
+        assert!(ran.contains("unknown context `prod`"), "{command}: {ran}");
+    }
+    let ran = run("status -f prod.yaml --context c");
+    assert!(ran.contains("not deployed"), "{ran}");
+}
+
+#[test]
+fn the_project_is_found_from_its_subfolders() {
+    let project = Project::sample();
+    project.write("docs/notes/todo.txt", "");
+    project.run_in("docs/notes", &["crypto", "generate"]).ok();
+    assert!(project.path().join("crypto-config").is_dir());
+
+    project.write("docs/.git/HEAD", "");
+    project.run_in("docs/notes", &["check"]).wrong();
+    copy_tree(
+        &root().join("samples/solo"),
+        &project.path().join("other/network"),
+    );
+    let other = project.run_in("other", &["check"]).wrong().stderr;
+    assert!(
+        other.contains("the project is in the folder `network`"),
+        "{other}"
+    );
+}
+
+#[test]
+fn the_kustomization_lists_all_manifests_unless_it_is_the_users() {
+    let project = Project::sample_with_stores();
+    let render = |secrets| {
+        project
+            .run(&["render", "--output-dir", "deploy", "--secrets", secrets])
+            .ok()
+    };
+    render("include");
+    render("omit");
+    let listed = project.read("deploy/kustomization.yaml");
+    for path in project.tree("deploy").keys() {
+        let name = path.file_name().unwrap().to_str().unwrap();
+        assert!(
+            listed.contains(name) || name == "kustomization.yaml",
+            "{name}"
+        );
+    }
+    project.write("deploy/kustomization.yaml", "resources: []");
+    render("omit");
+    assert_eq!(project.read("deploy/kustomization.yaml"), "resources: []");
+}
+
+#[test]
+fn a_name_or_nothing_stands_for_the_only_channel() {
+    let project = Project::empty();
+    project
+        .run(&["init", "--peers", "1", "--orderers", "1"])
+        .ok();
+    let render = |channels: &str| {
+        let chaincode = format!("{{name: a, image: 'a:1', orgs: [Org1, Org2], {channels}}}");
+        project.write(
+            "network.yaml",
+            &format!("network: {{channels: [mychannel], chaincodes: [{chaincode}]}}"),
+        );
+        project.run(&["render", "--populate"]).ok().stdout
+    };
+    let long = render("channels: [{name: mychannel}]");
+    assert!(render("channels: [mychannel]") == long && render("") == long);
+    assert!(render("channels: []") != long);
+}
