@@ -47,7 +47,7 @@ impl Cluster {
         let pods = collection("v1", "Pod", &workload.key.namespace);
         let body = pod(&workload.key.name, &manifest["spec"]).to_string();
         let request = pods.create(&options, body.into_bytes());
-        Ok(match self.send_conditional::<IgnoredAny>(request).await {
+        Ok(match self.send::<IgnoredAny>(request).await {
             Err(Error::Forbidden(message)) => {
                 let reason = message.split_once("is forbidden: ");
                 let reason = reason.map_or(&*message, |(_, reason)| reason);

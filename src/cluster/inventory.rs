@@ -3,7 +3,7 @@
 use super::admission::{Existence, POD_SECURITY};
 use super::diff::{self, Field};
 use super::labels::{
-    FORMER_OWNER, MANAGED_BY, MANAGER, NETWORK, NOTE, is_kubectl, label, selector,
+    FORMER_OWNER, MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, selector,
 };
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
 use super::tools::{self, HELM};
@@ -48,7 +48,7 @@ enum Owner<'a> {
 /// replace `instance`.
 fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     let instance = label(live, NETWORK);
-    let whole = label(live, "app.kubernetes.io/part-of");
+    let whole = label(live, PART_OF);
     let is_of_fabkube =
         !instance.is_empty() && (label(live, MANAGED_BY) == MANAGER || whole == instance);
     let mut managers = live["metadata"]["managedFields"]
@@ -173,7 +173,8 @@ impl Cluster {
         network: &str,
         namespaces: &Searched<'_>,
     ) -> Result<Found<Value>, Error> {
-        let selection = &ListParams::default().labels(&selector(network));
+        let selection = format!("{MANAGED_BY} in ({MANAGER},{HELM}),{PART_OF}");
+        let selection = &ListParams::default().labels(&selection);
         let all = namespaces
             .all
             .iter()
@@ -195,7 +196,10 @@ impl Cluster {
                 }
                 items => items?,
             };
-            for item in items {
+            for item in items
+                .into_iter()
+                .filter(|item| tools::is_deletable(item, network))
+            {
                 let key = Key::new(
                     namespace,
                     item["metadata"]["name"].as_str().unwrap_or_default(),

@@ -9,6 +9,9 @@ pub const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 
 pub const NETWORK: &str = "app.kubernetes.io/instance";
 
+/// This has the same value as [`NETWORK`], until a tool replaces one of them.
+pub const PART_OF: &str = "app.kubernetes.io/part-of";
+
 /// The label of claims whose StatefulSet fabkube has deleted: the name of the network. Claim
 /// templates cannot change, so they have no such label from the start.
 pub const FORMER_OWNER: &str = "fabkube/network";

@@ -1,7 +1,7 @@
 //! What the tools of a platform change in a network's objects. That is no difference from the
 //! files.
 
-use super::labels::{MANAGED_BY, MANAGER, label};
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, label};
 use super::manifests::LAST_APPLIED;
 use crate::network::names;
 use serde_json::Value;
@@ -15,6 +15,21 @@ pub(super) fn applier(live: &Value) -> Option<&'static str> {
     match label(live, MANAGED_BY) {
         HELM => Some(HELM),
         _ => (!label(live, names::RENDERED).is_empty()).then_some("Kustomize"),
+    }
+}
+
+/// Whether an object is a network's, and fabkube's to delete. Helm deletes its own, except the
+/// servers of chaincodes, which answer until their successors are approved.
+pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
+    let owners = [NETWORK, PART_OF].map(|name| label(live, name));
+    match label(live, MANAGED_BY) {
+        MANAGER => owners.contains(&network),
+        HELM => {
+            owners == [network; 2]
+                && label(live, names::COMPONENT) == names::CHAINCODE
+                && live["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
+        }
+        _ => false,
     }
 }
 

@@ -50,8 +50,8 @@ impl Live {
             Err(refusal) => return Ok(Err(refusal)),
         };
         let mut found = observed.workloads.iter();
-        if let Some((key, _)) =
-            found.find(|(_, found)| found.is_of_helm && found.network == desired.name)
+        if let Some((key, _)) = found
+            .find(|(_, found)| found.is_node && found.is_of_helm && found.network == desired.name)
         {
             let message = format!("`{}` belongs to a release of Helm", key.qualified());
             let help = "run `helm uninstall` first, which keeps the volumes";
