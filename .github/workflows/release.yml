@@ -38,13 +38,14 @@ jobs:
       matrix:
         include:
           # musl, because a static glibc still loads the host's libraries to resolve names.
-          - {name: linux-amd64, runner: ubuntu-24.04, target: x86_64-unknown-linux-musl}
-          - {name: linux-arm64, runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl}
-          - {name: darwin-amd64, runner: macos-15-intel, target: x86_64-apple-darwin}
-          - {name: darwin-arm64, runner: macos-15, target: aarch64-apple-darwin}
+          - {runner: ubuntu-24.04, target: x86_64-unknown-linux-musl}
+          - {runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl}
+          - {runner: macos-15-intel, target: x86_64-apple-darwin}
+          - {runner: macos-15, target: aarch64-apple-darwin}
     env:
       TARGET: ${{ matrix.target }}
-      ARCHIVE: fabkube-${{ needs.version.outputs.version }}-${{ matrix.name }}.tar.gz
+      # One of the names that `cargo binstall` looks for.
+      ARCHIVE: fabkube-${{ matrix.target }}-v${{ needs.version.outputs.version }}.tar.gz
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
@@ -53,12 +54,12 @@ jobs:
           sudo apt-get update && sudo apt-get install --yes musl-tools
           echo TARGET_CC=musl-gcc >>"$GITHUB_ENV"
       - run: rustup target add "$TARGET"
-      - run: cargo build --locked --release --target "$TARGET"
-      - run: target/"$TARGET"/release/fabkube render -C samples >/dev/null
-      - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/release" fabkube
+      - run: cargo build --locked --profile dist --target "$TARGET"
+      - run: target/"$TARGET"/dist/fabkube render -C samples >/dev/null
+      - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/dist" fabkube
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
-          name: ${{ matrix.name }}
+          name: ${{ matrix.target }}
           path: ${{ env.ARCHIVE }}
 
   image:
