@@ -179,7 +179,7 @@ fn installs<'c>(
     let help = names_or(
         "use `--org` with one of",
         &names,
-        "add a channel or an org with peers to the chaincode: `channels: [{name: mychannel}]` or \
+        "add a channel or an org with peers to the chaincode: `channels: [mychannel]` or \
          `orgs: [Org1]`; if it already has one, remove `runtime: none` from network.yaml or \
          values.yaml",
     );

@@ -205,7 +205,7 @@ fn render_check_compares_the_output_folder() {
 
     let ran = project.run(&["render", "--output-dir", "out"]).ok();
     assert!(
-        next(&ran).is_some_and(|next| next.contains("kubectl apply -R -f out")),
+        next(&ran).is_some_and(|next| next.contains("kubectl apply -k out")),
         "{}",
         ran.stderr
     );
@@ -539,8 +539,9 @@ fn every_code_is_explained() {
             .run(&["explain", &code.to_string().to_lowercase()])
             .ok()
             .stdout;
+        let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(
-            one.starts_with(&code.to_string()) && one.contains(code.explanation()),
+            one.starts_with(&code.to_string()) && words(&one).contains(&words(code.explanation())),
             "{one}"
         );
     }

@@ -44,6 +44,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::FK0930, "needs two projects"),
     (Code::FK0931, "needs two projects"),
     (Code::FK0932, "needs two projects"),
+    (Code::FK0933, "needs a cluster"),
+    (Code::FK0934, "needs a cluster"),
 ];
 
 #[test]

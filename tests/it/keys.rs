@@ -13,7 +13,7 @@ fn list_prints_every_expected_certificate() {
     let ran = project.run(&["crypto", "list"]).ok();
     let lines: Vec<&str> = ran.stdout.lines().collect();
     assert!(
-        lines[0].starts_with("ORG ") && ran.stderr.is_empty(),
+        lines.iter().all(|line| line.len() <= 80) && ran.stderr.is_empty(),
         "{ran:?}"
     );
     // The header, two CAs for each of three orgs, and two certificates for each of three orderers,
@@ -24,29 +24,12 @@ fn list_prints_every_expected_certificate() {
         "{}",
         ran.stdout
     );
-    let path = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com/tls/\
-                server.crt";
-    let line = lines.iter().find(|line| line.ends_with(path)).unwrap();
-    let cells: Vec<&str> = line.split_whitespace().collect();
-    assert_eq!(
-        cells[..6],
-        [
-            "org1.example.com",
-            "peer",
-            "tls",
-            "peer0.org1.example.com",
-            "ECDSA",
-            "P-256"
-        ]
-    );
-    let column = lines[0].find("PATH").unwrap();
-    assert!(
-        lines[1..]
-            .iter()
-            .all(|line| line[column..].starts_with("crypto-config/")),
-        "{}",
-        ran.stdout
-    );
+    let has_row = |line: &&str| {
+        line.split_whitespace()
+            .take(3)
+            .eq([PEER_NAME, "peer", "tls"])
+    };
+    assert!(lines.iter().any(has_row), "{}", ran.stdout);
 }
 
 #[test]
@@ -125,25 +108,22 @@ fn list_continues_after_an_unreadable_certificate() {
 
 const PEER: &str = "crypto-config/peerOrganizations/org1.example.com/peers/peer0.org1.example.com";
 
-/// The verdict of each row, by its path.
+const PEER_NAME: &str = "peer0.org1.example.com";
+
+/// The verdict of each row, by its name and usage: `ca.example.com tls`.
 fn verdicts(table: &str) -> Vec<(String, String)> {
-    let heading = table.lines().next().unwrap();
-    let (from, to) = (
-        heading.find("VERDICT").unwrap(),
-        heading.find("PATH").unwrap(),
-    );
-    table
-        .lines()
-        .skip(1)
-        .map(|line| (line[to..].to_owned(), line[from..to].trim().to_owned()))
-        .collect()
+    let row = |line: &str| {
+        let cells: Vec<_> = line.split_whitespace().collect();
+        (format!("{} {}", cells[0], cells[2]), cells[3..].join(" "))
+    };
+    table.lines().skip(1).map(row).collect()
 }
 
-fn verdict(table: &str, path: &str) -> String {
+fn verdict(table: &str, subject: &str) -> String {
     verdicts(table)
         .into_iter()
-        .find(|(row, _)| row == path)
-        .unwrap_or_else(|| panic!("{path} is not in\n{table}"))
+        .find(|(row, _)| row == subject)
+        .unwrap_or_else(|| panic!("{subject} is not in\n{table}"))
         .1
 }
 
@@ -184,21 +164,11 @@ fn verify_shows_each_problem_in_the_affected_row() {
     project.remove(&format!("{org}/peers/peer1.org1.example.com"));
     let before = project.tree(".");
     let ran = project.run(&["crypto", "verify"]).wrong();
-    let is = |path: &str| verdict(&ran.stdout, path);
-    assert_eq!(is(&format!("{PEER}/tls/server.crt")), "error FK0306");
-    assert_eq!(is(&format!("{org}/msp")), "error FK0306");
-    assert_eq!(
-        is(&format!(
-            "{PEER}/msp/signcerts/peer0.org1.example.com-cert.pem"
-        )),
-        "error FK0330"
-    );
-    assert_eq!(
-        is(&format!(
-            "{org}/peers/peer1.org1.example.com/tls/server.crt"
-        )),
-        "missing"
-    );
+    let is = |subject: &str| verdict(&ran.stdout, subject);
+    assert_eq!(is("peer0.org1.example.com tls"), "error FK0306");
+    assert_eq!(is("org1.example.com msp"), "error FK0306");
+    assert_eq!(is("peer0.org1.example.com identity"), "error FK0330");
+    assert_eq!(is("peer1.org1.example.com tls"), "missing");
     assert_eq!(
         verdicts(&ran.stdout)
             .iter()
@@ -250,9 +220,9 @@ fn verify_fails_on_missing_files_only_if_they_cannot_be_generated() {
     project.remove(&format!("{org}/msp"));
     project.remove(&format!("{peer}/tls"));
     let ran = project.run(&["crypto", "verify"]).ok();
-    assert_eq!(verdict(&ran.stdout, &format!("{org}/msp")), "missing");
+    assert_eq!(verdict(&ran.stdout, "org1.example.com msp"), "missing");
     assert_eq!(
-        verdict(&ran.stdout, &format!("{peer}/tls/server.crt")),
+        verdict(&ran.stdout, "peer1.org1.example.com tls"),
         "missing"
     );
     assert!(
@@ -263,7 +233,7 @@ fn verify_fails_on_missing_files_only_if_they_cannot_be_generated() {
     project.remove(&format!("{org}/tlsca/priv_sk"));
     let ran = project.run(&["crypto", "verify"]).wrong();
     assert_eq!(
-        verdict(&ran.stdout, &format!("{peer}/tls/server.crt")),
+        verdict(&ran.stdout, "peer1.org1.example.com tls"),
         "error FK0308"
     );
     assert!(

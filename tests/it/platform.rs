@@ -118,7 +118,7 @@ fn the_project_is_found_from_its_subfolders() {
         &root().join("samples/solo"),
         &project.path().join("other/network"),
     );
-    let other = project.run_in("other", &["check"]).wrong().stderr;
+    let other = project.run_in("other", &["render"]).wrong().stderr;
     assert!(
         other.contains("the project is in the folder `network`"),
         "{other}"

@@ -74,6 +74,8 @@ fn renders_as(project: &Project, golden: &str) {
     project
         .run(&["render", "--frozen", "--output-dir", "out"])
         .ok();
+    // Its digest would change with every manifest.
+    project.remove("out/kustomization.yaml");
     let golden = root().join("tests/golden").join(golden);
     if blessing() && golden.exists() {
         std::fs::remove_dir_all(&golden).unwrap();

@@ -132,6 +132,9 @@ spec:
             requests:
               cpu: 10m
               memory: 32Mi
+            limits:
+              cpu: 500m
+              memory: 256Mi
           volumeMounts:
             - name: k8s-builder
               mountPath: /builder
