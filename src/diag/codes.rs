@@ -499,6 +499,8 @@ codes! {
         "With `operations.tls`, Prometheus connects to all nodes of an org by the name of their common\nService. This node's certificate does not contain that name, so Prometheus would report the node as\ndown. `fabkube crypto renew --missing-sans` adds it."
     FK0745 Warning "the CouchDB password in a log"
         "With this log level, a peer writes the password of its CouchDB to its log, where everyone who can\nread logs can see it. The help line shows a log level without the password."
+    FK0746 Warning "Prometheus would get the keys of administrators"
+        "With `operations.tls`, Prometheus needs a client certificate. Without `clientSecret`, it uses that\nof each org's administrator, with which it could also remove orderers from channels."
     FK0763 Error "invalid settings for backups"
         "Backups go to one store: a folder, a claim, S3 or Azure. Scheduled ones run in the cluster, so they\ncannot use a folder. See `fabkube explain backup`."
     FK0764 Error "orderers that must be restored together"

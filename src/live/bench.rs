@@ -4,11 +4,11 @@ use super::ledger::{Caller, POLL_PERIOD, at};
 use super::transactions::{TIME_TO_DISCOVER, is_refusal};
 use crate::bench::{Argument, Evidence, Kind, Load, Pace, PeerMetrics, Report, Tally, Times};
 use crate::channel::Outline;
+use crate::cluster::concurrently;
 use crate::ledger::Failure;
 use crate::network::{Listener, Role};
 use fabric_client::{Commit, Error, Invocation, Metrics, Operations, Peer, Position, Transaction};
 use futures_util::StreamExt;
-use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use std::cell::{Cell, Ref, RefCell};
 use std::time::Duration;
@@ -290,7 +290,7 @@ impl<'a> Bench<'a> {
     async fn metrics(&self) -> Vec<Option<Metrics>> {
         let live = &self.caller.live;
         let peers = self.caller.nodes(Role::Peer).into_iter();
-        join_all(peers.map(async |node| {
+        concurrently(peers.map(async |node| {
             let endpoint = live.endpoint(node, Listener::Operations, live.admin(&node.org).ok());
             Operations::new(endpoint.ok()?).metrics().await.ok()
         }))

@@ -1,7 +1,7 @@
 //! Monitoring, as far as it is enabled: which nodes Prometheus scrapes, alerts, and the dashboard.
 //! `operations` sets what a node reports.
 
-use crate::diag::{Code, Problem};
+use crate::diag::{Code, Place, Problem};
 use crate::input::choices::MetricsProvider;
 use crate::input::given;
 use crate::input::values::{MonitoringSettings, PrometheusRuleSettings, ServiceMonitorSettings};
@@ -54,6 +54,14 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
                 .help("write `monitoring: {serviceMonitor: {enabled: true}}`"),
             );
         }
+    }
+    let tls = &cx.inputs.values.settings.operations.tls;
+    if service_monitor.enabled && tls.enabled && tls.client_secret.is_empty() {
+        let message = "Prometheus would get the TLS keys of your administrators";
+        let help = "give it its own certificate with `operations.tls.clientSecret` (`fabkube \
+                    explain monitoring`)";
+        let place = Place::option("operations.tls.enabled");
+        cx.report(Problem::new(Code::FK0746, message).at(&place).help(help));
     }
     let days = &prometheus_rule.certificate_days;
     if days.value < 1 {
