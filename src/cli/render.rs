@@ -290,7 +290,9 @@ impl Args {
                 "after `kubectl apply`, wait for the network: `{kubectl} -n {namespace} rollout \
                  status deployment/{name}`{others}"
             ));
-        } else if !self.populate && (is_created || grows || !generated.artifacts.made().is_empty())
+        } else if !self.populate
+            && secrets == Secrets::Include
+            && (is_created || grows || !generated.artifacts.made().is_empty())
         {
             next.push(format!(
                 "join the channels: `fabkube render --populate{again} | {kubectl} apply -f -` \

@@ -75,7 +75,11 @@ fn pod(name: &str, workload: &Value) -> Value {
     json!({
         "apiVersion": "v1",
         "kind": "Pod",
-        "metadata": {"generateName": format!("{name}-"), "labels": template["metadata"]["labels"]},
+        "metadata": {
+            "generateName": format!("{name}-"),
+            "labels": template["metadata"]["labels"],
+            "annotations": template["metadata"]["annotations"],
+        },
         "spec": spec,
     })
 }

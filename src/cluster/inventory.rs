@@ -6,7 +6,7 @@ use super::labels::{
     FORMER_OWNER, MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, selector,
 };
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
-use super::tools::{self, HELM};
+use super::tools::{self, Applied, HELM};
 use super::write::Mode;
 use super::{Cluster, Error, concurrently, objects};
 use crate::network::{names, quantity};
@@ -282,19 +282,24 @@ impl Cluster {
             return Ok(Object::Deleting);
         }
 
-        if let Some(applied) = tools::as_applied(manifest, &live, &manifests.digest)
-            && let Object::Same | Object::Unadopted =
-                self.difference(manifests, object, &applied, &live).await?
-        {
+        let is_applied = match tools::applied(manifest, &live, &manifests.digest) {
+            Some(Applied::Known(applied)) => matches!(
+                self.difference(manifests, object, &applied, &live).await?,
+                Object::Same | Object::Unadopted
+            ),
+            Some(Applied::Unrecorded) => true,
+            None => false,
+        };
+        if is_applied {
             return Ok(Object::Same);
         }
 
         let applier = tools::applier(&live);
         Ok(
             match self.difference(manifests, object, manifest, &live).await? {
-                // Helm refuses to change a field that somebody else has set.
+                // That would undo an overlay, and Helm refuses to change a field that others have set.
                 Object::Changed(changed) => Object::Changed(Changed {
-                    is_unowned: owner == Owner::Unknown || applier == Some(HELM),
+                    is_unowned: owner == Owner::Unknown || applier.is_some(),
                     applier,
                     ..changed
                 }),

@@ -40,18 +40,27 @@ pub(super) fn last_applied(live: &Value) -> Value {
         .unwrap_or_default()
 }
 
-/// A manifest after Helm, or after an overlay of the folder with this digest. `None` if neither has
-/// applied it.
-pub(super) fn as_applied(manifest: &Value, live: &Value, digest: &str) -> Option<Value> {
+/// What Helm or an overlay has made of a manifest.
+#[derive(Debug, PartialEq)]
+pub(super) enum Applied {
+    Known(Value),
+    /// An overlay of the same files, whose result a server-side apply has not recorded.
+    Unrecorded,
+}
+
+/// `None` unless Helm has applied the object, or an overlay of the folder with this digest.
+pub(super) fn applied(manifest: &Value, live: &Value, digest: &str) -> Option<Applied> {
     if applier(live)? == HELM {
         let mut manifest = manifest.clone();
         let labels = manifest.pointer_mut("/metadata/labels")?.as_object_mut()?;
         labels.insert(MANAGED_BY.to_owned(), HELM.into());
-        return Some(manifest);
+        return Some(Applied::Known(manifest));
     }
+    let is_current = |object: &Value| label(object, names::RENDERED) == digest;
+    let last = Some(last_applied(live)).filter(is_current);
     // The digest does not cover Secrets.
-    let is_current = label(live, names::RENDERED) == digest && manifest["kind"] != "Secret";
-    Some(last_applied(live)).filter(|last| is_current && last.is_object())
+    (is_current(live) && manifest["kind"] != "Secret")
+        .then(|| last.map_or(Applied::Unrecorded, Applied::Known))
 }
 
 /// The manifest of a Deployment, with the number of pods that an autoscaler has chosen.
@@ -94,11 +103,12 @@ mod tests {
 
     #[test]
     fn an_overlay_counts_only_for_the_same_files() {
-        let live = json!({"metadata": {
-            "labels": {names::RENDERED: "a1"},
-            "annotations": {LAST_APPLIED: r#"{"spec": 2}"#},
-        }});
-        let applied = |digest| as_applied(&json!({"spec": 1}), &live, digest);
-        assert_eq!(["a1", "b2"].map(applied), [Some(json!({"spec": 2})), None]);
+        let mut live = json!({"metadata": {"labels": {names::RENDERED: "a1"}}});
+        let of = |live: &Value, digest| applied(&json!({}), live, digest);
+        assert_eq!(of(&live, "a1"), Some(Applied::Unrecorded));
+        let last = live.clone();
+        live["metadata"]["annotations"][LAST_APPLIED] = last.to_string().into();
+        assert_eq!(of(&live, "a1"), Some(Applied::Known(last)));
+        assert_eq!(of(&live, "b2"), None);
     }
 }

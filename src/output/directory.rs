@@ -72,9 +72,9 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
     })
 }
 
-/// The text of [`KUSTOMIZATION`]; `None` if the folder is only for reviews, or has the user's own.
-/// It also lists the `stale` files: Argo CD and Flux would delete their objects, which may still be
-/// in use.
+/// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
+/// the user's own. It also lists the `stale` files: Argo CD and Flux would delete their objects, which
+/// may still be in use. Secrets from a run with other options may be outdated, and git ignores them.
 pub(super) fn kustomization(
     objects: &[Object],
     stale: &[PathBuf],
@@ -82,10 +82,18 @@ pub(super) fn kustomization(
     secrets: Secrets,
 ) -> Result<Option<String>, fs::Error> {
     let is_users = |text: Vec<u8>| !text.starts_with(HEADER.as_bytes());
-    if secrets == Secrets::Redact || dir.read(KUSTOMIZATION.as_ref())?.is_some_and(is_users) {
+    if matches!(secrets, Secrets::Redact | Secrets::Only)
+        || dir.read(KUSTOMIZATION.as_ref())?.is_some_and(is_users)
+    {
         return Ok(None);
     }
-    let paths = objects.iter().map(path).chain(stale.iter().cloned());
+    let is_listed = |path: &&PathBuf| {
+        secrets == Secrets::Include || !path.to_string_lossy().ends_with(".secret.yaml")
+    };
+    let paths = objects
+        .iter()
+        .map(path)
+        .chain(stale.iter().filter(is_listed).cloned());
     let paths: BTreeSet<_> = paths.map(|path| fs::slashed(&path)).collect();
     let resources: String = paths
         .iter()

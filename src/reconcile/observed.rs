@@ -136,7 +136,7 @@ pub enum Object {
 pub struct Changed {
     /// A line for each field, which begins with its path. Values of Secrets are left out.
     pub fields: Vec<String>,
-    /// Whether it belongs to Helm, or nothing shows that fabkube has created it for this network.
+    /// Whether it has an applier, or nothing shows that fabkube has created it for this network.
     pub is_unowned: bool,
     /// The tool that has applied it, such as `Helm`.
     pub applier: Option<&'static str>,

@@ -126,7 +126,7 @@ fn the_project_is_found_from_its_subfolders() {
 }
 
 #[test]
-fn the_kustomization_lists_all_manifests_unless_it_is_the_users() {
+fn the_kustomization_lists_no_former_secrets_and_stays_if_it_is_the_users() {
     let project = Project::sample_with_stores();
     let render = |secrets| {
         project
@@ -138,8 +138,9 @@ fn the_kustomization_lists_all_manifests_unless_it_is_the_users() {
     let listed = project.read("deploy/kustomization.yaml");
     for path in project.tree("deploy").keys() {
         let name = path.file_name().unwrap().to_str().unwrap();
-        assert!(
-            listed.contains(name) || name == "kustomization.yaml",
+        assert_eq!(
+            listed.contains(name),
+            name != "kustomization.yaml" && !name.ends_with(".secret.yaml"),
             "{name}"
         );
     }

@@ -88,7 +88,7 @@ async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error
                     key.namespace
                 );
                 let help = "start the nodes first, without joining them to channels: `fabkube \
-                            render | kubectl apply -f -`";
+                            render | kubectl apply -f -`, or install your chart or overlay";
                 Problem::new(Code::FK0767, message).help(help).into()
             }
             error => error.into(),

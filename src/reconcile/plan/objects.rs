@@ -93,9 +93,9 @@ impl<'a> Planner<'a> {
             }
             Object::PodRefused(reason) => {
                 let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
-                let help = "correct their settings in values.yaml, such as `peer: {resources: \
-                            {limits: {cpu: 1, memory: 1Gi}}}`, or ask the cluster's administrator \
-                            to change this rule";
+                let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
+                            `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
+                            memory: 1Gi}}`, or ask the cluster's administrator";
                 plan.refusals
                     .push(Problem::new(Code::FK0922, message).help(help));
                 return None;
