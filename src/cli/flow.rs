@@ -72,11 +72,12 @@ impl Command {
             mark: options.run.clone().unwrap_or_else(duration::timestamp),
             timeout: options.timeout.as_secs(),
         };
-        let objects = project.reported(|problems| {
+        let (network, objects) = project.reported(|problems| {
             let templates = options.templates.load(problems)?;
             pipeline::flow(&project.project(None), &flow, &templates, problems)
         })?;
 
+        report::set_context(network.kube_context.as_deref());
         output::stream(&objects, &mut super::terminal::exact())?;
         let logs: Vec<_> = objects.iter().filter_map(log).collect();
         report::next(&[format!(

@@ -95,11 +95,11 @@ pub fn commit(project: &ProjectArgs) -> Option<String> {
 }
 
 impl ClusterArgs {
-    /// The cluster of a network.
+    /// Selects the cluster of a network, also for the commands in messages.
     pub fn access(&self, network: &Network) -> Access {
-        Access {
-            context: self.context.clone().or(network.kube_context.clone()),
-        }
+        let context = self.context.clone().or(network.kube_context.clone());
+        report::set_context(context.as_deref());
+        Access { context }
     }
 }
 

@@ -1,7 +1,7 @@
 //! `fabkube render`: prints the manifests, writes them to a folder or compares them with a folder.
 
 use super::progress::Bar;
-use super::project_args::{ProjectArgs, option};
+use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{deploy, print, report, terminal};
 use crate::crypto::Names;
@@ -133,7 +133,8 @@ impl Args {
             SecretsArg::Redact => "review them; to deploy, render with `--secrets include` or \
                                    `--secrets omit`"
                 .to_owned(),
-            _ => format!("`{} apply -k {}`", rendered.kubectl, dir.display()),
+            SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),
+            _ => format!("`kubectl apply -k {}`", dir.display()),
         });
         if !written.left.is_empty() {
             next.push(
@@ -222,11 +223,11 @@ impl Args {
         report::made(Path::new(""), &generated.ports);
         let populates = self.populate && generated.network.agents.operator.is_none();
         let context = generated.network.kube_context.as_deref();
-        let kubectl = format!(
-            "kubectl{}",
-            context.map_or(String::new(), |name| option("--context", name))
-        );
+        report::set_context(context);
         let mut next = Vec::new();
+        if context.is_some() && self.output_dir.is_none() && self.secrets != SecretsArg::Store {
+            next.push("apply this to the project's cluster: `kubectl apply -f -`".to_owned());
+        }
         if populates {
             let mut orgs = generated.network.orgs.iter();
             if matches!(secrets, Secrets::Omit | Secrets::External)
@@ -287,7 +288,7 @@ impl Args {
                 ", also in the other namespaces"
             };
             next.push(format!(
-                "after `kubectl apply`, wait for the network: `{kubectl} -n {namespace} rollout \
+                "after `kubectl apply`, wait for the network: `kubectl -n {namespace} rollout \
                  status deployment/{name}`{others}"
             ));
         } else if !self.populate
@@ -295,7 +296,7 @@ impl Args {
             && (is_created || grows || !generated.artifacts.made().is_empty())
         {
             next.push(format!(
-                "join the channels: `fabkube render --populate{again} | {kubectl} apply -f -` \
+                "join the channels: `fabkube render --populate{again} | kubectl apply -f -` \
                  (`fabkube explain populate`)"
             ));
         }
@@ -321,7 +322,6 @@ impl Args {
             objects,
             entries,
             next,
-            kubectl,
         })
     }
 }
@@ -356,8 +356,6 @@ struct Rendered {
     /// For `--secrets store`.
     entries: String,
     next: Vec<String>,
-    /// With the option for the project's context.
-    kubectl: String,
 }
 
 fn matches(pattern: &Pattern, object: &Object) -> bool {

@@ -1,14 +1,37 @@
 //! Prints to stderr: problems, generated files and the next step.
 
+use super::project_args::option;
 use super::terminal::{self, Text, one_line};
 use crate::diag::{Code, Problem, Problems, Severity, Stop, count};
 use anstyle::AnsiColor;
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// `--quiet`: like the choice of colors, it holds for the whole process.
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+/// The option of kubectl for the cluster that the command uses; empty for the current context.
+static KUBECTL_OPTION: Mutex<String> = Mutex::new(String::new());
+
+/// Adds a context to the kubectl commands in all later messages. Remedies come from all layers, and
+/// some delete data, so none of them may act on another cluster.
+pub fn set_context(context: Option<&str>) {
+    if let Ok(mut known) = KUBECTL_OPTION.lock() {
+        *known = context.map_or(String::new(), |name| option("--context", name));
+    }
+}
+
+fn with_context(mut text: Text) -> Text {
+    if let Ok(option) = KUBECTL_OPTION.lock() {
+        for start in ["`kubectl", "| kubectl"] {
+            let (plain, whole) = (format!("{start} "), format!("{start}{option} "));
+            text = text.replace(&whole, &plain).replace(&plain, &whole);
+        }
+    }
+    text
+}
 
 /// Prints only errors and warnings from now on.
 pub fn silence() {
@@ -28,7 +51,7 @@ pub fn line(text: impl Into<Text>) {
 
 /// Prints a line to stderr in any case.
 pub fn error(text: impl Into<Text>) {
-    let mut text = text.into().wrapped(terminal::error_width());
+    let mut text = with_context(text.into()).wrapped(terminal::error_width());
     text.push("\n");
     terminal::eprint(text);
 }

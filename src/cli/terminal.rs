@@ -30,6 +30,11 @@ impl Text {
         self
     }
 
+    /// With each occurrence of a text replaced.
+    pub fn replace(&self, old: &str, new: &str) -> Self {
+        Self(self.0.replace(&Self::from(old).0, &Self::from(new).0))
+    }
+
     /// Without line breaks at its end.
     pub fn trimmed(&self) -> Self {
         Self(self.0.trim_end().to_owned())

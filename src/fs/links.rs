@@ -30,29 +30,32 @@ pub fn set_project(dir: &Path) {
     }
 }
 
-/// The way to the nearest project above the current folder, such as `../..`; `None` if this is a
-/// project itself. Like git, it stays in the work tree, and skips what another user has planted in
-/// a shared folder such as `/tmp`.
+/// The way to the project above the current folder, such as `../..`. There is none if a folder on
+/// the way has settings or files of its own, which the user would expect to count. Like git, this
+/// stays in the work tree, and skips what another user has planted in a folder such as `/tmp`.
 pub fn project_above() -> Option<PathBuf> {
     let here = fs::canonicalize(".").ok()?;
-    let project = here.ancestors().find(|dir| {
-        let is_whole = has(dir, "fabkube.lock") || has(dir, "crypto-config.yaml");
-        is_whole || has(dir, ".git")
-    })?;
-    let mut files = PROJECT_FILES
-        .iter()
-        .filter_map(|name| project.join(name).symlink_metadata().ok())
-        .peekable();
-    files.peek()?;
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::MetadataExt;
-        let owner = here.metadata().ok()?.uid();
-        files.all(|file| file.uid() == owner).then_some(())?;
-    }
+    let mut ends = PROJECT_FILES.to_vec();
+    ends.extend(["values.yaml", ".git"]);
+    let project = here
+        .ancestors()
+        .find(|dir| ends.iter().any(|name| has(dir, name)))?;
+    let mut markers = ["fabkube.lock", "crypto-config.yaml"].into_iter();
+    let marker = markers.find_map(|name| project.join(name).symlink_metadata().ok())?;
     let levels = here.strip_prefix(project).ok()?.components();
-    let is_here = PROJECT_FILES.iter().any(|name| has(&here, name));
-    (!is_here).then(|| levels.map(|_| "..").collect())
+    (project != here && has_same_owner(&marker, &here.metadata().ok()?))
+        .then(|| levels.map(|_| "..").collect())
+}
+
+#[cfg(unix)]
+fn has_same_owner(one: &fs::Metadata, other: &fs::Metadata) -> bool {
+    use std::os::unix::fs::MetadataExt;
+    one.uid() == other.uid()
+}
+
+#[cfg(not(unix))]
+fn has_same_owner(_: &fs::Metadata, _: &fs::Metadata) -> bool {
+    true
 }
 
 /// Where a path leads.

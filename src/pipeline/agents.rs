@@ -65,14 +65,14 @@ fn render(
     render::scopes(scopes, templates, problems)
 }
 
-/// The objects of a flow, with the administrators' Secrets unless `render` prints these anyway. A
+/// The network, and the objects of a flow, with the administrators' Secrets unless `render` prints these anyway. A
 /// flow generates no keys and no blocks, because the network already has them.
 pub fn flow(
     project: &Project,
     flow: &Flow,
     templates: &Templates,
     problems: &mut Problems,
-) -> Result<Vec<Object>, Stop> {
+) -> Result<(Network, Vec<Object>), Stop> {
     // `generate` reports its warnings.
     let mut found = Problems::new();
     let network = super::network(project, Purpose::Deployment, &mut found);
@@ -117,7 +117,7 @@ pub fn flow(
     )?;
     all.retain(|object| object.is_secret() && lacking.contains(&&object.name));
     all.extend(own);
-    Ok(all)
+    Ok((network, all))
 }
 
 fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {

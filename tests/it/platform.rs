@@ -101,6 +101,8 @@ fn the_option_overrides_the_context_of_the_project() {
         let ran = run(&format!("{command} --values prod.yaml"));
         assert!(ran.contains("unknown context `prod`"), "{command}: {ran}");
     }
+    let rendered = run("render -f prod.yaml");
+    assert!(rendered.contains("`kubectl --context prod apply -f -`"));
     let ran = run("status -f prod.yaml --context c");
     assert!(ran.contains("not deployed"), "{ran}");
 }
@@ -112,6 +114,8 @@ fn the_project_is_found_from_its_subfolders() {
     project.run_in("docs/notes", &["crypto", "generate"]).ok();
     assert!(project.path().join("crypto-config").is_dir());
 
+    project.write("prod/values.yaml", "");
+    project.run_in("prod", &["check"]).wrong();
     project.write("docs/.git/HEAD", "");
     project.run_in("docs/notes", &["check"]).wrong();
     copy_tree(

@@ -93,6 +93,7 @@ pub struct Args {
 /// Everything that was read from the files. They are not read again, so what was shown is what
 /// runs.
 struct Files {
+    access: Access,
     templates: Templates,
     /// With missing keys and blocks only in memory.
     prepared: Prepared,
@@ -124,10 +125,6 @@ impl Scope {
         })
     }
 
-    fn access(&self, files: &Files) -> Access {
-        self.cluster.access(&files.prepared.generated.network)
-    }
-
     /// Writes nothing.
     fn read(&self, project: &Project, args: &ProjectArgs) -> anyhow::Result<Files> {
         args.reported(|problems| self.files(project, problems))
@@ -138,6 +135,7 @@ impl Scope {
         let options = self.options(project, Generate::InMemory, &templates, &bar);
         let prepared = pipeline::deployment(options, problems)?;
         Ok(Files {
+            access: self.cluster.access(&prepared.generated.network),
             templates,
             prepared,
         })
@@ -209,7 +207,6 @@ impl Args {
         args: &ProjectArgs,
         stop: impl Future,
     ) -> anyhow::Result<()> {
-        let access = self.scope.access(&files);
         let apply = async |cluster| {
             let mut target = Target::new(files.prepared, cluster);
             let mut state = State::new(Command::Apply, args);
@@ -221,7 +218,7 @@ impl Args {
             };
             state.end(&target, ended).await
         };
-        access.for_changes(args, apply).await
+        files.access.for_changes(args, apply).await
     }
 
     /// Nothing is written before the plan is accepted.

@@ -37,8 +37,7 @@ impl Args {
     pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let files = self.scope.read(&args.project(None), args)?;
         let given = proposals::read(&self.scope.proposal, args)?;
-        let access = self.scope.access(&files);
-        live_args::block_on(access.for_changes(args, async |cluster| {
+        live_args::block_on(files.access.for_changes(args, async |cluster| {
             let mut target = Target::new(files.prepared, cluster);
             let mut files = Staged::new(&self.scope, &files.templates, args);
             files.follow_cluster(&mut target).await?;
