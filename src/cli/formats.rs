@@ -28,7 +28,7 @@ pub enum TextOrJson {
 /// All problems in a format.
 pub fn text(format: Format, problems: &Problems) -> serde_json::Result<Text> {
     let value = match format {
-        Format::Text => return Ok(super::report::text(problems)),
+        Format::Text => return Ok(super::report::text(problems).wrapped(super::terminal::width())),
         Format::Github => return Ok(problems.iter().map(annotation).collect::<String>().into()),
         Format::Json => json!({ "problems": problems.iter().map(object).collect::<Vec<_>>() }),
         Format::Sarif => sarif(problems),

@@ -3,7 +3,7 @@
 use super::live_args::{self, ClusterArgs};
 use super::project_args::ProjectArgs;
 use super::table::Table;
-use super::terminal::one_line;
+use super::terminal::{self, Text, one_line};
 use super::{print, report};
 use crate::cli::formats::TextOrJson;
 use crate::cluster::{self, Cluster};
@@ -83,7 +83,8 @@ fn text(entries: &[Entry]) -> String {
             .iter()
             .map(|reason| format!("reason: {reason}"));
         for line in entry.changes.iter().cloned().chain(reason) {
-            text += &format!("    {}\n", one_line(&line));
+            let line = Text::from(format!("    {}\n", one_line(&line)));
+            text += &line.wrapped(terminal::width()).to_string();
         }
     }
     text

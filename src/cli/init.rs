@@ -155,7 +155,7 @@ impl Args {
             report::next(&[
                 "expose your peers in values.yaml (`fabkube explain exposure`)".to_owned(),
                 format!(
-                    "send the output of `fabkube export{again}` to a member of the channel (`fabkube explain parties`)"
+                    "send the output of `fabkube export{again}` to a member of the channel, and use their configtx.yaml once they have added you (`fabkube explain parties`)"
                 ),
             ]);
         } else {

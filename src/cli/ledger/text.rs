@@ -55,7 +55,8 @@ fn blocks_line(cells: [&str; 7]) -> String {
         } else {
             format!("{chaincode} {function}")
         };
-        return format!("{block:5}  {time:20}  {id:12.12}  {call:18}  {validity}\n");
+        let call = cut(&call, 16);
+        return format!("{block:5}  {time:20}  {id:12.12}  {call:17}  {validity}\n");
     }
     format!(
         "{block:5}  {time:20}  {id:12.12}  {sender:31}  {chaincode:10}  \

@@ -168,7 +168,7 @@ impl Monitor {
 
         let context = &self.live.cluster.context;
         Ok(match self.format {
-            Format::Text => text::text(status, context).wrapped(terminal::width()),
+            Format::Text => text::text(status, context),
             Format::Json => {
                 (serde_json::to_string_pretty(&Json { context, status })? + "\n").into()
             }

@@ -1,7 +1,7 @@
 //! The status for people: problems first, then a table each of nodes, channels and chaincodes.
 
 use crate::cli::table::Table;
-use crate::cli::terminal::{Text, one_line};
+use crate::cli::terminal::{self, Text, one_line};
 use crate::diag::{count, first};
 use crate::reconcile::observed::Definition;
 use crate::reconcile::status::{
@@ -30,6 +30,7 @@ pub fn text(status: &Status, context: &str) -> Text {
     for finding in &status.problems {
         text.push("\n").push(problem(finding));
     }
+    let mut text = text.wrapped(terminal::width());
     let tables = [nodes(status), channels(status), chaincodes(status)];
     for table in tables.iter().filter(|table| !table.is_empty()) {
         text.push("\n").push(table.text());
