@@ -17,6 +17,19 @@ const NO_PRUNING: [(&str, &str); 2] = [
     ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 ];
 
+/// Adds the annotations that operators need, if the network has any.
+pub(super) fn annotate(network: &Network, objects: &mut [Object]) {
+    let is_operated = !network.operators().is_empty();
+    for object in objects.iter_mut().filter(|_| is_operated) {
+        if object.template.starts_with("orderer/") || object.template.starts_with("chaincode/") {
+            object.annotate(&NO_PRUNING);
+        }
+        if object.is_workload() {
+            object.annotate(&[(names::MANIFEST_CHECKSUM, &digest(object.text().as_bytes()))]);
+        }
+    }
+}
+
 /// Adds the operators and scheduled backups to the objects of a network, if it has any.
 pub(super) fn add(
     generated: &Generated,
@@ -25,14 +38,6 @@ pub(super) fn add(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let mut agents = generated.network.operators();
-    for object in objects.iter_mut().filter(|_| !agents.is_empty()) {
-        if object.template.starts_with("orderer/") || object.template.starts_with("chaincode/") {
-            object.annotate(&NO_PRUNING);
-        }
-        if object.is_workload() {
-            object.annotate(&[(names::MANIFEST_CHECKSUM, &digest(object.text().as_bytes()))]);
-        }
-    }
     agents.extend(generated.network.scheduled_backup());
     if !agents.is_empty() {
         objects.extend(render(generated, &agents, objects, templates, problems)?);

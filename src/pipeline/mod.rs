@@ -399,6 +399,7 @@ pub fn objects(
         secrets,
     };
     let mut objects = render::render(&request, problems)?;
+    agents::annotate(&generated.network, &mut objects);
     if secrets != Secrets::Only {
         agents::add(generated, templates, &mut objects, problems)?;
     }
