@@ -230,7 +230,7 @@ fn render_check_compares_the_output_folder() {
         "{}",
         ran.stdout
     );
-    assert!(ran.stderr.contains("1 file differs"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("2 files differ"), "{}", ran.stderr);
     project.run(&["render", "--output-dir", "out"]).ok();
 
     project.replace(

@@ -25,7 +25,7 @@ fn graph_shows_orgs_nodes_channels_and_addresses() {
 #[test]
 fn picture_in_the_readme_is_current() {
     let project = Project::empty();
-    project.run(&["init"]).ok();
-    let picture = project.run(&["graph"]).ok().stdout;
+    project.run(&["init", "trade"]).ok();
+    let picture = project.run_in("trade", &["graph"]).ok().stdout;
     compare_with_file(&root().join("docs/network.svg"), &picture);
 }

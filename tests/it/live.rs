@@ -1,6 +1,7 @@
 //! Commands for a running network when the cluster is unusable.
 
 use crate::support::Project;
+use fabkube::network::names;
 use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -230,7 +231,8 @@ fn destroy_fails_if_it_cannot_see_the_secrets() {
 fn only_destroy_deletes_external_secrets() {
     let project = Project::sample_with_stores();
     let server = empty_except(|request| {
-        let items = json!({"items": [{"metadata": {"name": "keys"}}]});
+        let labels = names::labels("sample", "fabric", "peer", None);
+        let items = json!({"items": [{"metadata": {"name": "keys", "labels": labels}}]});
         request
             .ends_with("/externalsecrets")
             .then_some((200, items))

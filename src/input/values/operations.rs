@@ -41,7 +41,7 @@ pub struct MonitoringSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ServiceMonitorSettings {
-    pub enabled: bool,
+    pub enabled: Spanned<bool>,
     pub interval: Spanned<String>,
     pub scrape_timeout: Spanned<String>,
     pub labels: Ordered<Spanned<String>>,

@@ -4,6 +4,7 @@ use super::words;
 use crate::live::{routed_server, run_in};
 use crate::support::Project;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube::network::names;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -27,7 +28,7 @@ fn no_script_comes_from_a_config_map() {
 /// A cluster in which the record of the sample names the namespace `other` and the node `postgres`.
 /// The only objects of the network are in `other`: a Service, and a Secret with this certificate.
 fn with_edited_record(certificate: String) -> String {
-    let labels = json!({"app.kubernetes.io/instance": "sample"});
+    let labels = json!(names::labels("sample", "fabric", "peer", None));
     let record = json!({"channel": "mychannel", "namespaces": ["other"], "nodes": ["postgres"]});
     routed_server(move |request| {
         let metadata = |name: &str| json!({"name": name, "labels": labels});

@@ -1,7 +1,7 @@
 //! Monitoring, as far as it is enabled: which nodes Prometheus scrapes, alerts, and the dashboard.
 //! `operations` sets what a node reports.
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Problem};
 use crate::input::choices::MetricsProvider;
 use crate::input::given;
 use crate::input::values::{MonitoringSettings, PrometheusRuleSettings, ServiceMonitorSettings};
@@ -41,7 +41,7 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
         ("alerts", &prometheus_rule.enabled),
         ("the dashboard", &dashboard.enabled),
     ] {
-        if enabled.value && !service_monitor.enabled {
+        if enabled.value && !service_monitor.enabled.value {
             cx.report(
                 Problem::new(
                     Code::FK0741,
@@ -56,12 +56,15 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
         }
     }
     let tls = &cx.inputs.values.settings.operations.tls;
-    if service_monitor.enabled && tls.enabled && tls.client_secret.is_empty() {
+    if service_monitor.enabled.value && tls.enabled && tls.client_secret.is_empty() {
         let message = "Prometheus would get the TLS keys of your administrators";
         let help = "give it its own certificate with `operations.tls.clientSecret` (`fabkube \
                     explain monitoring`)";
-        let place = Place::option("operations.tls.enabled");
-        cx.report(Problem::new(Code::FK0746, message).at(&place).help(help));
+        cx.report(
+            Problem::new(Code::FK0746, message)
+                .at(&service_monitor.enabled.place)
+                .help(help),
+        );
     }
     let days = &prometheus_rule.certificate_days;
     if days.value < 1 {
@@ -230,7 +233,14 @@ pub fn check_provider(
     provider: &Spanned<Choice<MetricsProvider>>,
     metrics: &Metrics,
 ) {
-    let is_scraped = cx.inputs.values.settings.monitoring.service_monitor.enabled;
+    let is_scraped = cx
+        .inputs
+        .values
+        .settings
+        .monitoring
+        .service_monitor
+        .enabled
+        .value;
     if is_scraped && *metrics != Metrics::Prometheus {
         let message = format!(
             "Prometheus would find no metrics: a ServiceMonitor is enabled, but \
