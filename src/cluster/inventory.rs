@@ -1,17 +1,15 @@
-//! Compares the objects in the cluster with their manifests, and reads volume claims.
+//! Compares the objects in the cluster with their manifests.
 
 use super::admission::{Existence, POD_SECURITY};
 use super::diff::{self, Field};
-use super::labels::{
-    FORMER_OWNER, MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, selector,
-};
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, selector};
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
 use super::tools::{self, Applied, HELM};
 use super::write::Mode;
 use super::{Cluster, Error, concurrently, objects};
 use crate::network::{names, quantity};
-use crate::reconcile::desired::{Key, ObjectKey, Volume};
-use crate::reconcile::observed::{Changed, Claim, Object};
+use crate::reconcile::desired::{Key, ObjectKey};
+use crate::reconcile::observed::{Changed, Object};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use kube::api::{GetParams, ListParams, PostParams};
 use serde_json::Value;
@@ -373,58 +371,6 @@ impl Cluster {
                 ..Changed::default()
             }),
         })
-    }
-
-    /// The volume claims of a namespace. Those that are smaller than in `volumes` get a dry run.
-    pub async fn claims(
-        &self,
-        namespace: &str,
-        volumes: &[Volume],
-    ) -> Result<BTreeMap<Key, Claim>, Error> {
-        let path = collection("v1", "PersistentVolumeClaim", namespace).url_path;
-        let sizes: BTreeMap<_, _> = volumes
-            .iter()
-            .map(|volume| (volume.workload.claim(volume.name), &volume.storage.size))
-            .collect();
-        let mut claims = BTreeMap::new();
-        for mut found in self
-            .list::<objects::Claim>(path, &ListParams::default())
-            .await?
-        {
-            let key = Key {
-                namespace: namespace.to_owned(),
-                name: found.metadata.name,
-            };
-            let size = found
-                .spec
-                .resources
-                .requests
-                .remove("storage")
-                .unwrap_or_default();
-            let refusal = match sizes
-                .get(&key)
-                .filter(|wanted| quantity(wanted) > quantity(&size))
-            {
-                Some(wanted) => match self.grow(&key, wanted, Mode::DryRun).await {
-                    Err(Error::Forbidden(reason) | Error::Rejected(reason)) => Some(reason),
-                    tried => tried.map(|()| None)?,
-                },
-                None => None,
-            };
-            let claim = Claim {
-                size,
-                class: found.spec.storage_class_name,
-                app: found.metadata.labels.remove("app").unwrap_or_default(),
-                network: found
-                    .metadata
-                    .labels
-                    .remove(FORMER_OWNER)
-                    .unwrap_or_default(),
-                refusal,
-            };
-            claims.insert(key, claim);
-        }
-        Ok(claims)
     }
 }
 

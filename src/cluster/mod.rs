@@ -4,6 +4,7 @@
 mod admission;
 mod agents;
 mod backoff;
+mod claims;
 mod clock;
 mod diff;
 mod exec;
