@@ -3,7 +3,7 @@
 use crate::input::sources;
 use crate::network::addresses::port;
 use crate::network::{Build, ChaincodeServer};
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -61,6 +61,20 @@ impl Error {
     }
 }
 
+/// An error, with what the program that has failed has printed.
+#[derive(Debug)]
+pub struct Failure {
+    pub error: Error,
+    pub output: String,
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        let output = String::new();
+        Self { error, output }
+    }
+}
+
 /// How an image gets to the cluster.
 #[derive(Debug, PartialEq, Eq)]
 enum Delivery<'a> {
@@ -99,7 +113,7 @@ pub struct Builder {
 
 impl Builder {
     /// The first one that works.
-    pub fn find() -> Result<Self, Error> {
+    pub fn find() -> Result<Self, Failure> {
         let runs = |program, arguments: &[&str]| {
             let ended = Command::new(program).args(arguments).output();
             ended.is_ok_and(|ended| ended.status.success())
@@ -120,12 +134,15 @@ impl Builder {
         server: &ChaincodeServer,
         build: &Build,
         context: &str,
-    ) -> Result<(), Error> {
+    ) -> Result<(), Failure> {
         let delivery = match build.is_pushed {
             true => Delivery::Push,
             false => Delivery::local(context)?,
         };
-        let (image, scratch) = (&server.image.reference, tempfile::tempdir()?);
+        let (image, scratch) = (
+            &server.image.reference,
+            tempfile::tempdir().map_err(Error::from)?,
+        );
         // BuildKit finds its copy from the last build by the name of the folder.
         self.build(image, build, &scratch.path().join(&server.chaincode))?;
 
@@ -156,7 +173,7 @@ impl Builder {
         }
     }
 
-    fn build(&self, image: &str, build: &Build, copy: &Path) -> Result<(), Error> {
+    fn build(&self, image: &str, build: &Build, copy: &Path) -> Result<(), Failure> {
         let dir = build
             .sources
             .context
@@ -165,7 +182,7 @@ impl Builder {
             .display()
             .to_string();
         if let Err(error) = build.sources.copy_to(copy) {
-            return Err(Error::Sources { dir, error });
+            return Err(Error::Sources { dir, error }.into());
         }
         let mut command = Command::new(self.program);
         command.args(["build", "--tag", image]);
@@ -189,8 +206,8 @@ impl Builder {
         Self::run(command.arg(copy), Error::Build(dir))
     }
 
-    /// Shows the program's output only if it fails.
-    fn run(command: &mut Command, failure: Error) -> Result<(), Error> {
+    /// `error` is the result if the program fails.
+    fn run(command: &mut Command, error: Error) -> Result<(), Failure> {
         let ended = command.stdin(Stdio::null()).output();
         let ended = ended.map_err(|source| Error::Start {
             program: command.get_program().to_string_lossy().into_owned(),
@@ -199,7 +216,7 @@ impl Builder {
         if ended.status.success() {
             return Ok(());
         }
-        let _ = io::stderr().write_all(&[ended.stdout, ended.stderr].concat());
-        Err(failure)
+        let output = String::from_utf8_lossy(&[ended.stdout, ended.stderr].concat()).into_owned();
+        Err(Failure { error, output })
     }
 }

@@ -4,6 +4,7 @@ use super::report;
 use crate::diag::Progress;
 use crate::live::backup;
 use indicatif::{HumanBytes, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use std::time::Duration;
 
 /// A bar on stderr. Nothing is drawn if stderr is not a terminal.
 pub struct Bar {
@@ -41,6 +42,19 @@ impl Progress for Bar {
     fn note(&self, text: &str) {
         report::line(text);
     }
+}
+
+/// A line with the elapsed time, for work of unknown length. Only a terminal shows it.
+pub fn spinner() -> ProgressBar {
+    let spinner = match report::is_quiet() || tracing::enabled!(tracing::Level::DEBUG) {
+        true => ProgressBar::hidden(),
+        false => ProgressBar::new_spinner(),
+    };
+    if let Ok(style) = ProgressStyle::with_template("{elapsed:>4} {spinner} {wide_msg}") {
+        spinner.set_style(style);
+    }
+    spinner.enable_steady_tick(Duration::from_millis(120));
+    spinner
 }
 
 /// A bar for copies. It also prints a line for each, which is all that a log gets.

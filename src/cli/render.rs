@@ -130,7 +130,7 @@ impl Args {
         }
         let mut next = rendered.next;
         next.push(match self.secrets {
-            SecretsArg::Redact => "review them; to deploy, render with `--secrets include` or \
+            SecretsArg::Redact => "commit the folder for reviews; a folder to deploy from needs \
                                    `--secrets omit`"
                 .to_owned(),
             SecretsArg::Only => format!("`kubectl apply -R -f {}`", dir.display()),

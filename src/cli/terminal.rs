@@ -57,12 +57,14 @@ impl Text {
     }
 }
 
-/// Later lines are indented past a label or a bullet.
+/// Later lines are indented past a label, a number or a bullet.
 fn wrap(line: &str, width: usize) -> String {
     let length = |text: &str| strip_str(text).flat_map(str::chars).count();
     let indent = line.len() - line.trim_start_matches(' ').len();
     let label = strip_str(line[indent..].split(' ').next().unwrap_or_default()).to_string();
-    let has_label = label.ends_with(':') || !label.contains(char::is_alphabetic);
+    let has_label = label.ends_with(':')
+        || label.starts_with(char::is_numeric)
+        || !label.contains(char::is_alphabetic);
     let indent = indent
         + if has_label {
             length(&label).min("help:".len()) + 1
@@ -151,7 +153,7 @@ pub fn is_interactive() -> bool {
 
 /// Asks a question, and returns the next line of stdin without the white space around it.
 pub fn ask(question: &str) -> io::Result<String> {
-    eprint(question);
+    eprint(Text::from(question).wrapped(error_width()));
     let mut answer = String::new();
     io::stdin().read_line(&mut answer)?;
     if !io::stdin().is_terminal() {

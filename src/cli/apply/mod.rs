@@ -350,8 +350,8 @@ impl Args {
         if !generated.material.made().is_empty() {
             let file = project.lock_file();
             report::line(format!(
-                "note: the new keys are not sealed yet: run `fabkube crypto seal --to PUBLIC_KEY`, and \
-                 commit its files and `{}`",
+                "note: the new keys are not sealed yet, so git cannot restore them: run `fabkube \
+                 crypto seal --to ~/.ssh/id_ed25519.pub`, and commit its files and `{}`",
                 file.display()
             ));
         }

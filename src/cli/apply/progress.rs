@@ -1,12 +1,13 @@
 //! The progress of `apply` on stderr: a line for each finished step, and what the run waits for.
 
 use super::text;
+use crate::cli::progress::spinner;
 use crate::cli::terminal::one_line;
 use crate::cli::{report, status};
 use crate::diag::{first, more};
 use crate::live::Event;
 use crate::reconcile::action::Step;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -32,17 +33,9 @@ pub struct Printer {
 
 impl Printer {
     pub fn new() -> Self {
-        let spinner = match report::is_quiet() || tracing::enabled!(tracing::Level::DEBUG) {
-            true => ProgressBar::hidden(),
-            false => ProgressBar::new_spinner(),
-        };
-        if let Ok(style) = ProgressStyle::with_template("{elapsed:>4} {spinner} {wide_msg}") {
-            spinner.set_style(style);
-        }
-        spinner.enable_steady_tick(Duration::from_millis(120));
         Self {
             begun: Instant::now(),
-            spinner,
+            spinner: spinner(),
             waiting: RefCell::new((String::new(), Instant::now())),
             printed: RefCell::default(),
         }

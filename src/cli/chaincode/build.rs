@@ -1,9 +1,9 @@
 //! `fabkube chaincode build`, and the same step of `apply`.
 
-use crate::chaincode::image::{self, Builder};
+use crate::chaincode::image::{Builder, Failure};
 use crate::cli::live_args::{self, ClusterArgs};
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::{print, report};
+use crate::cli::{print, progress, report, terminal};
 use crate::diag::Stop;
 use crate::network::{ChaincodeServer, Network};
 use std::collections::BTreeMap;
@@ -62,12 +62,16 @@ pub fn images<'a>(
         let dir = build.sources.context.dir.path("".as_ref());
         let dir = dir.display();
         report::line(format!("building `{dir}` as `{image}`"));
-        builder.provide(server, build, context).map_err(explained)?;
+        let spinner = progress::spinner().with_message("the first build can take a few minutes");
+        let provided = builder.provide(server, build, context);
+        spinner.finish_and_clear();
+        provided.map_err(explained)?;
     }
     Ok(builds.into_keys().collect())
 }
 
-fn explained(error: image::Error) -> Stop {
+fn explained(Failure { error, output }: Failure) -> Stop {
+    terminal::eprint(anstream::adapter::strip_str(&output).to_string());
     report::error(format!("error: {error}\n  help: {}", error.help()));
     Stop::Reported
 }

@@ -170,6 +170,14 @@ impl Call {
                     let known = caller.functions(&self.name, self.timeout).await;
                     failure::check_function(&self.name, &self.function, &known)?;
                 }
+                // Java's library hides the exception from the caller.
+                Error::Chaincode(ref message) if message == "Unexpected error" => {
+                    let logs = live_args::commands(project, &caller.live.cluster).logs(&self.name);
+                    report::error(format!(
+                        "error: the chaincode failed: {message}\n  help: {logs} shows the cause"
+                    ));
+                    bail!(Stop::Reported);
+                }
                 Error::NotFound(_) | Error::NoEndorsers(_) => {
                     project.reported(|problems| self.check_name(&caller, problems))?;
                 }
