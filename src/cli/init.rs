@@ -31,7 +31,8 @@ pub struct Args {
     /// Write a company that only joins the channels of others: peers, but no orderers
     #[arg(long, conflicts_with_all = ["sample", "chaincode", "channels", "orderers", "consensus"])]
     join: bool,
-    /// An organization with peers; repeatable (default: Org1 and Org2; with `--join`, the folder's name)
+    /// An organization with peers; repeatable (default: Org1 and Org2; with `--join`, the
+    /// folder's name)
     #[arg(long = "org", value_name = "NAME")]
     orgs: Vec<String>,
     /// Peers of each organization
@@ -155,7 +156,8 @@ impl Args {
             report::next(&[
                 "expose your peers in values.yaml (`fabkube explain exposure`)".to_owned(),
                 format!(
-                    "send the output of `fabkube export{again}` to a member of the channel, and use their configtx.yaml once they have added you (`fabkube explain parties`)"
+                    "send the output of `fabkube export{again}` to a member of the channel, and \
+                     use their configtx.yaml once they have added you (`fabkube explain parties`)"
                 ),
             ]);
         } else {

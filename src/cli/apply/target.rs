@@ -5,6 +5,7 @@ use crate::chaincode::image;
 use crate::cli::chaincode::build;
 use crate::cli::report;
 use crate::cluster::{Cluster, IN_CLUSTER};
+use crate::crypto::EntryRole;
 use crate::diag::{Code, Problem, minute};
 use crate::live::{Deployment, Live};
 use crate::lock::Replacements;
@@ -91,7 +92,15 @@ impl Target {
             last.holder,
             minute(last.begins)
         );
-        let help = "wait until then, or issue it again with `fabkube crypto renew`";
+        let option = if last.role == EntryRole::Ca {
+            "--ca"
+        } else {
+            "--node"
+        };
+        let help = format!(
+            "wait until then, or run `fabkube crypto renew {option} {}`",
+            last.holder
+        );
         (last.begins > self.live.cluster.now())
             .then(|| Problem::new(Code::FK0933, message).help(help))
     }
