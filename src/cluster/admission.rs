@@ -1,5 +1,5 @@
-//! Finds out whether a cluster would refuse the pods of a workload. It accepts the workload itself
-//! in any case.
+//! Finds out whether a cluster would refuse the pods of a workload. A dry run of the workload
+//! itself does not show that.
 
 use super::manifests::collection;
 use super::{Cluster, Error};

@@ -1,5 +1,4 @@
-//! What the tools of a platform change in a network's objects. That is no difference from the
-//! files.
+//! Recognizes changes by Helm, overlays and autoscalers, so that plans do not report them.
 
 use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, label};
 use super::manifests::LAST_APPLIED;
