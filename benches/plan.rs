@@ -5,13 +5,15 @@
 
 mod shared;
 
-use fabkube::diag::{Problems, Silent};
-use fabkube::pipeline::{self, AppliedBy, DeploymentOptions};
-use fabkube::project::Project;
-use fabkube::reconcile::observed::{self, Compared, Ledger, Object, Pod};
-use fabkube::reconcile::{Desired, Observed, plan};
-use fabkube::render::Templates;
-use fabkube::store::Generate;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::pipeline::{self};
+use fabkube_generate::render::Templates;
+use fabkube_live::deployment::{AppliedBy, DeploymentOptions};
+use fabkube_live::reconcile::observed::{self, Compared, Ledger, Object, Pod};
+use fabkube_live::reconcile::{Observed, plan};
+use fabkube_model::diag::{Problems, Silent};
+use fabkube_model::project::Project;
+use fabkube_model::store::Generate;
 use std::process::Command;
 use std::time::Instant;
 
@@ -56,7 +58,9 @@ fn desired(orgs: u32) -> Desired {
         org: None,
         progress: &Silent,
     };
-    pipeline::deployment(options, problems).unwrap().desired
+    fabkube_live::deployment::deployment(options, problems)
+        .unwrap()
+        .desired
 }
 
 fn outdated(desired: &Desired) -> Observed {
@@ -99,7 +103,7 @@ fn outdated(desired: &Desired) -> Observed {
         height: 1,
         comparison: Some(Ok(Compared {
             sequence: 0,
-            current: fabkube::channel::Current::new(&channel.name, Default::default()),
+            current: fabkube_generate::channel::Current::new(&channel.name, Default::default()),
             comparison,
         })),
         ..Default::default()

@@ -1,10 +1,11 @@
 //! What the targets share.
 
-use fabkube::diag::Problems;
-use fabkube::pipeline::{self, AppliedBy, DeploymentOptions, Founding, Prepared};
-use fabkube::project::Project;
-use fabkube::render::Templates;
-use fabkube::store::Generate;
+use fabkube_model::diag::Problems;
+use fabkube_generate::pipeline::{self, Founding};
+use fabkube_live::deployment::{AppliedBy, DeploymentOptions, Prepared};
+use fabkube_model::project::Project;
+use fabkube_generate::render::Templates;
+use fabkube_model::store::Generate;
 use std::path::Path;
 
 /// The network of `samples`, with the keys and the block of its fixture.
@@ -29,7 +30,7 @@ thread_local! {
             applied_by: AppliedBy::Others,
             founding: Founding::Own,
             org: None,
-            progress: &fabkube::diag::Silent,
+            progress: &fabkube_model::diag::Silent,
         };
         let mut problems = Problems::new();
         pipeline::deployment(options, &mut problems).unwrap_or_else(|_| panic!("{problems:?}"))

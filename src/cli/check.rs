@@ -4,9 +4,9 @@ use super::formats::{self, Format};
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{deploy, print};
-use crate::diag::{Problems, Stop};
-use crate::pipeline::{self, Checked};
-use crate::project::Project;
+use fabkube_generate::pipeline::{self, Checked};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

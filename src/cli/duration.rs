@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Reads a timeout in Go's syntax, as kubectl does: `30s`, `10m` or `1h30m`.
 pub fn timeout(text: &str) -> Result<Duration, &'static str> {
     // Fabric would read a number without a unit as nanoseconds.
-    let nanoseconds = crate::network::duration(text)
+    let nanoseconds = fabkube_model::network::duration(text)
         .ok()
         .filter(|_| text.ends_with(['s', 'm', 'h']));
     let duration = nanoseconds

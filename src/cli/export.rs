@@ -2,10 +2,10 @@
 
 use super::project_args::ProjectArgs;
 use super::{given_file, report, terminal};
-use crate::diag::{Problems, Stop};
-use crate::network::names;
-use crate::party::{ExportOptions, ExternalAccess, Machines, Readers, Services};
-use crate::pipeline;
+use fabkube_generate::party::{ExportOptions, ExternalAccess, Machines, Readers, Services};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::names;
 use std::io::Write;
 use std::net::IpAddr;
 use std::path::PathBuf;

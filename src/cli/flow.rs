@@ -3,11 +3,11 @@
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::{duration, report};
-use crate::network::agent::{Flow, Kind};
-use crate::output;
-use crate::pipeline;
-use crate::render::Object;
 use clap::{Subcommand, ValueEnum};
+use fabkube_generate::output;
+use fabkube_generate::pipeline;
+use fabkube_generate::render::Object;
+use fabkube_model::network::agent::{Flow, Kind};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -99,7 +99,7 @@ fn log(object: &Object) -> Option<String> {
 
 /// Checks a suffix for Job names.
 fn mark(text: &str) -> Result<String, String> {
-    crate::network::names::check_dns_label(text)?;
+    fabkube_model::network::names::check_dns_label(text)?;
     if text.len() > 32 {
         Err("it has more than 32 characters".to_owned())
     } else {

@@ -2,8 +2,8 @@
 //! workflow commands.
 
 use super::terminal::Text;
-use crate::diag::{Code, Place, Problem, Problems, Severity};
 use clap::ValueEnum;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Severity};
 use serde_json::{Value, json};
 use std::path::Path;
 

@@ -1,7 +1,7 @@
 //! Reads a file that is named on the command line; `-` is stdin.
 
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs;
 use std::io::Read;
 use std::path::Path;
 

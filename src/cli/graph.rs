@@ -2,10 +2,10 @@
 
 use super::print;
 use super::project_args::ProjectArgs;
-use crate::graph::{self, Graph};
-use crate::network::Purpose;
-use crate::pipeline;
 use clap::ValueEnum;
+use fabkube_generate::graph::{self, Graph};
+use fabkube_generate::pipeline;
+use fabkube_model::network::Purpose;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  fabkube graph > network.svg")]

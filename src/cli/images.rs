@@ -3,7 +3,7 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use crate::pipeline;
+use fabkube_generate::pipeline;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

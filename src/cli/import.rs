@@ -3,9 +3,9 @@
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::{deploy, given_file, print, report};
-use crate::diag::{Problems, Stop};
-use crate::party::PartyFile;
-use crate::pipeline::{self, Imported};
+use fabkube_generate::party::PartyFile;
+use fabkube_generate::pipeline::{self, Imported};
+use fabkube_model::diag::{Problems, Stop};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

@@ -2,13 +2,13 @@
 
 use super::project_args::ProjectArgs;
 use super::{deploy, report};
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, Dir, Mode};
-use crate::input::choices::DatabaseKind;
-use crate::input::sources::misplaced;
-use crate::scaffold::sample::{self, Sample};
-use crate::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
 use clap::ValueEnum;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::input::choices::DatabaseKind;
+use fabkube_model::input::sources::misplaced;
+use fabkube_model::scaffold::sample::{self, Sample};
+use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
@@ -104,7 +104,7 @@ impl From<DatabaseArg> for DatabaseKind {
 
 fn channel(text: &str) -> Result<Channel, String> {
     let (name, orgs) = text.split_once('=').unwrap_or((text, ""));
-    crate::network::check_channel_name(name)?;
+    fabkube_model::network::check_channel_name(name)?;
     Ok(Channel {
         name: name.to_owned(),
         orgs: listed(orgs),

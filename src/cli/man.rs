@@ -1,8 +1,8 @@
 //! `fabkube man`.
 
 use super::{Cli, report};
-use crate::fs;
 use clap::CommandFactory;
+use fabkube_model::fs;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]

@@ -1,7 +1,7 @@
 //! The global options for messages.
 
-use crate::diag::{Code, WarningPolicy};
 use clap::ColorChoice;
+use fabkube_model::diag::{Code, WarningPolicy};
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Messages")]

@@ -1,15 +1,11 @@
 //! The command line. Each command with arguments has a file; `pipeline` does the work.
 
-mod agent;
-mod apply;
-mod backup;
-mod bench;
 mod chaincode;
 mod channel;
 mod check;
 mod cluster;
+mod cluster_args;
 mod completions;
-mod connect;
 mod crypto;
 mod deploy;
 mod duration;
@@ -20,14 +16,12 @@ mod formats;
 mod given_file;
 mod graph;
 mod help;
-mod history;
 mod images;
 mod import;
 mod init;
-mod ledger;
-mod live_args;
+#[cfg_attr(not(feature = "live"), path = "without_live.rs")]
+mod live;
 mod log;
-mod logs;
 mod man;
 mod message_args;
 mod output;
@@ -37,20 +31,18 @@ mod project_args;
 mod render;
 mod report;
 mod show;
-mod status;
 mod table;
 mod template_args;
 mod templates;
 mod terminal;
-mod ui;
 
 pub use explain::reference as problems_reference;
 
-use crate::diag::{Problem, Problems, Stop};
-use crate::fs;
-use crate::input::schema;
-use crate::input::values::DEFAULTS;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use fabkube_model::diag::{Problem, Problems, Stop};
+use fabkube_model::fs;
+use fabkube_model::input::schema;
+use fabkube_model::input::values::DEFAULTS;
 use project_args::ProjectArgs;
 use std::io;
 use std::process::ExitCode;
@@ -94,13 +86,13 @@ enum Command {
                             fabkube apply\n  \
                             fabkube apply --watch\n  \
                             fabkube apply --yes --timeout 20m")]
-    Apply(apply::Args),
+    Apply(live::Apply),
     /// Show what `apply` would change and why, without writing anything
     #[command(after_help = "Examples:\n  fabkube plan\n  fabkube plan -o markdown")]
-    Plan(apply::plan::Args),
+    Plan(live::Plan),
     /// Remove the network from the cluster, and keep its volumes and keys
     #[command(after_help = "Examples:\n  fabkube destroy\n  fabkube destroy --delete-volumes")]
-    Destroy(apply::destroy::Args),
+    Destroy(live::Destroy),
     /// Print the network's manifests, offline
     ///
     /// Generates missing keys and genesis blocks, and never changes existing ones. To change a
@@ -117,25 +109,23 @@ enum Command {
     /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything
     /// could be checked.
     #[command(after_help = "Examples:\n  fabkube status\n  fabkube status --wait --timeout 5m")]
-    Status(status::Args),
+    Status(live::Status),
     /// List the last runs of `apply`, the operator and restores, with their changes
     #[command(after_help = "Examples:\n  fabkube history\n  fabkube history --max 1 -o json")]
-    History(history::Args),
+    History(live::History),
     /// Show transactions, why they failed, and the keys of chaincodes
     ///
     /// Reads only blocks, so it works for every chaincode and state database. It keeps an index in
     /// `~/.cache/fabkube`, which you can delete at any time.
-    #[command(
-        subcommand,
-        after_help = "Examples:\n  fabkube ledger blocks\n  fabkube ledger state assets"
-    )]
-    Ledger(ledger::Command),
+    #[cfg_attr(feature = "live", command(subcommand))]
+    #[command(after_help = "Examples:\n  fabkube ledger blocks\n  fabkube ledger state assets")]
+    Ledger(live::Ledger),
     /// Browse the running network and its ledgers on a read-only web page
     ///
     /// Prints the address of the page, opens it, and serves it until you press Ctrl-C. Only this
     /// machine can reach it, and only with the token in that address.
     #[command(after_help = "Examples:\n  fabkube ui\n  fabkube ui --port 8080 --no-open")]
-    Ui(ui::Args),
+    Ui(live::Ui),
     /// Measure a chaincode under load, and name what limits the network
     ///
     /// Arguments can contain `{counter}`, a number that no run repeats; `{counter:0}`, which counts
@@ -143,10 +133,10 @@ enum Command {
     #[command(after_help = "Examples:\n  \
                             fabkube bench assets Create 'car{counter}' Ada --clients 100\n  \
                             fabkube bench assets Read car1 --query --rate 200 -o json")]
-    Bench(bench::Args),
+    Bench(live::Bench),
     /// Print the log of a node, a chaincode, an organization or the operator
     #[command(after_help = "Examples:\n  fabkube logs org1-peer0\n  fabkube logs assets -f")]
-    Logs(logs::Args),
+    Logs(live::Logs),
     /// Reach the network from your machine, or debug a chaincode there
     ///
     /// Forwards the gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054,
@@ -156,7 +146,7 @@ enum Command {
                       fabkube connect\n  \
                       fabkube connect --org Org2 -- npm start\n  \
                       fabkube connect --debug assets -- dlv debug")]
-    Connect(connect::Args),
+    Connect(live::Connect),
     /// Explain a problem code, such as FK0101, or print a guide
     Explain(explain::Args),
     /// Show the network: organizations, nodes, addresses and channels
@@ -213,17 +203,17 @@ enum Command {
     )]
     Cluster(cluster::Command),
     /// Save and restore the ledgers of the running network
+    #[cfg_attr(feature = "live", command(subcommand))]
     #[command(
-        subcommand,
         after_help = "Examples:\n  fabkube backup create friday\n  fabkube backup restore friday"
     )]
-    Backup(backup::Command),
+    Backup(live::Backup),
     /// Repair a damaged or forked node, or restore a lost quorum
     ///
     /// Shows the cure that destroys least, asks, and carries it out. It never deletes the last copy
     /// of a block. If it is interrupted, run it again.
     #[command(after_help = "Examples:\n  fabkube repair\n  fabkube repair org1-peer0")]
-    Repair(apply::repair::Args),
+    Repair(live::Repair),
     /// Print Jobs or Argo Workflows that apply your files from within the cluster
     ///
     /// They run `fabkube apply --skip-manifests`, and need an image of fabkube. Their logs show the
@@ -237,7 +227,7 @@ enum Command {
     Flow(flow::Command),
     /// The command of the operator, of flows and of scheduled backups
     #[command(hide = true)]
-    Agent(agent::Args),
+    Agent(live::Agent),
     /// List or copy the templates of the manifests
     #[command(
         subcommand,

@@ -2,13 +2,13 @@
 
 use super::print;
 use super::project_args::ProjectArgs;
-use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
-use crate::network::{Network, Org, OrgKind};
-use crate::pipeline::{self, KeyedNetwork, RunOptions};
-use crate::profile::Profile;
-use crate::project::Project;
-use crate::store::Generate;
 use clap::ValueEnum;
+use fabkube_generate::pipeline::{self, KeyedNetwork, RunOptions};
+use fabkube_generate::profile::Profile;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use fabkube_model::network::{Network, Org, OrgKind};
+use fabkube_model::project::Project;
+use fabkube_model::store::Generate;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

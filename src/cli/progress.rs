@@ -1,14 +1,13 @@
 //! Progress bars on stderr.
 
 use super::report;
-use crate::diag::Progress;
-use crate::live::backup;
-use indicatif::{HumanBytes, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use fabkube_model::diag::Progress;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::time::Duration;
 
 /// A bar on stderr. Nothing is drawn if stderr is not a terminal.
 pub struct Bar {
-    bar: ProgressBar,
+    pub(super) bar: ProgressBar,
 }
 
 impl Bar {
@@ -55,41 +54,4 @@ pub fn spinner() -> ProgressBar {
     }
     spinner.enable_steady_tick(Duration::from_millis(120));
     spinner
-}
-
-/// A bar for copies. It also prints a line for each, which is all that a log gets.
-pub struct Bytes(Bar);
-
-impl Bytes {
-    pub fn new() -> Self {
-        let Bar { bar } = Bar::new();
-        if let Ok(style) =
-            ProgressStyle::with_template("[{bar:30}] {bytes}/{total_bytes}, {bytes_per_sec}")
-        {
-            bar.set_style(style);
-        }
-        Self(Bar { bar })
-    }
-}
-
-impl backup::Progress for Bytes {
-    fn begin(&self, what: &str, bytes: u64) {
-        self.note(&format!("{what} ({})", HumanBytes(bytes)));
-        self.0.bar.reset();
-        self.0.bar.set_length(bytes);
-    }
-
-    fn advance(&self, bytes: u64) {
-        self.0.bar.inc(bytes);
-    }
-
-    fn note(&self, text: &str) {
-        self.0.bar.suspend(|| report::line(text));
-    }
-}
-
-impl Drop for Bytes {
-    fn drop(&mut self) {
-        self.0.end();
-    }
 }

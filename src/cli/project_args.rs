@@ -2,10 +2,10 @@
 
 use super::message_args::MessageArgs;
 use super::report;
-use crate::diag::{Problems, Stop};
-use crate::input::find;
-use crate::project::{Assignment, ChannelChoice, Project};
-use crate::yaml::SetKind;
+use fabkube_model::diag::{Problems, Severity, Stop};
+use fabkube_model::input::find;
+use fabkube_model::project::{Assignment, ChannelChoice, Project};
+use fabkube_model::yaml::SetKind;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -69,6 +69,18 @@ impl ProjectArgs {
         let mut problems = self.problems();
         let result = stage(&mut problems);
         report::reported(&mut problems, result)
+    }
+
+    /// Runs a stage, and prints only its errors.
+    pub fn quietly<T>(
+        &self,
+        stage: impl FnOnce(&mut Problems) -> Result<T, Stop>,
+    ) -> anyhow::Result<T> {
+        self.reported(|problems| {
+            let result = stage(problems);
+            problems.retain(|problem| problem.severity == Severity::Error);
+            result
+        })
     }
 
     /// An empty list of problems, which treats warnings as the options say.
@@ -148,7 +160,7 @@ impl ProjectArgs {
 
     /// The same without a note, for commands that only use a running network.
     pub fn running_project(&self) -> Project {
-        crate::fs::set_project(self.dir());
+        fabkube_model::fs::set_project(self.dir());
         let of_kind = |kind: SetKind, texts: &[String]| -> Vec<Assignment> {
             texts
                 .iter()

@@ -2,8 +2,8 @@
 
 use super::project_args::option;
 use super::terminal::{self, Text, one_line};
-use crate::diag::{Code, Problem, Problems, Severity, Stop, count};
 use anstyle::AnsiColor;
+use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop, count};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Mutex;

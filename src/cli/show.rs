@@ -4,17 +4,17 @@ use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::terminal::{self, Text};
 use super::{print, report};
-use crate::diag::{Problems, Stop, count, first};
-use crate::network::{
+use clap::ValueEnum;
+use fabkube_generate::pipeline::{self, RunOptions};
+use fabkube_generate::render::{self, Shown};
+use fabkube_model::diag::{Problems, Stop, count, first};
+use fabkube_model::network::{
     Addressing, Beginning, Channel, Consensus, ExposedBy, Exposure, HostPort, Kafka, Namespace,
     Network, Node, Org, OrgKind, Purpose, Role, Tls,
 };
-use crate::pipeline::{self, RunOptions};
-use crate::project::Project;
-use crate::render::{self, Shown};
-use crate::store::Generate;
-use crate::yaml;
-use clap::ValueEnum;
+use fabkube_model::project::Project;
+use fabkube_model::store::Generate;
+use fabkube_model::yaml;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 

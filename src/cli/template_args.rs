@@ -1,7 +1,7 @@
 //! `--templates`: the user's own templates beside the built-in ones.
 
-use crate::diag::{Problems, Stop};
-use crate::render::{self, Templates};
+use fabkube_generate::render::{self, Templates};
+use fabkube_model::diag::{Problems, Stop};
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Default, clap::Args)]

@@ -2,10 +2,10 @@
 
 use super::template_args::TemplateArgs;
 use super::{print, report};
-use crate::diag::{Code, Problem, Problems, Stop};
-use crate::fs::{self, Mode};
-use crate::render::{Origin, Template, Templates};
 use clap::Subcommand;
+use fabkube_generate::render::{Origin, Template, Templates};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Mode};
 use glob::Pattern;
 use std::path::{Path, PathBuf};
 

@@ -6,10 +6,10 @@
     reason = "all output goes through this module"
 )]
 
-use crate::guard;
 use anstream::adapter::strip_str;
 use anstyle::Style;
 use console::Term;
+use fabkube_model::guard;
 use std::fmt::{self, Write as _};
 use std::io::{self, IsTerminal, StdoutLock, Write};
 

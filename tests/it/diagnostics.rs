@@ -3,7 +3,7 @@
 //! the reports.
 
 use crate::support::{Project, blessing, files, read, root};
-use fabkube::diag::Code;
+use fabkube_model::diag::Code;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 

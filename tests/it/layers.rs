@@ -1,129 +1,35 @@
-//! Architecture rules: each module uses only earlier modules, large dependencies are confined to
-//! specific modules, and no function takes a tuple.
+//! Architecture rules that Cargo cannot check: within a crate, each module uses only earlier ones,
+//! and no function takes a tuple.
 
-use crate::support::{read, root};
+use crate::support::{files, read, root};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// The modules in dependency order, excluding `main.rs` and `lib.rs`.
-const LAYERS: &[&str] = &[
-    "memo",
-    "guard",
-    "fs",
-    "diag",
-    "yaml",
-    "store",
-    "lock",
-    "project",
-    "input",
-    "network",
-    "scaffold",
-    "crypto",
-    "channel",
-    "ledger",
-    "bench",
-    "chaincode",
-    "party",
-    "profile",
-    "graph",
-    "render",
-    "output",
-    "cluster_config",
-    "reconcile",
-    "cluster",
-    "live",
-    "ui",
-    "pipeline",
-    "cli",
-];
-
-/// Crate names and the modules that may use them.
-const ALLOWED_MODULES: &[(&str, &[&str])] = &[
-    ("cap_std", &["fs"]),
-    ("serde_yaml", &["yaml"]),
-    ("saphyr_parser", &["yaml"]),
-    ("rcgen", &["crypto"]),
-    ("x509_parser", &["crypto"]),
-    ("p256", &["crypto"]),
-    ("p384", &["crypto"]),
-    ("ring", &["crypto"]),
-    ("age", &["crypto"]),
-    ("prost", &["channel"]),
-    ("tracing_subscriber", &["cli"]),
-    ("rusqlite", &["ledger"]),
-    ("hdrhistogram", &["bench"]),
-    ("minijinja", &["render", "ui"]),
-    ("include_dir", &["render", "ui", "cli"]),
-    ("similar", &["output"]),
-    ("kube", &["cluster", "simulation"]),
-    ("k8s_openapi", &["cluster"]),
-    ("tokio", &["cluster", "live", "ui", "cli", "simulation"]),
-    ("clap", &["cli"]),
-    ("indicatif", &["cli"]),
-    ("anyhow", &["cli"]),
+/// The crates whose `lib.rs` lists its modules in dependency order.
+const CRATES: [&str; 4] = [
+    "crates/fabkube-model",
+    "crates/fabkube-generate",
+    "crates/fabkube-live",
+    ".",
 ];
 
 #[test]
 fn modules_use_only_earlier_modules() {
+    let libraries = CRATES
+        .map(|dir| read(&root().join(dir).join("src/lib.rs")))
+        .concat();
+    let rank = |module: &str| libraries.find(&format!("mod {module};"));
     let mut wrong = Vec::new();
     for line in lines() {
-        for used in LAYERS {
-            let names_it = line.text.match_indices("crate::").any(|(at, _)| {
-                let rest = &line.text[at + "crate::".len()..];
-                rest.strip_prefix(used).is_some_and(|after| {
-                    !after.starts_with(|c: char| c.is_alphanumeric() || c == '_')
-                })
-            });
-            if names_it && rank(used) > rank(&line.module) {
-                wrong.push(format!(
-                    "{}: `{}` uses `{used}`, which comes after it",
-                    line.place(),
-                    line.module
-                ));
+        for rest in line.text.split("crate::").skip(1) {
+            let used = rest.split([':', ';', ' ']).next().unwrap();
+            // Tests of earlier modules use the simulation.
+            if used != "simulation" && rank(used) > rank(&line.module) {
+                wrong.push(format!("{}: uses `{used}`", line.place()));
             }
         }
     }
-    assert!(
-        wrong.is_empty(),
-        "layering violations:\n{}",
-        wrong.join("\n")
-    );
-}
-
-#[test]
-fn large_dependencies_stay_in_their_modules() {
-    let mut wrong = Vec::new();
-    for line in lines() {
-        // A module of rustls, not the crate.
-        let text = line.text.replace("rustls::crypto::ring", "");
-        for (dependency, allowed) in ALLOWED_MODULES {
-            if names(&text, dependency) && !allowed.contains(&line.module.as_str()) {
-                wrong.push(format!(
-                    "{}: `{dependency}` is used outside `{}`",
-                    line.place(),
-                    allowed.join("`, `")
-                ));
-            }
-        }
-    }
-    assert!(
-        wrong.is_empty(),
-        "dependencies used outside their allowed modules:\n{}",
-        wrong.join("\n")
-    );
-}
-
-#[test]
-fn every_module_is_listed() {
-    let listed: Vec<String> = read(&root().join("src/lib.rs"))
-        .lines()
-        .filter_map(|line| {
-            line.strip_prefix("pub mod ")?
-                .strip_suffix(';')
-                .map(str::to_owned)
-        })
-        .collect();
-    assert_eq!(listed, LAYERS);
+    assert!(wrong.is_empty(), "imports of later modules: {wrong:#?}");
 }
 
 /// Only imports of the form `super::file` and `crate::module::file` are seen.
@@ -168,16 +74,6 @@ fn the_files_of_the_engine_have_no_import_cycles() {
     );
 }
 
-/// Whether a line of code uses `word` as a whole word, in a path or an import.
-fn names(line: &str, word: &str) -> bool {
-    let part = |c: char| c.is_alphanumeric() || c == '_';
-    line.match_indices(word)
-        .any(|(at, _)| !line[..at].ends_with(part) && !line[at + word.len()..].starts_with(part))
-        && (line.contains(&format!("{word}::"))
-            || line.trim_start().starts_with("use ")
-            || line.trim_start().starts_with("extern "))
-}
-
 #[test]
 fn crate_imports_are_not_grouped() {
     let grouped: Vec<String> = lines()
@@ -216,13 +112,6 @@ fn no_function_takes_a_tuple() {
     );
 }
 
-fn rank(module: &str) -> usize {
-    LAYERS
-        .iter()
-        .position(|layer| *layer == module)
-        .unwrap_or(LAYERS.len())
-}
-
 /// A line of code.
 struct Line {
     module: String,
@@ -239,9 +128,13 @@ impl Line {
 
 /// Every source line that is not a comment.
 fn lines() -> Vec<Line> {
-    let src = root().join("src");
+    CRATES.into_iter().flat_map(lines_of_crate).collect()
+}
+
+fn lines_of_crate(dir: &str) -> Vec<Line> {
+    let src = root().join(dir).join("src");
     let mut all = Vec::new();
-    for path in crate::support::files(&src)
+    for path in files(&src)
         .into_keys()
         .filter(|path| path.extension().is_some_and(|e| e == "rs"))
     {
@@ -368,7 +261,7 @@ fn steps() -> Vec<Line> {
         }
         let first = below.components().next().unwrap().as_os_str();
         let step = first.to_string_lossy().trim_end_matches(".rs").to_owned();
-        let is_test = line.path.ends_with("tests.rs") || line.path == in_tests;
+        let is_test = step == "testing" || line.path.ends_with("tests.rs") || line.path == in_tests;
         if step != "mod" && !is_test {
             all.push(Line {
                 module: step,
@@ -434,9 +327,9 @@ fn channel_parts_use_only_earlier_parts() {
         let contains = |part| format!("{path}::").starts_with(&format!("{part}::"));
         CHANNEL.iter().position(contains)
     };
-    let dir = root().join("src/channel");
+    let dir = root().join("crates/fabkube-generate/src/channel");
     let mut wrong = Vec::new();
-    for file in crate::support::files(&dir).into_keys() {
+    for file in files(&dir).into_keys() {
         let stem = file.with_extension("");
         let mut module: Vec<&str> = stem.iter().map(|name| name.to_str().unwrap()).collect();
         module.retain(|name| *name != "mod");

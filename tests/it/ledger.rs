@@ -1,11 +1,13 @@
 //! The ledger browser, with the blocks that `tests/cluster/ledger record` has saved.
 
 use crate::support::root;
-use fabkube::diag::Silent;
-use fabkube::fs::Dir;
-use fabkube::ledger::{Error, Failure, Index, Ledger, Selection, Source, Summary, Transaction};
-use fabric_client::proto::common::Block;
-use fabric_client::proto::configtx::Config;
+use fabkube_live::ledger::{
+    Error, Failure, Index, Ledger, Selection, Source, Summary, Transaction,
+};
+use fabkube_model::diag::Silent;
+use fabkube_model::fs::Dir;
+use fabric_proto::common::Block;
+use fabric_proto::configtx::Config;
 use flate2::read::GzDecoder;
 use std::cell::Cell;
 use std::fs::{self, File};

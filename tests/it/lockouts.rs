@@ -98,7 +98,7 @@ fn genesis_block_from_a_peer_replaces_a_lost_one() {
     let before = project.run(&["render", "--frozen"]).ok().stdout;
     let path = project.path().join("channel-artifacts/mychannel.block");
     let mut block =
-        fabric_client::proto::common::Block::from_bytes(&std::fs::read(&path).unwrap()).unwrap();
+        fabric_proto::common::Block::from_bytes(&std::fs::read(&path).unwrap()).unwrap();
     block.metadata.as_mut().unwrap().metadata[2] = vec![0];
     std::fs::write(&path, block.to_bytes()).unwrap();
     assert!(project.run(&["render", "--frozen"]).ok().stdout == before);

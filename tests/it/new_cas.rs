@@ -3,8 +3,8 @@
 use crate::support::Project;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube::crypto::{Certificate, MspFolder, Revocations, stage_in_cluster};
-use fabkube::lock::Stage;
+use fabkube_generate::crypto::{Certificate, MspFolder, Revocations, stage_in_cluster};
+use fabkube_model::lock::Stage;
 use std::collections::{BTreeMap, BTreeSet};
 
 const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";

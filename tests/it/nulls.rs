@@ -3,11 +3,11 @@
 
 use crate::support::{Project, read, root};
 use crate::variants::{self, expect, with_values};
-use fabkube::diag::{Problems, Severity};
-use fabkube::input::schema::schema;
-use fabkube::input::values::DEFAULTS_NAME;
-use fabkube::network::Purpose;
-use fabkube::pipeline;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problems, Severity};
+use fabkube_model::input::schema::schema;
+use fabkube_model::input::values::DEFAULTS_NAME;
+use fabkube_model::network::Purpose;
 use rayon::prelude::*;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     };
     folder.write("values.yaml", values);
     folder.write("more.yaml", more);
-    let mut project = fabkube::project::Project::in_dir(folder.path());
+    let mut project = fabkube_model::project::Project::in_dir(folder.path());
     project.values = vec![folder.path().join("more.yaml")];
     let mut problems = Problems::new();
     let network = pipeline::network(&project, Purpose::Deployment, &mut problems).ok();

@@ -2,11 +2,11 @@
 
 use crate::support::{Project, read, root};
 use crate::variants::{expect, with_values};
-use fabkube::diag::{Code, Problems};
-use fabkube::network::Purpose;
-use fabkube::pipeline;
-use fabkube::project::Assignment;
-use fabkube::yaml::SetKind;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::network::Purpose;
+use fabkube_model::project::Assignment;
+use fabkube_model::yaml::SetKind;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 
@@ -377,7 +377,7 @@ fn built_in_pod_names_are_reserved() {
     assert!(settings.len() > 60, "{settings:#?}");
     let folder = Project::sample();
     settings.into_par_iter().for_each(|setting| {
-        let mut project = fabkube::project::Project::in_dir(folder.path());
+        let mut project = fabkube_model::project::Project::in_dir(folder.path());
         project.assignments = vec![Assignment {
             kind: SetKind::Typed,
             text: setting.clone(),

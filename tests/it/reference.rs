@@ -4,9 +4,9 @@
 
 use crate::objects::{Service, StatefulSet};
 use crate::support::{Project, files, path_from, root};
-use fabkube::diag::{Problems, Severity};
-use fabkube::network::{Consensus, Network, Purpose, Role};
-use fabkube::pipeline;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problems, Severity};
+use fabkube_model::network::{Consensus, Network, Purpose, Role};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -97,7 +97,7 @@ fn inputs(folder: &Path, project: &Project) {
 
 fn network(project: &Project) -> Network {
     let mut problems = Problems::new();
-    let folder = fabkube::project::Project::in_dir(project.path());
+    let folder = fabkube_model::project::Project::in_dir(project.path());
     let network = pipeline::network(&folder, Purpose::Deployment, &mut problems);
     assert_eq!(problems.count(Severity::Error), 0, "{problems:?}");
     network.unwrap()

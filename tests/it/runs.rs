@@ -245,7 +245,7 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
         let mut changed = 0;
         for (path, bytes) in &old {
             let fingerprint = |bytes: &[u8]| {
-                fabkube::crypto::key_fingerprint(bytes).expect("a valid certificate")
+                fabkube_generate::crypto::key_fingerprint(bytes).expect("a valid certificate")
             };
             let now = new
                 .get(path)

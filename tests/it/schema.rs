@@ -1,13 +1,13 @@
 //! The JSON Schema from `fabkube schema` accepts and rejects the same values as fabkube.
 
 use crate::support::{Project, files, read, root};
-use fabkube::diag::{Code, Problems};
-use fabkube::input::choices::*;
-use fabkube::input::schema::schema;
-use fabkube::input::values::DEFAULTS;
-use fabkube::network::Purpose;
-use fabkube::pipeline;
-use fabkube::yaml::Variants;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::input::choices::*;
+use fabkube_model::input::schema::schema;
+use fabkube_model::input::values::DEFAULTS;
+use fabkube_model::network::Purpose;
+use fabkube_model::yaml::Variants;
 use serde_json::Value;
 
 fn value(text: &str) -> Value {
@@ -187,7 +187,7 @@ fn problems(values: &str) -> Vec<Code> {
     folder.write("values.yaml", values);
     let mut problems = Problems::new();
     let _ = pipeline::network(
-        &fabkube::project::Project::in_dir(folder.path()),
+        &fabkube_model::project::Project::in_dir(folder.path()),
         Purpose::Deployment,
         &mut problems,
     );

@@ -35,7 +35,7 @@ fn sealed() -> Project {
 /// The files that git would have.
 fn committed(project: &Project) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = project.tree("");
-    files.retain(|_, bytes| !fabkube::guard::holds_key(bytes));
+    files.retain(|_, bytes| !fabkube_model::guard::holds_key(bytes));
     files
 }
 
@@ -232,7 +232,7 @@ fn scheduled_backups_get_no_identity() {
     );
     let render = ["render", "--show-only", "network/secret-backup.yaml.j2"];
     let secret = project.run(&render).ok().stdout;
-    assert!(secret.contains("hmacKey") && !fabkube::guard::holds_key(secret.as_bytes()));
+    assert!(secret.contains("hmacKey") && !fabkube_model::guard::holds_key(secret.as_bytes()));
 
     let redacted = [&render[..], &["--secrets", "redact"]].concat();
     assert_eq!(

@@ -1,11 +1,12 @@
 //! What a dishonest or outdated partner can and cannot make a company accept.
 
 use crate::support::{Project, Ran, root};
-use fabkube::channel::{Current, Review, Signable, Standing};
-use fabkube::diag::{Place, Problems, Silent};
-use fabkube::pipeline::{self, AppliedBy, DeploymentOptions, Founding};
-use fabkube::render::Templates;
-use fabkube::store::Generate;
+use fabkube_generate::channel::{Current, Review, Signable, Standing};
+use fabkube_generate::pipeline::Founding;
+use fabkube_generate::render::Templates;
+use fabkube_live::deployment::{AppliedBy, DeploymentOptions};
+use fabkube_model::diag::{Place, Problems, Silent};
+use fabkube_model::store::Generate;
 
 const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
 const HARBOR: &str = "crypto-config/peerOrganizations/harbor.example.com";
@@ -280,7 +281,7 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
 /// Whether a proposal differs from a company's files in a consenter.
 fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
     let options = DeploymentOptions {
-        project: &fabkube::project::Project::in_dir(project.path()),
+        project: &fabkube_model::project::Project::in_dir(project.path()),
         generate: Generate::InMemory,
         templates: &Templates::built_in(),
         applied_by: AppliedBy::Fabkube,
@@ -288,7 +289,7 @@ fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
         org: None,
         progress: &Silent,
     };
-    let prepared = pipeline::deployment(options, &mut Problems::new()).unwrap();
+    let prepared = fabkube_live::deployment::deployment(options, &mut Problems::new()).unwrap();
     let current = Current::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
     let files = prepared.deployment.payload.configs.get("trade");
     let Standing::Open(review) = current.review(&proposal(update), files) else {

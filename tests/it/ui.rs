@@ -2,15 +2,15 @@
 
 use crate::ledger::{Recorded, ledger};
 use crate::support::root;
-use fabkube::graph::{Graph, Lane, NodeBox, OrgBox};
-use fabkube::network::Role;
-use fabkube::reconcile::history::Entry;
-use fabkube::reconcile::observed::Definition;
-use fabkube::reconcile::status::{
+use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
+use fabkube_live::reconcile::history::Entry;
+use fabkube_live::reconcile::observed::Definition;
+use fabkube_live::reconcile::status::{
     Cause, ChaincodeStatus, ChannelStatus, Finding, Health, LedgerStatus, NodeStatus, Quorum,
     Severity, Status,
 };
-use fabkube::ui::{CertificateRow, Monitor, PlanText, Server, Site};
+use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
+use fabkube_model::network::Role;
 use serde_json::json;
 use std::io::{BufRead, BufReader};
 use std::path::Path;

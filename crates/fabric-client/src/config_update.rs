@@ -1,23 +1,13 @@
 //! Transactions that create or update a channel (fabric `internal/peer/channel/create.go`,
 //! sanityCheckAndSignConfigTx).
 
-use crate::proto::common::{HEADER_TYPE_CONFIG_UPDATE, Header, Payload};
-use crate::proto::configtx::{ConfigSignature, ConfigUpdateEnvelope};
-use crate::signer::{channel_header, signature_header, signed};
-use crate::{Result, Signer, Transaction};
+use crate::{Result, Transaction};
+use fabric_proto::Signer;
+use fabric_proto::common::{HEADER_TYPE_CONFIG_UPDATE, Header, Payload};
+use fabric_proto::configtx::{ConfigSignature, ConfigUpdateEnvelope};
+use fabric_proto::signer::{channel_header, signature_header, signed};
 use prost::Message;
 use sha2::{Digest, Sha256};
-
-impl ConfigSignature {
-    /// Signs an encoded `ConfigUpdate`.
-    pub fn new(update: &[u8], signer: &dyn Signer) -> Result<Self> {
-        let signature_header = signature_header(signer).encode_to_vec();
-        Ok(Self {
-            signature: signer.sign(&[&signature_header, update].concat())?,
-            signature_header,
-        })
-    }
-}
 
 impl Transaction {
     /// Wraps an encoded `ConfigUpdate` with the signatures of administrators. `sender` must satisfy

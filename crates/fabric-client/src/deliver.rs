@@ -1,11 +1,12 @@
 //! Blocks from peers and orderers.
 
-use crate::error::required;
 use crate::grpc::{self, Grpc};
-use crate::proto::common::{Block, ChannelHeader, Empty, Header, Payload};
-use crate::proto::rpc::blocks::{DeliverResponse, SeekInfo, SeekPosition, SeekSpecified};
-use crate::signer::{channel_header, signature_header, signed};
-use crate::{BlockHashes, Error, Result, Signer, ValidationCode};
+use crate::{Error, Result};
+use fabric_proto::common::{Block, ChannelHeader, Empty, Header, Payload};
+use fabric_proto::required;
+use fabric_proto::rpc::blocks::{DeliverResponse, SeekInfo, SeekPosition, SeekSpecified};
+use fabric_proto::signer::{channel_header, signature_header, signed};
+use fabric_proto::{BlockHashes, Signer, ValidationCode};
 use futures_util::stream::{self, BoxStream};
 use prost::Message;
 use std::sync::Arc;
@@ -121,7 +122,10 @@ impl Blocks {
     }
 
     async fn one(&self, seek: SeekInfo) -> Result<Block> {
-        required(next(&mut self.seek(seek).await?).await?.block, "block")
+        Ok(required(
+            next(&mut self.seek(seek).await?).await?.block,
+            "block",
+        )?)
     }
 
     async fn seek_from(&self, first: u64) -> Result<Streaming<DeliverResponse>> {

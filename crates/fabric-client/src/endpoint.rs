@@ -1,6 +1,7 @@
 //! How to reach one port of a node.
 
 use crate::{Error, Result};
+use fabric_proto::TlsIdentity;
 use futures_util::future::BoxFuture;
 use sha2::{Digest, Sha256};
 use std::net::SocketAddr;
@@ -43,13 +44,6 @@ async fn tcp(address: impl ToSocketAddrs) -> Result<Box<dyn Connection>> {
     let stream = TcpStream::connect(address).await.map_err(failed)?;
     stream.set_nodelay(true).map_err(failed)?;
     Ok(Box::new(stream))
-}
-
-/// A client certificate and its key, both as PEM.
-#[derive(Clone, Copy)]
-pub struct TlsIdentity<'a> {
-    pub certificate: &'a [u8],
-    pub key: &'a [u8],
 }
 
 /// The CAs that a client trusts, and the certificate that it presents.

@@ -1,6 +1,6 @@
 //! The errors of calls. This is the only place that interprets Fabric's error texts.
 
-use crate::proto::rpc::gateway;
+use fabric_proto::rpc::gateway;
 use prost::Message;
 use std::time::Duration;
 use tokio_rustls::rustls::{self, CertificateError};
@@ -286,9 +286,13 @@ impl From<prost::DecodeError> for Error {
     }
 }
 
-/// A part that an answer must have.
-pub(crate) fn required<T>(part: Option<T>, name: &str) -> Result<T> {
-    part.ok_or_else(|| Error::Malformed(format!("it has no {name}")))
+impl From<fabric_proto::Error> for Error {
+    fn from(error: fabric_proto::Error) -> Self {
+        match error {
+            fabric_proto::Error::Malformed(text) => Self::Malformed(text),
+            fabric_proto::Error::Credentials(text) => Self::Credentials(text),
+        }
+    }
 }
 
 #[cfg(test)]

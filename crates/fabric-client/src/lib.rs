@@ -5,17 +5,10 @@
 //! failure. Every call ends within the endpoint's timeout, and is never repeated. Calls need a
 //! Tokio runtime.
 
-pub mod proto;
-
 mod error;
 mod endpoint;
 mod grpc;
 mod http;
-mod signer;
-mod lenient;
-mod effects;
-mod definition;
-mod block;
 mod proposal;
 mod config_update;
 mod deliver;
@@ -25,16 +18,12 @@ mod participation;
 mod operations;
 mod symptom;
 
-pub use block::{BlockHashes, BlockTransaction, ValidationCode, last_stored_block};
-pub use definition::StoredDefinition;
 pub use deliver::{Blocks, Commit, Position};
-pub use effects::{Effects, Height, RangeRead, Read, StateKey, Update, Write, key_policy};
-pub use endpoint::{Connection, Dialer, Endpoint, Tls, TlsIdentity};
+pub use endpoint::{Connection, Dialer, Endpoint, Tls};
 pub use error::{ConcurrencyLimit, Error, Result};
 pub use operations::{Metrics, Operations};
 pub use orderer::Orderer;
 pub use participation::{ChannelStatus, Participation, Relation, State};
-pub use peer::{Approvals, Committed, EndorserGroup, Instantiation, Peer};
+pub use peer::{Approvals, Committed, EndorserGroup, Peer};
 pub use proposal::{Endorsed, Invocation, Proposal, Transaction};
-pub use signer::Signer;
 pub use symptom::{Symptom, unloaded_channels};

@@ -1,9 +1,10 @@
 //! The gRPC port of an orderer.
 
 use crate::grpc::Grpc;
-use crate::proto::common::Envelope;
-use crate::proto::rpc::blocks::BroadcastResponse;
-use crate::{Blocks, Endpoint, Error, Result, Signer};
+use crate::{Blocks, Endpoint, Error, Result};
+use fabric_proto::Signer;
+use fabric_proto::common::Envelope;
+use fabric_proto::rpc::blocks::BroadcastResponse;
 use std::sync::Arc;
 
 /// A client of an orderer. Clones share the connection.

@@ -1,18 +1,19 @@
 //! The way from a chaincode call to a transaction (fabric `protoutil/txutils.go`).
 
-use crate::block::{endorsed_action, outcome};
-use crate::error::required;
-use crate::proto::common::{
+use crate::{Error, Result};
+use fabric_proto::block::{endorsed_action, outcome};
+use fabric_proto::common::{
     ChannelHeader, Envelope, HEADER_TYPE_ENDORSER_TRANSACTION, Header, Payload,
 };
-use crate::proto::peer::{
+use fabric_proto::peer::{
     self, ChaincodeActionPayload, ChaincodeEndorsedAction, ChaincodeHeaderExtension, ChaincodeId,
     ChaincodeInput, ChaincodeInvocationSpec, ChaincodeProposalPayload, ChaincodeSpec, Endorsement,
     TransactionAction,
 };
-use crate::proto::rpc;
-use crate::signer::{channel_header, signature_header, signed};
-use crate::{Effects, Error, Result, Signer};
+use fabric_proto::required;
+use fabric_proto::rpc;
+use fabric_proto::signer::{channel_header, signature_header, signed};
+use fabric_proto::{Effects, Signer};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -120,7 +121,7 @@ pub struct Endorsed {
 impl Endorsed {
     /// What the chaincode has read and would write.
     pub fn effects(&self) -> Result<Effects> {
-        Effects::decode(&self.action()?.results)
+        Ok(Effects::decode(&self.action()?.results)?)
     }
 
     /// The payload of the chaincode's event; empty if there is none.
@@ -134,7 +135,7 @@ impl Endorsed {
     }
 
     fn action(&self) -> Result<peer::ChaincodeAction> {
-        outcome(&self.payload)
+        Ok(outcome(&self.payload)?)
     }
 }
 

@@ -2,8 +2,8 @@
 
 #![no_main]
 
-use fabkube::crypto::BackupKey;
-use fabkube::reconcile::backup::{self, Index, IndexFile, Volume};
+use fabkube_generate::crypto::BackupKey;
+use fabkube_live::reconcile::backup::{self, Index, IndexFile, Volume};
 use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {

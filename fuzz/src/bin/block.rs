@@ -2,8 +2,8 @@
 
 #![no_main]
 
-use fabkube::channel::{self, Current, Inspection};
-use fabkube::diag::{Place, Problems};
+use fabkube_generate::channel::{self, Current, Inspection};
+use fabkube_model::diag::{Place, Problems};
 use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {

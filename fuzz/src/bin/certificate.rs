@@ -3,8 +3,8 @@
 #![no_main]
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use fabkube::crypto::{self, Certificate, MspFolder, Revocations};
-use fabkube::network::FabricVersion;
+use fabkube_generate::crypto::{self, Certificate, MspFolder, Revocations};
+use fabkube_model::network::FabricVersion;
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -2,10 +2,10 @@
 
 #![no_main]
 
-use fabkube::diag::Problems;
-use fabkube::lock::Lock;
-use fabkube::party::{self, LocalState, PartyFile};
-use fabkube::store::{Generate, Store};
+use fabkube_model::diag::Problems;
+use fabkube_model::lock::Lock;
+use fabkube_generate::party::{self, LocalState, PartyFile};
+use fabkube_model::store::{Generate, Store};
 use fabkube_fuzz::{SAMPLE, project};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {

@@ -2,9 +2,9 @@
 
 #![no_main]
 
-use fabkube::diag::Problems;
-use fabkube::input::configtx::ConfigTx;
-use fabkube::yaml::{self, Dialect, Rules};
+use fabkube_model::diag::Problems;
+use fabkube_model::input::configtx::ConfigTx;
+use fabkube_model::yaml::{self, Dialect, Rules};
 use std::path::Path;
 
 libfuzzer_sys::fuzz_target!(|text: &str| {

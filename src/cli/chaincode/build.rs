@@ -1,11 +1,13 @@
 //! `fabkube chaincode build`, and the same step of `apply`.
 
-use crate::chaincode::image::{Builder, Failure};
-use crate::cli::live_args::{self, ClusterArgs};
+use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, progress, report, terminal};
-use crate::diag::Stop;
-use crate::network::{ChaincodeServer, Network};
+use fabkube_generate::chaincode::image::{Builder, Failure};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::Stop;
+use fabkube_model::input::kubeconfig;
+use fabkube_model::network::{ChaincodeServer, Network, Purpose};
 use std::collections::BTreeMap;
 
 #[derive(Debug, clap::Args)]
@@ -16,26 +18,30 @@ pub struct Args {
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let (network, _) = live_args::load(project)?;
-        self.cluster
-            .access(&network)
-            .run_optional(project, async |cluster| {
-                let mut builds = built_servers(&network).filter_map(|server| server.build.as_ref());
-                let context = match builds.all(|build| build.is_pushed) {
-                    true => String::new(),
-                    false => cluster?.context,
-                };
-                let images = images(built_servers(&network), &context)?;
-                if images.is_empty() {
-                    report::line("nothing to build: no chaincode has a `path` without an `image`");
-                }
-                print(
-                    images
-                        .iter()
-                        .map(|image| format!("{image}\n"))
-                        .collect::<String>(),
-                )
-            })
+        let network = project.quietly(|problems| {
+            pipeline::network(&project.running_project(), Purpose::Deployment, problems)
+        })?;
+        let context = self
+            .cluster
+            .select(&network)
+            .or_else(kubeconfig::current_context);
+        let are_pushed = built_servers(&network)
+            .filter_map(|server| server.build.as_ref())
+            .all(|build| build.is_pushed);
+        anyhow::ensure!(
+            are_pushed || context.is_some(),
+            "no cluster is configured: no kubeconfig with a current context was found\n  \
+             help: name a local cluster with `--context`, or set `chaincode.registry` in values.yaml"
+        );
+
+        let images = images(built_servers(&network), &context.unwrap_or_default())?;
+        if images.is_empty() {
+            report::line("nothing to build: no chaincode has a `path` without an `image`");
+        }
+        for image in images {
+            print(format!("{image}\n"))?;
+        }
+        Ok(())
     }
 }
 

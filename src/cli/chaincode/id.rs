@@ -3,7 +3,7 @@
 use super::Choice;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use crate::pipeline;
+use fabkube_generate::pipeline;
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]

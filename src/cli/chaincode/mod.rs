@@ -1,17 +1,13 @@
 //! `fabkube chaincode`: calls, events, images, packages and their IDs.
 
 pub(super) mod build;
-mod call;
-mod events;
-mod failure;
 mod id;
 mod package;
 
-pub(super) use call::Call;
-
+use super::live;
 use super::project_args::ProjectArgs;
-use crate::pipeline::WantedPackages;
 use clap::Subcommand;
+use fabkube_generate::pipeline::WantedPackages;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -23,13 +19,13 @@ pub enum Command {
                       fabkube chaincode invoke assets SetPrice car1 --org Org2 --transient \
                       price=100"
     )]
-    Invoke(call::Call),
+    Invoke(live::Call),
     /// Print a chaincode's answer, without changing the ledger
     #[command(after_help = "Examples:\n  fabkube chaincode query assets Read car1")]
-    Query(call::Call),
+    Query(live::Call),
     /// Follow the events of a chaincode's valid transactions, as one JSON object per line
     #[command(after_help = "Examples:\n  fabkube chaincode events assets --from 0")]
-    Events(events::Events),
+    Events(live::Events),
     /// Build the images of chaincodes from their `path`, and print their names
     ///
     /// Pushes them to `chaincode.registry`, or loads them into kind, k3d or minikube. You need this

@@ -1,14 +1,14 @@
 //! `fabkube chaincode package`: package files.
 
 use super::Choice;
-use crate::channel::ArtifactFile;
 use crate::cli::output::{check_is_file, check_not_there};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::diag::{Code, Problem, Problems, Stop};
-use crate::fs::{self, Mode};
-use crate::pipeline::{self, OrgPackage};
-use crate::project::Project;
+use fabkube_generate::channel::ArtifactFile;
+use fabkube_generate::pipeline::{self, OrgPackage};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::project::Project;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

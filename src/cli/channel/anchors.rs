@@ -4,9 +4,9 @@ use super::choice::Choice;
 use crate::cli::output::{Output, check_output};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::diag::{Problems, Stop};
-use crate::pipeline;
-use crate::project::Project;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
 use std::path::Path;
 
 #[derive(Debug, clap::Args)]
@@ -48,6 +48,6 @@ impl Anchors {
         }
         let file = project.artifacts_store().join(&transaction.file);
         check_output(&file, "a transaction", problems)?;
-        pipeline::store_artifacts(project, &[transaction], crate::fs::Mode::Public)
+        pipeline::store_artifacts(project, &[transaction], fabkube_model::fs::Mode::Public)
     }
 }

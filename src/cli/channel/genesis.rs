@@ -5,10 +5,10 @@ use crate::cli::output::check_output;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::diag::{Problems, Stop};
-use crate::pipeline::{self, Founding, RunOptions};
-use crate::project::Project;
-use crate::store::Generate;
+use fabkube_generate::pipeline::{self, Founding, RunOptions};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
+use fabkube_model::store::Generate;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

@@ -1,11 +1,11 @@
 //! `fabkube channel inspect`: blocks, transactions and updates as text.
 
-use crate::channel::Inspection;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use crate::diag::{Place, Problems, Stop};
-use crate::network::{self, FabricVersion};
-use crate::yaml::Spanned;
+use fabkube_generate::channel::Inspection;
+use fabkube_model::diag::{Place, Problems, Stop};
+use fabkube_model::network::{self, FabricVersion};
+use fabkube_model::yaml::Spanned;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]

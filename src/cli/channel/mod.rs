@@ -2,7 +2,6 @@
 
 mod anchors;
 mod choice;
-mod fetch;
 mod genesis;
 mod inspect;
 mod org;
@@ -10,12 +9,13 @@ mod sign;
 mod tx;
 mod update;
 
+use super::live;
 use super::project_args::ProjectArgs;
-use crate::channel::Hosts;
-use crate::crypto::Names;
-use crate::diag::Stop;
-use crate::fs::{self, Mode};
 use clap::Subcommand;
+use fabkube_generate::channel::Hosts;
+use fabkube_generate::crypto::Names;
+use fabkube_model::diag::Stop;
+use fabkube_model::fs::{self, Mode};
 use std::path::Path;
 
 #[derive(Debug, Subcommand)]
@@ -24,7 +24,7 @@ pub enum Command {
     #[command(after_help = "Examples:\n  \
                       fabkube channel fetch config -o fetched.block\n  \
                       fabkube channel fetch 5")]
-    Fetch(fetch::Fetch),
+    Fetch(live::Fetch),
     /// Generate missing genesis blocks of channels
     #[command(after_help = "Examples:\n  \
                             fabkube channel genesis\n  \

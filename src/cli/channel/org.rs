@@ -2,7 +2,7 @@
 
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use crate::pipeline;
+use fabkube_generate::pipeline;
 
 #[derive(Debug, clap::Args)]
 pub struct Org {

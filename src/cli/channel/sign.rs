@@ -1,13 +1,13 @@
 //! `fabkube channel sign`: signatures of administrators for a config update.
 
-use crate::channel::{Signable, Wrapping};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::crypto::{self, SigningIdentity};
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, Mode};
-use crate::pipeline::{self, Signers};
-use crate::project::ChannelChoice;
+use fabkube_generate::channel::{Signable, Wrapping};
+use fabkube_generate::crypto::{self, SigningIdentity};
+use fabkube_generate::pipeline::{self, Signers};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::project::ChannelChoice;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

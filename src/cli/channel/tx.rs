@@ -4,9 +4,9 @@ use super::choice::Choice;
 use crate::cli::output::{Output, check_output};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use crate::diag::{Problems, Stop};
-use crate::pipeline;
-use crate::project::Project;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::project::Project;
 use std::path::Path;
 
 #[derive(Debug, clap::Args)]

@@ -1,16 +1,16 @@
 //! `fabkube channel update`: config updates of a running channel.
 
-use crate::channel::{self, ConsensusState, Current, Extent, Form};
 use crate::cli::output::{check_is_file, check_not_there};
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use crate::diag::{Problems, Stop};
-use crate::fs::{self, Mode};
-use crate::pipeline::{self, RunOptions};
-use crate::project::ChannelChoice;
-use crate::store::Generate;
 use clap::ValueEnum;
+use fabkube_generate::channel::{self, ConsensusState, Current, Extent, Form};
+use fabkube_generate::pipeline::{self, RunOptions};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::project::ChannelChoice;
+use fabkube_model::store::Generate;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

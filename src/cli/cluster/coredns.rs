@@ -2,10 +2,10 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use crate::cluster_config::{self, Hosts, Outside};
-use crate::diag::first;
-use crate::network::Purpose;
-use crate::pipeline;
+use fabkube_generate::cluster_config::{self, Hosts, Outside};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::first;
+use fabkube_model::network::Purpose;
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]

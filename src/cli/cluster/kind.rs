@@ -2,11 +2,11 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use crate::cluster_config::{self, Proxy};
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::input;
-use crate::network;
 use clap::ValueEnum;
+use fabkube_generate::cluster_config::{self, Proxy};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::input;
+use fabkube_model::network;
 
 #[derive(Debug, clap::Args)]
 pub struct Kind {

@@ -3,12 +3,12 @@
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::{print, report};
-use crate::crypto::{Certificate, Entry};
-use crate::diag::Stop;
-use crate::fs::slashed;
-use crate::network::Period;
-use crate::pipeline;
 use clap::ValueEnum;
+use fabkube_generate::crypto::{Certificate, Entry};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::Stop;
+use fabkube_model::fs::slashed;
+use fabkube_model::network::Period;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;

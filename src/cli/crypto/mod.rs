@@ -9,13 +9,13 @@ mod verify;
 use super::progress::Bar;
 use super::project_args::ProjectArgs;
 use super::report;
-use crate::crypto::Names;
-use crate::diag::count;
-use crate::lock::LockPolicy;
-use crate::network::Purpose;
-use crate::pipeline::{self, KeyedNetwork, RunOptions};
-use crate::store::Generate;
 use clap::Subcommand;
+use fabkube_generate::crypto::Names;
+use fabkube_generate::pipeline::{self, KeyedNetwork, RunOptions};
+use fabkube_model::diag::count;
+use fabkube_model::lock::LockPolicy;
+use fabkube_model::network::Purpose;
+use fabkube_model::store::Generate;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {

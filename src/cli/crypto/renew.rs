@@ -4,10 +4,12 @@ use super::revoke;
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{deploy, report};
-use crate::crypto::{Choice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed};
-use crate::diag::{Code, Problem, count};
-use crate::network::Period;
-use crate::pipeline;
+use fabkube_generate::crypto::{
+    Choice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed,
+};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Problem, count};
+use fabkube_model::network::Period;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

@@ -4,9 +4,9 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use crate::cli::{deploy, report};
-use crate::crypto::Revoked;
-use crate::diag::count;
-use crate::pipeline;
+use fabkube_generate::crypto::Revoked;
+use fabkube_generate::pipeline;
+use fabkube_model::diag::count;
 
 #[derive(Debug, clap::Args)]
 pub struct Args {

@@ -3,10 +3,10 @@
 use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
-use crate::crypto::{Audience, Identities, Recipient, Sealed, Unsealed};
-use crate::diag::{Code, Place, Problem, Stop, count};
-use crate::fs::{self, SecretBytes};
-use crate::pipeline;
+use fabkube_generate::crypto::{Audience, Identities, Recipient, Sealed, Unsealed};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Code, Place, Problem, Stop, count};
+use fabkube_model::fs::{self, SecretBytes};
 use std::path::{Path, PathBuf};
 
 /// The variable with the content of an identity file.

@@ -3,12 +3,12 @@
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::{print, report};
-use crate::crypto::{Row, Subject, Verified};
-use crate::diag::{Place, Problem, Severity};
-use crate::fs::slashed;
-use crate::pipeline;
-use crate::store::Keys;
 use clap::ValueEnum;
+use fabkube_generate::crypto::{Row, Subject, Verified};
+use fabkube_generate::pipeline;
+use fabkube_model::diag::{Place, Problem, Severity};
+use fabkube_model::fs::slashed;
+use fabkube_model::store::Keys;
 use serde_json::{Value, json};
 
 #[derive(Debug, clap::Args)]

@@ -1,14 +1,15 @@
 //! The scenario's steps for both lifecycles, transactions and the gateway.
 
 use super::{ADMINS, CHANNEL, PEERS, Scenario, USERS, store};
-use fabric_client::proto::msp::{MspPrincipal, MspRole};
-use fabric_client::proto::peer::{ChaincodeId, ChaincodeSpec};
-use fabric_client::proto::policies::{NOutOf, SignaturePolicy, SignaturePolicyEnvelope};
-use fabric_client::proto::rpc::lifecycle::{
+use fabric_client::{Invocation, Position, Transaction};
+use fabric_proto::Instantiation;
+use fabric_proto::msp::{MspPrincipal, MspRole};
+use fabric_proto::peer::{ChaincodeId, ChaincodeSpec};
+use fabric_proto::policies::{NOutOf, SignaturePolicy, SignaturePolicyEnvelope};
+use fabric_proto::rpc::lifecycle::{
     ChaincodeSource, CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
     LocalPackage, StaticCollectionConfig,
 };
-use fabric_client::{Instantiation, Invocation, Position, Transaction};
 use futures_util::StreamExt;
 use prost::Message;
 

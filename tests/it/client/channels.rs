@@ -1,8 +1,8 @@
 //! The scenario's steps for channels, blocks, snapshots and the operations port.
 
 use super::{ADMINS, Anybody, CHANNEL, ORDERER, PEERS, Scenario, USERS, store};
-use fabric_client::proto::common::Envelope;
 use fabric_client::{Operations, Orderer, Participation, Peer, Position};
+use fabric_proto::common::Envelope;
 use prost::Message;
 use std::sync::Arc;
 

@@ -2,7 +2,8 @@
 
 use super::Anybody;
 use super::tape::{Tape, served_by};
-use fabric_client::{Connection, Endpoint, Error, Operations, Peer, Tls, TlsIdentity};
+use fabric_client::{Connection, Endpoint, Error, Operations, Peer, Tls};
+use fabric_proto::TlsIdentity;
 use rcgen::{CertificateParams, PublicKeyData, SigningKey};
 use ring::signature::{Ed25519KeyPair, KeyPair};
 use std::sync::Arc;

@@ -6,8 +6,9 @@ mod channels;
 mod faults;
 pub mod tape;
 
-use fabric_client::proto::msp::SerializedIdentity;
-use fabric_client::{Endpoint, Invocation, Orderer, Peer, Result, Signer, Transaction};
+use fabric_client::{Endpoint, Invocation, Orderer, Peer, Result, Transaction};
+use fabric_proto::Signer;
+use fabric_proto::msp::SerializedIdentity;
 use std::cell::RefCell;
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -51,7 +52,7 @@ impl Signer for Anybody {
         SerializedIdentity::default()
     }
 
-    fn sign(&self, _: &[u8]) -> Result<Vec<u8>> {
+    fn sign(&self, _: &[u8]) -> fabric_proto::Result<Vec<u8>> {
         Ok(Vec::new())
     }
 }

@@ -1,9 +1,9 @@
 //! Records the responses of real nodes and replays them in the same order.
 
-use fabric_client::proto::common::Envelope;
-use fabric_client::proto::peer::{ChaincodeInvocationSpec, ChaincodeProposalPayload};
-use fabric_client::proto::rpc::peer::Proposal;
 use fabric_client::{Connection, Dialer, Endpoint};
+use fabric_proto::common::Envelope;
+use fabric_proto::peer::{ChaincodeInvocationSpec, ChaincodeProposalPayload};
+use fabric_proto::rpc::peer::Proposal;
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
 use futures_util::future::BoxFuture;
 use h2::{RecvStream, server::SendResponse};

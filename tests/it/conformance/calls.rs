@@ -10,8 +10,9 @@ use crate::authorities::{ED25519, Key, P384, openssl};
 use crate::client::{Nodes, Scenario, USERS, VERSIONS, tape::Tape};
 use crate::objects::IntOrString;
 use crate::support::{Project, blessing, root};
-use fabkube::crypto::{Credentials, Wallet};
-use fabric_client::{Endpoint, Error, Peer, Signer, Tls};
+use fabkube_generate::crypto::{Credentials, Wallet};
+use fabric_client::{Endpoint, Error, Peer, Tls};
+use fabric_proto::Signer;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -161,8 +162,9 @@ impl Network {
 
         replace_keys(&project, USERS[1], P384);
         replace_keys(&project, USERS[2], ED25519);
-        let files = fabkube::project::Project::in_dir(project.path());
-        let (_, wallets) = fabkube::pipeline::wallets(&files, &mut Default::default()).unwrap();
+        let files = fabkube_model::project::Project::in_dir(project.path());
+        let (_, wallets) =
+            fabkube_generate::pipeline::wallets(&files, &mut Default::default()).unwrap();
 
         for pod in &mut cluster.pods {
             let own_ca = pod

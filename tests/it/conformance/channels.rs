@@ -4,7 +4,7 @@
 use super::by_hand::{ByHand, Orderer, Org, Start, fabric};
 use super::programs::{programs_from, programs_of, programs_with_system_channel, say};
 use crate::support::{Project, read, root};
-use fabkube::network::FabricVersion;
+use fabkube_model::network::FabricVersion;
 use std::time::Instant;
 
 const ALPHA: Org = Org {

@@ -5,7 +5,7 @@ use crate::objects::{
     StatefulSetSpec,
 };
 use crate::support::Project;
-use fabkube::yaml;
+use fabkube_model::yaml;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

@@ -4,7 +4,7 @@ use super::words;
 use crate::live::{routed_server, run_in};
 use crate::support::Project;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube::network::names;
+use fabkube_model::network::names;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

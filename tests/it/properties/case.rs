@@ -3,14 +3,14 @@
 use crate::cluster::Cluster;
 use crate::generated;
 use crate::support::Project;
-use fabkube::cluster_config::{Hosts, Outside, rewrites};
-use fabkube::crypto::Names;
-use fabkube::diag::{Problems, Silent};
-use fabkube::lock::LockPolicy;
-use fabkube::network::Purpose;
-use fabkube::pipeline::{self, Founding, Generated, RunOptions};
-use fabkube::render::{Object, Secrets, Templates};
-use fabkube::store::{Generate, Keys, Policy};
+use fabkube_generate::cluster_config::{Hosts, Outside, rewrites};
+use fabkube_generate::crypto::Names;
+use fabkube_generate::pipeline::{self, Founding, Generated, RunOptions};
+use fabkube_generate::render::{Object, Secrets, Templates};
+use fabkube_model::diag::{Problems, Silent};
+use fabkube_model::lock::LockPolicy;
+use fabkube_model::network::Purpose;
+use fabkube_model::store::{Generate, Keys, Policy};
 use rayon::prelude::*;
 
 /// The number of random networks.
@@ -167,6 +167,6 @@ pub fn objects(made: &Generated, secrets: Secrets) -> Vec<Object> {
 }
 
 /// The folder as the library's `Project`.
-pub fn in_folder(folder: &Project) -> fabkube::project::Project {
-    fabkube::project::Project::in_dir(folder.path())
+pub fn in_folder(folder: &Project) -> fabkube_model::project::Project {
+    fabkube_model::project::Project::in_dir(folder.path())
 }

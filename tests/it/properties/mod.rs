@@ -12,11 +12,11 @@ mod selectors;
 use crate::generated;
 use crate::support::Project;
 use case::{for_all, in_folder};
-use fabkube::diag::{Problems, Stop};
-use fabkube::lock::LockPolicy;
-use fabkube::network::Purpose;
-use fabkube::pipeline;
-use fabkube::render::{Secrets, Templates};
+use fabkube_generate::pipeline;
+use fabkube_generate::render::{Secrets, Templates};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::lock::LockPolicy;
+use fabkube_model::network::Purpose;
 use rayon::prelude::*;
 
 #[test]

@@ -1,9 +1,9 @@
 //! Private keys and passwords appear only in Secrets, are not duplicated, and are never printed.
 
 use super::case::{Case, make, objects};
-use fabkube::pipeline::Generated;
-use fabkube::render::{Object, Secrets};
-use fabkube::store::{Generate, Keys};
+use fabkube_generate::pipeline::Generated;
+use fabkube_generate::render::{Object, Secrets};
+use fabkube_model::store::{Generate, Keys};
 use std::collections::BTreeSet;
 
 /// Text that every PEM private key contains.

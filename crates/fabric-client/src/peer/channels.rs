@@ -1,9 +1,9 @@
 //! The system chaincodes for channels (`cscc`) and ledgers (`qscc`).
 
-use crate::proto::common::Block;
-use crate::proto::configtx::Config;
-use crate::proto::rpc::peer::{BlockchainInfo, ChannelQueryResponse};
 use crate::{Error, Invocation, Peer, Position, Result};
+use fabric_proto::common::Block;
+use fabric_proto::configtx::Config;
+use fabric_proto::rpc::peer::{BlockchainInfo, ChannelQueryResponse};
 
 impl Peer {
     /// The names of the channels that it has joined.
@@ -42,7 +42,7 @@ impl Peer {
         match self.query(call).await {
             // Before Fabric 2.3.
             Err(Error::Unsupported(_)) => {
-                self.blocks(channel).get(Position::Config).await?.config()
+                Ok(self.blocks(channel).get(Position::Config).await?.config()?)
             }
             config => config,
         }

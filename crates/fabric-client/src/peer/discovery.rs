@@ -1,12 +1,12 @@
 //! Service discovery: which peers can endorse for a chaincode.
 
-use crate::error::required;
-use crate::proto::msp::SerializedIdentity;
-use crate::proto::rpc::discovery::{
+use crate::{Error, Peer, Result};
+use fabric_proto::msp::SerializedIdentity;
+use fabric_proto::required;
+use fabric_proto::rpc::discovery::{
     AuthInfo, ChaincodeCall, ChaincodeInterest, ChaincodeQuery, Query, Request, Response,
 };
-use crate::signer::signed;
-use crate::{Error, Peer, Result};
+use fabric_proto::signer::signed;
 use prost::Message;
 
 /// Peers, of which some must endorse.

@@ -2,12 +2,13 @@
 //! Without it, calls fail with [`crate::Error::Unsupported`]. So do calls that involve other nodes,
 //! in a network without TLS.
 
-use crate::error::required;
-use crate::proto::rpc::gateway::{
+use crate::{Commit, Peer, Proposal, Result, Transaction};
+use fabric_proto::ValidationCode;
+use fabric_proto::required;
+use fabric_proto::rpc::gateway::{
     CommitStatusRequest, CommitStatusResponse, EndorseResponse, EvaluateResponse, Request,
 };
-use crate::signer::signed;
-use crate::{Commit, Peer, Proposal, Result, Transaction, ValidationCode};
+use fabric_proto::signer::signed;
 use prost::Message;
 
 impl Peer {

@@ -1,10 +1,10 @@
 //! The chaincode lifecycle of Fabric 1.4 (`lscc`).
 
-use crate::proto::peer::{ApplicationPolicy, ChaincodeDeploymentSpec, ChaincodeSpec};
-use crate::proto::policies::SignaturePolicyEnvelope;
-use crate::proto::rpc::lifecycle::{CollectionConfigPackage, Definition};
-use crate::proto::rpc::peer::{ChaincodeData, ChaincodeInfo, ChaincodeQueryResponse};
 use crate::{Error, Invocation, Peer, Result};
+use fabric_proto::Instantiation;
+use fabric_proto::peer::{ApplicationPolicy, ChaincodeDeploymentSpec};
+use fabric_proto::rpc::lifecycle::{CollectionConfigPackage, Definition};
+use fabric_proto::rpc::peer::{ChaincodeData, ChaincodeInfo, ChaincodeQueryResponse};
 use prost::Message;
 
 impl Peer {
@@ -53,17 +53,6 @@ impl Peer {
             ..Definition::default()
         })
     }
-}
-
-/// A version of a chaincode for a channel. Empty fields select Fabric's defaults.
-#[derive(Clone, Debug, Default)]
-pub struct Instantiation {
-    /// The language, the name, the version, and the arguments of `Init`.
-    pub spec: ChaincodeSpec,
-    pub policy: SignaturePolicyEnvelope,
-    pub endorsement_plugin: String,
-    pub validation_plugin: String,
-    pub collections: Option<CollectionConfigPackage>,
 }
 
 impl Invocation {

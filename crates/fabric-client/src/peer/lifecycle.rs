@@ -1,10 +1,10 @@
 //! The chaincode lifecycle of Fabric 2 and 3 (`_lifecycle`).
 
-use crate::proto::rpc::lifecycle::{
+use crate::{Error, Invocation, Peer, Result};
+use fabric_proto::rpc::lifecycle::{
     ApprovedResult, CheckCommitReadinessResult, CommittedResult, Definition, DefinitionQuery,
     DefinitionResult, InstallChaincodeArgs, InstalledChaincode, InstalledChaincodes,
 };
-use crate::{Error, Invocation, Peer, Result};
 use prost::Message;
 use std::collections::BTreeMap;
 

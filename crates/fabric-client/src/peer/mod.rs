@@ -8,15 +8,13 @@ mod lifecycle;
 mod snapshots;
 
 pub use discovery::EndorserGroup;
-pub use legacy::Instantiation;
 pub use lifecycle::{Approvals, Committed};
 
-use crate::error::required;
 use crate::grpc::Grpc;
-use crate::proto::rpc::peer::ProposalResponse;
-use crate::{
-    Blocks, Commit, Endorsed, Endpoint, Error, Invocation, Proposal, Result, Signer, Transaction,
-};
+use crate::{Blocks, Commit, Endorsed, Endpoint, Error, Invocation, Proposal, Result, Transaction};
+use fabric_proto::Signer;
+use fabric_proto::required;
+use fabric_proto::rpc::peer::ProposalResponse;
 use prost::Message;
 use std::sync::Arc;
 use std::time::Duration;

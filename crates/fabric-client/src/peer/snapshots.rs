@@ -1,11 +1,11 @@
 //! Ledger snapshots, from Fabric 2.3 on. All calls need an administrator.
 
-use crate::proto::common::Envelope;
-use crate::proto::rpc::peer::{
+use crate::{Invocation, Peer, Result};
+use fabric_proto::common::Envelope;
+use fabric_proto::rpc::peer::{
     JoinBySnapshotStatus, QueryPendingSnapshotsResponse, SnapshotRequest,
 };
-use crate::signer::{signature_header, signed};
-use crate::{Invocation, Peer, Result};
+use fabric_proto::signer::{signature_header, signed};
 
 impl Peer {
     /// Requests a snapshot after the block with this number; 0 means the newest block.
@@ -49,6 +49,6 @@ impl Peer {
             channel_id: channel.to_owned(),
             block_number,
         };
-        signed(&*self.signer, &request)
+        Ok(signed(&*self.signer, &request)?)
     }
 }

@@ -12,11 +12,11 @@ use super::programs::{ccaas_builder, programs_from, say};
 use crate::support::{Project, files};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use changes::{Changes, with_versions};
-use fabric_client::proto::common::{
+use fabric_proto::common::{
     Block, BlockData, BlockHeader, BlockMetadata, ChannelHeader, Envelope, HEADER_TYPE_CONFIG,
     HEADER_TYPE_CONFIG_UPDATE, Header, Payload,
 };
-use fabric_client::proto::configtx::{Config, ConfigEnvelope, ConfigUpdateEnvelope};
+use fabric_proto::configtx::{Config, ConfigEnvelope, ConfigUpdateEnvelope};
 use prost::Message;
 use serde_json::Value;
 use sha2::{Digest, Sha256};

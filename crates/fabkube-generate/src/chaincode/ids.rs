@@ -1,0 +1,147 @@
+//! The package IDs of chaincode servers. Every server needs its ID, because peers ask for it.
+
+use super::pack;
+use super::source;
+use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::lock::{self, Lock, ServerLock};
+use fabkube_model::network::{Chaincode, ChaincodeServer, Content, Network, Org};
+use std::collections::BTreeMap;
+
+/// How many hex digits of a package ID become the revision.
+const REVISION_DIGITS: usize = 5;
+
+/// Package IDs by namespace and name of the server.
+#[derive(Clone, Debug, Default)]
+pub struct PackageIds(BTreeMap<(String, String), String>);
+
+impl PackageIds {
+    /// The package ID of a server.
+    pub fn of(&self, server: &ChaincodeServer) -> Option<&str> {
+        self.0
+            .get(&(server.namespace.clone(), server.name.clone()))
+            .map(String::as_str)
+    }
+
+    /// Gives a new revision to the servers in `lock` whose package has changed, and returns whether
+    /// there are any. A server answers for only one package, and a peer that waits for a missing
+    /// server commits no blocks. So the new package needs a server with another name.
+    ///
+    /// A later version with indexes has a revision from the start: the lock file does not know the
+    /// servers of `render --frozen`, nor those of a version that is being restored.
+    pub fn revise(&self, network: &Network, lock: &mut Lock) -> bool {
+        let before = lock.clone();
+        for org in &network.orgs {
+            let is_deployed = before
+                .deployed
+                .contains_key(&Lock::deployed_key(&org.namespace, &org.name));
+            for server in &org.chaincodes {
+                let mut new = self.entry(org, server);
+                let key = Lock::deployed_key(&server.namespace, &server.name);
+                let (key, is_revised) =
+                    match before.server(&org.namespace, &new.org, &new.chaincode, &new.version) {
+                        Some((key, known)) => (key.clone(), known.package != new.package),
+                        None => (key, is_deployed && has_indexes(network, server)),
+                    };
+                if is_revised {
+                    new.revision =
+                        new.package[new.package.len().saturating_sub(REVISION_DIGITS)..].to_owned();
+                    lock.chaincodes.insert(key, new);
+                }
+            }
+        }
+        *lock != before
+    }
+
+    /// Replaces the servers of this deployment in the lock file.
+    pub fn remember(&self, network: &Network, lock: &mut Lock) {
+        lock.chaincodes.retain(|key, _| !network.has_key(key));
+        for org in &network.orgs {
+            for server in &org.chaincodes {
+                let key = Lock::deployed_key(&server.namespace, &server.name);
+                lock.chaincodes.insert(key, self.entry(org, server));
+            }
+        }
+    }
+
+    fn entry(&self, org: &Org, server: &ChaincodeServer) -> ServerLock {
+        ServerLock {
+            org: lock::key(&org.dir()),
+            chaincode: server.chaincode.clone(),
+            version: server.version.clone(),
+            revision: server.revision.clone(),
+            image: server.image.reference.clone(),
+            package: self.of(server).unwrap_or_default().to_owned(),
+            tls: server.tls.is_some(),
+        }
+    }
+}
+
+fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
+    let is_its = |chaincode: &&Chaincode| {
+        chaincode.name == server.chaincode && chaincode.version == server.version
+    };
+    let mut installs = network
+        .chaincodes
+        .iter()
+        .filter(is_its)
+        .flat_map(|chaincode| &chaincode.installs);
+    installs.any(|install| install.content.indexes().is_some())
+}
+
+/// Packs the chaincodes of all servers, only for their IDs. Servers with TLS need `public`.
+pub fn ids(
+    network: &Network,
+    public: Option<&PublicMaterial>,
+    problems: &mut Problems,
+) -> Result<PackageIds, Stop> {
+    let mut packed = BTreeMap::new();
+    for chaincode in &network.chaincodes {
+        for install in chaincode
+            .installs
+            .iter()
+            .filter(|install| matches!(install.content, Content::Service { .. }))
+        {
+            if let Some(package) = pack(chaincode, install, public, problems)? {
+                packed.insert(
+                    (install.org, &chaincode.name, &chaincode.version),
+                    package.id,
+                );
+            }
+        }
+    }
+    problems.stop_on_errors()?;
+    let mut ids = BTreeMap::new();
+    for org in &network.orgs {
+        for server in &org.chaincodes {
+            let id = packed.get(&(org.id, &server.chaincode, &server.version));
+            ids.extend(id.map(|id| ((server.namespace.clone(), server.name.clone()), id.clone())));
+        }
+    }
+    Ok(PackageIds(ids))
+}
+
+/// Checks the indexes of these chaincodes before anything is generated.
+pub fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
+    for Chaincode {
+        installs, place, ..
+    } in &network.chaincodes
+    {
+        for dir in installs
+            .iter()
+            .filter_map(|install| install.content.indexes())
+        {
+            if !source::has_indexes(dir)? {
+                let message = format!(
+                    "`{}` has no `META-INF` folder with the chaincode's indexes",
+                    dir.shown().display()
+                );
+                let help = "set `path` to the folder that contains `META-INF`, relative to \
+                            network.yaml; if the chaincode has no CouchDB indexes, remove `path`";
+                problems.push(Problem::new(Code::FK0806, message).at(place).help(help));
+            }
+            source::indexes(dir, problems)?;
+        }
+    }
+    Ok(())
+}

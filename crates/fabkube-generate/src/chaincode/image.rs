@@ -1,0 +1,222 @@
+//! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
+
+use fabkube_model::input::sources;
+use fabkube_model::network::addresses::port;
+use fabkube_model::network::{Build, ChaincodeServer};
+use std::io;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+/// Contexts of clusters that share their images with Docker.
+const SHARING_DOCKER: [&str; 4] = ["docker-desktop", "rancher-desktop", "orbstack", "colima"];
+
+/// Why an image has not reached the cluster.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("no working Docker, Podman or Buildah was found")]
+    NoBuilder,
+    #[error(
+        "cannot load images into the cluster `{0}`, because it is not of kind, k3d or minikube"
+    )]
+    NoRegistry(String),
+    #[error("the folder `{dir}` {error}")]
+    Sources { dir: String, error: sources::Error },
+    #[error("the chaincode in `{0}` does not build")]
+    Build(String),
+    #[error("cannot push `{image}`")]
+    Push {
+        image: String,
+        builder: &'static str,
+    },
+    #[error("`{0}` cannot load the image into the cluster")]
+    Load(&'static str),
+    #[error("cannot run `{program}`: {source}")]
+    Start { program: String, source: io::Error },
+    #[error("cannot use a temporary folder: {0}")]
+    Scratch(#[from] io::Error),
+}
+
+impl Error {
+    /// The remedy.
+    pub fn help(&self) -> String {
+        const REGISTRY: &str =
+            "write `chaincode: {registry: registry.example.com/team}` in values.yaml";
+        match self {
+            Self::NoBuilder => "install one of them, or start Docker; `docker info` and `docker \
+                                buildx version` must work"
+                .into(),
+            Self::NoRegistry(_) => {
+                format!("{REGISTRY}, with a registry that the cluster can pull from")
+            }
+            Self::Sources { .. } => "run the command again".into(),
+            Self::Build(_) => "correct the error above; nothing has changed in the cluster".into(),
+            Self::Push { builder, .. } => {
+                format!("run `{builder} login`, or correct `chaincode.registry` in values.yaml")
+            }
+            Self::Load(_) | Self::Start { .. } => {
+                format!("make sure that it works; or use a registry: {REGISTRY}")
+            }
+            Self::Scratch(_) => "set `TMPDIR` to a writable folder with free space".into(),
+        }
+    }
+}
+
+/// An error, with what the program that has failed has printed.
+#[derive(Debug)]
+pub struct Failure {
+    pub error: Error,
+    pub output: String,
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        let output = String::new();
+        Self { error, output }
+    }
+}
+
+/// How an image gets to the cluster.
+#[derive(Debug, PartialEq, Eq)]
+enum Delivery<'a> {
+    Push,
+    /// A program with its arguments, which the path of an archive follows.
+    Load(&'static str, Vec<&'a str>),
+    Shared,
+}
+
+impl<'a> Delivery<'a> {
+    /// Without a registry, by the names that the tools give to their contexts.
+    fn local(context: &'a str) -> Result<Self, Error> {
+        Ok(if let Some(name) = context.strip_prefix("kind-") {
+            Self::Load("kind", vec!["load", "image-archive", "--name", name])
+        } else if let Some(name) = context.strip_prefix("k3d-") {
+            Self::Load("k3d", vec!["image", "import", "--cluster", name])
+        } else if context == "minikube" {
+            Self::Load("minikube", vec!["image", "load", "--profile", context])
+        } else if SHARING_DOCKER.contains(&context) {
+            Self::Shared
+        } else {
+            return Err(Error::NoRegistry(context.to_owned()));
+        })
+    }
+}
+
+/// Whether a context is that of a cluster on this machine.
+pub fn is_local(context: &str) -> bool {
+    Delivery::local(context).is_ok()
+}
+
+/// Docker, Podman or Buildah.
+pub struct Builder {
+    program: &'static str,
+}
+
+impl Builder {
+    /// The first one that works.
+    pub fn find() -> Result<Self, Failure> {
+        let runs = |program, arguments: &[&str]| {
+            let ended = Command::new(program).args(arguments).output();
+            ended.is_ok_and(|ended| ended.status.success())
+        };
+        // Without its plug-in, Docker cannot keep the caches of the standard Dockerfiles.
+        let works = |&program: &&'static str| {
+            runs(program, &["info"])
+                && (program != "docker" || runs(program, &["buildx", "version"]))
+        };
+        let program = ["docker", "podman", "buildah"].into_iter().find(works);
+        let program = program.ok_or(Error::NoBuilder)?;
+        Ok(Self { program })
+    }
+
+    /// Builds a server's image, and pushes it or loads it into the cluster of a kubeconfig context.
+    pub fn provide(
+        &self,
+        server: &ChaincodeServer,
+        build: &Build,
+        context: &str,
+    ) -> Result<(), Failure> {
+        let delivery = match build.is_pushed {
+            true => Delivery::Push,
+            false => Delivery::local(context)?,
+        };
+        let (image, scratch) = (
+            &server.image.reference,
+            tempfile::tempdir().map_err(Error::from)?,
+        );
+        // BuildKit finds its copy from the last build by the name of the folder.
+        self.build(image, build, &scratch.path().join(&server.chaincode))?;
+
+        let builder = self.program;
+        match delivery {
+            Delivery::Shared => Ok(()),
+            Delivery::Push => {
+                let failure = Error::Push {
+                    image: image.clone(),
+                    builder,
+                };
+                Self::run(Command::new(builder).args(["push", image]), failure)
+            }
+            Delivery::Load(program, arguments) => {
+                let archive = scratch.path().join("image.tar");
+                let mut save = Command::new(builder);
+                match builder {
+                    "buildah" => {
+                        let target = format!("docker-archive:{}:{image}", archive.display());
+                        save.args(["push", image, &target])
+                    }
+                    _ => save.args(["save", "--output"]).arg(&archive).arg(image),
+                };
+                Self::run(&mut save, Error::Load(builder))?;
+                let mut load = Command::new(program);
+                Self::run(load.args(arguments).arg(archive), Error::Load(program))
+            }
+        }
+    }
+
+    fn build(&self, image: &str, build: &Build, copy: &Path) -> Result<(), Failure> {
+        let dir = build
+            .sources
+            .context
+            .dir
+            .path(Path::new(""))
+            .display()
+            .to_string();
+        if let Err(error) = build.sources.copy_to(copy) {
+            return Err(Error::Sources { dir, error }.into());
+        }
+        let mut command = Command::new(self.program);
+        command.args(["build", "--tag", image]);
+        command.args(
+            build
+                .platform
+                .iter()
+                .flat_map(|platform| ["--platform", platform]),
+        );
+        // The Dockerfiles of fabric-samples need this argument.
+        let text = fabkube_model::fs::named::read(&copy.join(sources::DOCKERFILE));
+        let text = text.ok().flatten().unwrap_or_default();
+        if String::from_utf8_lossy(&text).contains("CC_SERVER_PORT") {
+            command.args([
+                "--build-arg",
+                &format!("CC_SERVER_PORT={}", port::CHAINCODE),
+            ]);
+        }
+        // Unlike the others, Buildah caches nothing by default.
+        command.args((self.program == "buildah").then_some("--layers"));
+        Self::run(command.arg(copy), Error::Build(dir))
+    }
+
+    /// `error` is the result if the program fails.
+    fn run(command: &mut Command, error: Error) -> Result<(), Failure> {
+        let ended = command.stdin(Stdio::null()).output();
+        let ended = ended.map_err(|source| Error::Start {
+            program: command.get_program().to_string_lossy().into_owned(),
+            source,
+        })?;
+        if ended.status.success() {
+            return Ok(());
+        }
+        let output = String::from_utf8_lossy(&[ended.stdout, ended.stderr].concat()).into_owned();
+        Err(Failure { error, output })
+    }
+}

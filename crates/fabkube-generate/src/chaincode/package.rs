@@ -1,0 +1,120 @@
+//! Builds packages for `peer lifecycle chaincode install`, and for Fabric 1.4 in its own format.
+
+use super::archive::Archive;
+use super::source;
+use crate::channel;
+use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{Chaincode, Content, Install, Lifecycle, ServerTls};
+use serde_json::json;
+use sha2::{Digest, Sha256};
+
+/// A package as an org installs it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Package {
+    /// The package ID, by which peers also find a chaincode's server.
+    pub id: String,
+    pub label: String,
+    pub bytes: Vec<u8>,
+    /// The extension of its file name.
+    extension: &'static str,
+}
+
+impl Package {
+    /// The ID consists of the label and a hash of the bytes (fabric
+    /// `core/chaincode/persistence/persistence.go`, packageID).
+    fn new(label: &str, bytes: Vec<u8>) -> Self {
+        let id = format!("{label}:{}", hex::encode(Sha256::digest(&bytes)));
+        Self {
+            id,
+            label: label.to_owned(),
+            bytes,
+            extension: "tgz",
+        }
+    }
+
+    /// Its file name for an org.
+    pub fn file(&self, msp_id: &str) -> String {
+        format!("{msp_id}.{}.{}", self.label, self.extension)
+    }
+}
+
+/// The package of one org; `None` if it cannot be built, which is reported. `public` is only needed
+/// for chaincode servers with TLS.
+pub fn pack(
+    chaincode: &Chaincode,
+    install: &Install,
+    public: Option<&PublicMaterial>,
+    problems: &mut Problems,
+) -> Result<Option<Package>, Stop> {
+    let mut code = Archive::new();
+    let (kind, path) = match &install.content {
+        Content::Service { address, tls, .. } => {
+            let roots = match tls {
+                ServerTls::Off => None,
+                ServerTls::On => {
+                    let public = public.ok_or_else(|| {
+                        Stop::Internal("a package with TLS needs the CA's certificate".to_owned())
+                    })?;
+                    Some(public.org(install.org).tlsca_chain().concat())
+                }
+            };
+            code.add("connection.json", connection(address, roots).as_bytes())?;
+            ("ccaas", String::new())
+        }
+        Content::Job { image, digest, .. } => {
+            // fabric-builder-k8s `internal/util/files.go`, ImageJSON.
+            code.add(
+                "image.json",
+                json!({ "name": image, "digest": digest })
+                    .to_string()
+                    .as_bytes(),
+            )?;
+            ("k8s", String::new())
+        }
+        Content::Source { language, path } => {
+            let lifecycle = chaincode.lifecycle;
+            let source = source::read(*language, lifecycle, path, &chaincode.place, problems)?;
+            let Some(source) = source else {
+                return Ok(None);
+            };
+            source
+                .files
+                .iter()
+                .try_for_each(|(path, bytes)| code.add(path, bytes))?;
+            if chaincode.lifecycle == Lifecycle::Instantiation {
+                let bytes = channel::deployment(chaincode, *language, source.path, code.build()?);
+                let id = format!("{}:{}", chaincode.name, chaincode.version);
+                return Ok(Some(Package {
+                    id,
+                    label: install.label.clone(),
+                    bytes,
+                    extension: "cds",
+                }));
+            }
+            (language.as_str(), source.path)
+        }
+    };
+    if let Some(dir) = install.content.indexes() {
+        source::indexes(dir, problems)?
+            .iter()
+            .try_for_each(|(path, bytes)| code.add(path, bytes))?;
+    }
+    let mut package = Archive::new();
+    let metadata = json!({ "path": path, "type": kind, "label": install.label });
+    package.add("metadata.json", metadata.to_string().as_bytes())?;
+    package.add("code.tar.gz", &code.build()?)?;
+    Ok(Some(Package::new(&install.label, package.build()?)))
+}
+
+/// How peers dial the server (fabric `core/container/externalbuilder/instance.go`,
+/// ChaincodeServerUserData; each text is a Go template to `ccaas_builder`).
+fn connection(address: &str, roots: Option<String>) -> String {
+    let mut connection =
+        json!({ "address": address, "dial_timeout": "10s", "tls_required": roots.is_some() });
+    if let Some(roots) = roots {
+        connection["client_auth_required"] = json!(false);
+        connection["root_cert"] = json!(roots);
+    }
+    connection.to_string()
+}

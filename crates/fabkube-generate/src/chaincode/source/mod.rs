@@ -1,0 +1,260 @@
+//! Selects the files of a chaincode's folder for its package, as Fabric's own packager does.
+
+mod go_module;
+mod index;
+
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{Dir, slashed};
+use fabkube_model::input::sources::{Folder, is_in_key_tree};
+use fabkube_model::network::{Language, Lifecycle};
+use go_module::{module, unnamed};
+use std::path::{Path, PathBuf};
+
+/// A file by its path in the package.
+pub type File = (String, Vec<u8>);
+
+const METADATA: &str = "META-INF";
+
+/// The files to pack from a folder of sources.
+#[derive(Debug)]
+pub struct Source {
+    /// The `path` in the package: the import path of a Go module. Empty for other languages:
+    /// Fabric ignores it there, and the ID would depend on where the files are.
+    pub path: String,
+    pub files: Vec<File>,
+}
+
+/// Whether a folder contains `META-INF`.
+pub fn has_indexes(folder: &Folder) -> Result<bool, Stop> {
+    Ok(folder.open()?.is_dir(Path::new(METADATA))?)
+}
+
+/// The CouchDB indexes in a folder; none if it has no `META-INF`.
+pub fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
+    let (dir, root) = (&folder.open()?, Path::new(METADATA));
+    if contains_project(dir, folder)? {
+        // Links within this folder would reach all files of the project.
+        dir.sub(root)?.check_no_links()?;
+    }
+    let mut files = Vec::new();
+    for path in walk(dir, root, |_| false, problems)? {
+        // Fabric's packager skips hidden files.
+        if path
+            .file_name()
+            .is_some_and(|name| name.to_string_lossy().starts_with('.'))
+        {
+            continue;
+        }
+        dir.check_type(&path)?;
+        let content = folder.read(dir, &path)?;
+        if path.starts_with(root.join("statedb/couchdb"))
+            && path.extension().is_some_and(|end| end == "json")
+        {
+            index::check(&dir.path(&path), &content, problems);
+        }
+        files.push((slashed(&path), content));
+    }
+    Ok(files)
+}
+
+fn contains_project(dir: &Dir, folder: &Folder) -> Result<bool, Stop> {
+    Ok(folder.project()?.real().starts_with(dir.real()))
+}
+
+/// Reads the files to pack; `None` if the chaincode cannot be packed, which is reported.
+pub fn read(
+    language: Language,
+    lifecycle: Lifecycle,
+    folder: &Folder,
+    place: &Place,
+    problems: &mut Problems,
+) -> Result<Option<Source>, Stop> {
+    let (dir, named) = (&folder.open()?, folder.shown());
+    if !dir.is_dir(Path::new(""))? {
+        let message = format!(
+            "the chaincode's folder `{}` does not exist",
+            named.display()
+        );
+        let problem = Problem::new(Code::FK0806, message).at(place);
+        problems.push(
+            problem.help("set `path` to the folder with the sources, relative to network.yaml"),
+        );
+        return Ok(None);
+    }
+    let module = match (language, lifecycle) {
+        (Language::Golang, Lifecycle::Definition) => module(dir, folder)?,
+        // Fabric 1.4 builds Go chaincodes in folders below `src`, with or without a module.
+        (Language::Golang, Lifecycle::Instantiation) => {
+            module(dir, folder)?.or_else(|| unnamed(dir))
+        }
+        (Language::Node | Language::Java, _) => None,
+    };
+    let (is_buildable, build_file, why) = match language {
+        Language::Golang => (
+            module.is_some(),
+            "go.mod",
+            "create it with `go mod init NAME`, then run `go mod tidy`",
+        ),
+        Language::Node => (
+            has_any(dir, &["package.json"])?,
+            "package.json",
+            "peers build the chaincode with npm, which needs this file",
+        ),
+        Language::Java => (
+            has_any(dir, builds(lifecycle))?,
+            "build.gradle or pom.xml",
+            "peers build the chaincode with Gradle or Maven",
+        ),
+    };
+    if !is_buildable {
+        let message = format!(
+            "the chaincode's folder `{}` has no {build_file}",
+            named.display()
+        );
+        problems.push(Problem::new(Code::FK0806, message).at(place).help(format!(
+            "{why}; if the file exists elsewhere or the chaincode is in another language, correct \
+             `path` or `language` in network.yaml"
+        )));
+        return Ok(None);
+    }
+    // Fabric 1.4 looks for a package in the folder of its import path.
+    let below = match (&module, lifecycle) {
+        (Some(module), Lifecycle::Instantiation) => format!("src/{}", module.name),
+        _ => "src".to_owned(),
+    };
+    let (root, import_path) = match module {
+        Some(module) => {
+            let path = module.import_path(dir);
+            (module.root, path)
+        }
+        None => (dir.clone(), String::new()),
+    };
+    let metadata = dir.real().join(METADATA);
+    let is_left_out = |path: &Path| {
+        let name = path
+            .file_name()
+            .map(|name| name.to_string_lossy().into_owned())
+            .unwrap_or_default();
+        let by_language = match language {
+            Language::Golang => name.starts_with('.'),
+            Language::Node => name == "node_modules" || name == ".git",
+            Language::Java => ["target", "build", "out", ".git"].contains(&name.as_str()),
+        };
+        by_language || root.real().join(path) == metadata
+    };
+    let mut files = indexes(folder, problems)?;
+    let packed = walk(&root, Path::new(""), is_left_out, problems)?;
+    let excess = match packed.iter().find(|path| is_in_key_tree(path)) {
+        Some(key) => Some(format!(
+            "keys or certificates of a network: `{}`",
+            key.display()
+        )),
+        None => contains_project(&root, folder)?.then(|| "the whole project".to_owned()),
+    };
+    if let Some(excess) = excess {
+        let message = format!("the chaincode's package would contain {excess}");
+        problems.push(
+            Problem::new(Code::FK0822, message)
+                .at(place)
+                .help(match language {
+                    Language::Golang => {
+                        "run `go mod init NAME` and `go mod tidy` in the chaincode's own folder: \
+                         without a `go.mod` there, fabkube packs the parent folder that has one"
+                    }
+                    Language::Node | Language::Java => {
+                        "move the chaincode into its own folder, and set `path` to it"
+                    }
+                }),
+        );
+        return Ok(None);
+    }
+    for path in packed {
+        let name = slashed(&path);
+        if is_source(&name, language, lifecycle) {
+            files.push((format!("{below}/{name}"), folder.read(&root, &path)?));
+        }
+    }
+    files.sort();
+    Ok(Some(Source {
+        path: import_path,
+        files,
+    }))
+}
+
+/// The build files that peers support for Java chaincodes.
+fn builds(lifecycle: Lifecycle) -> &'static [&'static str] {
+    match lifecycle {
+        Lifecycle::Definition => &["build.gradle", "pom.xml", "build.gradle.kts"],
+        Lifecycle::Instantiation => &["build.gradle", "pom.xml"],
+    }
+}
+
+/// Whether peers accept a file as part of the sources.
+fn is_source(name: &str, language: Language, lifecycle: Lifecycle) -> bool {
+    match (language, lifecycle) {
+        (Language::Java, Lifecycle::Definition) => !name.ends_with(".class"),
+        // fabric `core/chaincode/platforms/java/platform.go`, ValidateCodePackage.
+        (Language::Java, Lifecycle::Instantiation) => {
+            let is_kept = name.starts_with("src/")
+                || name == "settings.gradle"
+                || builds(lifecycle).contains(&name);
+            is_kept && !name.ends_with(".class")
+        }
+        // fabric `core/chaincode/platforms/golang/package.go`, includeFileTypes.
+        (Language::Golang, Lifecycle::Instantiation) => [".c", ".h", ".s", ".go", ".yaml", ".json"]
+            .iter()
+            .any(|extension| name.ends_with(extension)),
+        (Language::Golang, Lifecycle::Definition) | (Language::Node, _) => true,
+    }
+}
+
+fn has_any(dir: &Dir, names: &[&str]) -> Result<bool, Stop> {
+    for name in names {
+        if dir.exists(Path::new(name))? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The files below a folder, sorted, without excluded folders. Links to folders are not followed,
+/// because they could form a loop.
+fn walk(
+    root: &Dir,
+    start: &Path,
+    is_left_out: impl Fn(&Path) -> bool,
+    problems: &mut Problems,
+) -> Result<Vec<PathBuf>, Stop> {
+    let mut found = Vec::new();
+    let mut pending = vec![start.to_owned()];
+    while let Some(below) = pending.pop() {
+        for name in root.list(&below)? {
+            let path = below.join(name);
+            // `node_modules` is often a link to a folder elsewhere.
+            if is_left_out(&path) && root.real().join(&path).is_dir() {
+                continue;
+            }
+            match (root.is_dir(&path)?, root.link_text(&path).is_some()) {
+                (true, true) => {
+                    let place = Place::file(&root.path(&path));
+                    let problem = Problem::new(
+                        Code::FK0808,
+                        format!("`{}` is a link to a folder", path.display()),
+                    )
+                    .at(&place);
+                    problems.push(problem.help(
+                        "replace the link with a copy of the folder, because packages cannot \
+                         contain links",
+                    ));
+                }
+                (true, false) => pending.push(path),
+                (false, _) => found.push(path),
+            }
+        }
+    }
+    found.sort();
+    Ok(found)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,61 @@
+//! Extracts node addresses from a channel configuration. `network` finds out which node an address
+//! means.
+
+use super::consensus::consenters;
+use fabkube_model::network::HostPort;
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::configuration::OrdererAddresses;
+use fabric_proto::peer::AnchorPeers;
+
+/// All addresses. Skips entries that are not `host:port`.
+pub fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
+    let mut found: Vec<HostPort> = consenters(group)
+        .into_iter()
+        .filter_map(|named| at(named.host, named.port))
+        .collect();
+    collect(group, &mut found);
+    found
+}
+
+/// Addresses at which nodes look for orderers: consenters use the consenters' hosts, peers the
+/// endpoints of orgs, or those of the whole channel if no org has any (fabric
+/// `internal/pkg/peer/orderers`).
+pub fn of_orderers(group: &ConfigGroup) -> Vec<HostPort> {
+    let orgs = group.groups.get("Orderer").into_iter();
+    let mut found: Vec<HostPort> = orgs
+        .flat_map(|orderer| orderer.groups.values())
+        .flat_map(|org| listed(org, "Endpoints"))
+        .collect();
+    if found.is_empty() {
+        found = listed(group, "OrdererAddresses");
+    }
+    let consenters = consenters(group).into_iter();
+    found.extend(consenters.filter_map(|named| at(named.host, named.port)));
+    found
+}
+
+/// Addresses in the values of a group and of all its subgroups.
+fn collect(group: &ConfigGroup, found: &mut Vec<HostPort>) {
+    for key in ["OrdererAddresses", "Endpoints"] {
+        found.extend(listed(group, key));
+    }
+    let peers: AnchorPeers = group.value("AnchorPeers").unwrap_or_default();
+    let peers = peers.anchor_peers.into_iter();
+    found.extend(peers.filter_map(|peer| at(peer.host, u32::try_from(peer.port).ok()?)));
+    for group in group.groups.values() {
+        collect(group, found);
+    }
+}
+
+fn listed(group: &ConfigGroup, key: &str) -> Vec<HostPort> {
+    let list: OrdererAddresses = group.value(key).unwrap_or_default();
+    let addresses = list.addresses.iter();
+    addresses.filter_map(|text| text.parse().ok()).collect()
+}
+
+fn at(host: String, port: u32) -> Option<HostPort> {
+    Some(HostPort {
+        host,
+        port: u16::try_from(port).ok()?,
+    })
+}

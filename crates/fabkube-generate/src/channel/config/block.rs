@@ -1,0 +1,231 @@
+//! Creates and reads genesis blocks: envelope, hashes, nonce and time (fabric `common/genesis`).
+//! `encode` creates the configuration inside.
+
+use fabkube_model::diag::Stop;
+use fabkube_model::network::FabricVersion;
+use fabric_proto::common::{
+    Block, BlockData, BlockHeader, BlockMetadata, ChannelHeader, Envelope, HEADER_TYPE_CONFIG,
+    HEADER_TYPE_CONFIG_UPDATE, Header, LastConfig, Metadata, OrdererBlockMetadata, Payload,
+    SignatureHeader, Timestamp,
+};
+use fabric_proto::configtx::{Config, ConfigEnvelope, ConfigGroup, ConfigUpdateEnvelope};
+use prost::Message;
+use rand_core::{OsRng, RngCore};
+use sha2::{Digest, Sha256};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+/// `common.BlockMetadataIndex` has five entries; each is written, empty or not (3.x refuses a block
+/// without metadata).
+const METADATA_ENTRIES: usize = 5;
+
+/// What makes every block unique.
+#[derive(Clone, Debug)]
+pub struct Stamp {
+    pub seconds: i64,
+    pub nonce: [u8; 24],
+}
+
+impl Stamp {
+    /// The current time and a random nonce.
+    pub fn now() -> Result<Self, Stop> {
+        let Timestamp { seconds, nanos: _ } = now();
+        let mut nonce = [0; 24];
+        OsRng
+            .try_fill_bytes(&mut nonce)
+            .map_err(|e| Stop::Internal(format!("cannot generate random numbers: {e}")))?;
+        Ok(Self { seconds, nonce })
+    }
+}
+
+/// The current time in whole seconds, as in Fabric's headers.
+pub fn now() -> Timestamp {
+    let seconds = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .map_or(0, |since| since.as_secs());
+    Timestamp {
+        seconds: i64::try_from(seconds).unwrap_or(0),
+        nanos: 0,
+    }
+}
+
+/// An unsigned config update transaction (fabric `protoutil/txutils.go`, `CreateSignedEnvelope`
+/// without a signer). configtxgen 1.4 omits the time in transactions for anchor peers.
+pub fn transaction(
+    channel_id: &str,
+    update: &ConfigUpdateEnvelope,
+    time: Option<Timestamp>,
+) -> Vec<u8> {
+    Envelope {
+        payload: payload(channel_id, &SignatureHeader::default(), update, time),
+        signature: Vec::new(),
+    }
+    .encode_to_vec()
+}
+
+/// The part of a config update transaction that is signed.
+pub fn payload(
+    channel_id: &str,
+    signature_header: &SignatureHeader,
+    update: &ConfigUpdateEnvelope,
+    time: Option<Timestamp>,
+) -> Vec<u8> {
+    let channel_header = ChannelHeader {
+        r#type: HEADER_TYPE_CONFIG_UPDATE,
+        timestamp: time,
+        channel_id: channel_id.to_owned(),
+        ..ChannelHeader::default()
+    };
+    let header = Header {
+        channel_header: channel_header.encode_to_vec(),
+        signature_header: signature_header.encode_to_vec(),
+    };
+    Payload {
+        header: Some(header),
+        data: update.encode_to_vec(),
+    }
+    .encode_to_vec()
+}
+
+/// The block file. Its first metadata entry is empty up to Fabric 1.4; from 2.0 on it has the
+/// number of the last config block.
+pub fn genesis(
+    channel_id: &str,
+    channel_group: ConfigGroup,
+    version: FabricVersion,
+    stamp: &Stamp,
+) -> Vec<u8> {
+    let channel_header = ChannelHeader {
+        r#type: HEADER_TYPE_CONFIG,
+        version: 1,
+        timestamp: Some(Timestamp {
+            seconds: stamp.seconds,
+            nanos: 0,
+        }),
+        channel_id: channel_id.to_owned(),
+        // The hash of nonce and creator. A genesis block has no creator.
+        tx_id: hex::encode(Sha256::digest(stamp.nonce)),
+        ..ChannelHeader::default()
+    };
+    let signature_header = SignatureHeader {
+        creator: Vec::new(),
+        nonce: stamp.nonce.to_vec(),
+    };
+    let config = Config {
+        sequence: 0,
+        channel_group: Some(channel_group),
+    };
+    let payload = Payload {
+        header: Some(Header {
+            channel_header: channel_header.encode_to_vec(),
+            signature_header: signature_header.encode_to_vec(),
+        }),
+        data: ConfigEnvelope {
+            config: Some(config),
+            last_update: None,
+        }
+        .encode_to_vec(),
+    };
+    let envelope = Envelope {
+        payload: payload.encode_to_vec(),
+        signature: Vec::new(),
+    }
+    .encode_to_vec();
+    let mut metadata = vec![Vec::new(); METADATA_ENTRIES];
+    if version.is_from(2, 0) {
+        let last_config = OrdererBlockMetadata {
+            last_config: Some(LastConfig { index: 0 }),
+            consenter_metadata: Vec::new(),
+        };
+        metadata[0] = Metadata {
+            value: last_config.encode_to_vec(),
+            signatures: Vec::new(),
+        }
+        .encode_to_vec();
+    }
+    let block = Block {
+        header: Some(BlockHeader {
+            number: 0,
+            previous_hash: Vec::new(),
+            data_hash: data_hash([&envelope]),
+        }),
+        data: Some(BlockData {
+            data: vec![envelope],
+        }),
+        metadata: Some(BlockMetadata { metadata }),
+    };
+    block.encode_to_vec()
+}
+
+fn data_hash<'a>(data: impl IntoIterator<Item = &'a Vec<u8>>) -> Vec<u8> {
+    let mut hash = Sha256::new();
+    data.into_iter().for_each(|entry| hash.update(entry));
+    hash.finalize().to_vec()
+}
+
+/// The content of a config block: the genesis block, or a block that an update created.
+#[derive(Clone, Debug)]
+pub struct ConfigBlock {
+    pub number: u64,
+    pub channel_id: String,
+    pub group: ConfigGroup,
+}
+
+/// Reads a genesis block, or returns why the bytes are not one.
+pub fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
+    match read_config(bytes)? {
+        first if first.number == 0 => Ok(first),
+        ConfigBlock { number, .. } => Err(format!("it is block {number} of its channel")),
+    }
+}
+
+/// Reads a config block, or returns why the bytes are not one.
+pub fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
+    let block: Block = decoded(bytes, "content")?;
+    let header = block.header.unwrap_or_default();
+    let [envelope] = block
+        .data
+        .map(|data| data.data)
+        .unwrap_or_default()
+        .try_into()
+        .map_err(|data: Vec<Vec<u8>>| {
+            format!(
+                "it contains {} transactions, but a config block contains exactly one",
+                data.len()
+            )
+        })?;
+    if header.data_hash != data_hash([&envelope]) {
+        return Err("its hash does not match its data".into());
+    }
+    if block
+        .metadata
+        .is_none_or(|metadata| metadata.metadata.is_empty())
+    {
+        return Err("it has no metadata".into());
+    }
+    let payload: Payload = decoded(
+        &decoded::<Envelope>(&envelope, "envelope")?.payload,
+        "payload",
+    )?;
+    let channel_header: ChannelHeader = decoded(
+        &payload.header.unwrap_or_default().channel_header,
+        "channel header",
+    )?;
+    if channel_header.r#type != HEADER_TYPE_CONFIG {
+        return Err("it contains no channel configuration".into());
+    }
+    let config = decoded::<ConfigEnvelope>(&payload.data, "configuration")?
+        .config
+        .unwrap_or_default();
+    let group = config
+        .channel_group
+        .ok_or("its channel configuration is empty")?;
+    Ok(ConfigBlock {
+        number: header.number,
+        channel_id: channel_header.channel_id,
+        group,
+    })
+}
+
+fn decoded<M: Message + Default>(bytes: &[u8], what: &str) -> Result<M, String> {
+    M::decode(bytes).map_err(|_| format!("its {what} is damaged or has another format"))
+}

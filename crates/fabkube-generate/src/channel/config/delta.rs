@@ -1,0 +1,254 @@
+//! Computes the config update from one configuration tree to another (fabric
+//! `internal/configtxlator/update/update.go`): its read set, its write set and their versions.
+
+use fabric_proto::configtx::{ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigValue};
+use std::collections::BTreeMap;
+
+/// The update of `channel_id` from `original` to `updated`, or `None` if nothing differs. Versions
+/// come from `original`: changed elements get the next version, new ones start at 0.
+pub fn config_update(
+    channel_id: &str,
+    original: &ConfigGroup,
+    updated: &ConfigGroup,
+) -> Option<ConfigUpdate> {
+    let Sets { read, write } = sets(original, &after(original, updated))?;
+    Some(ConfigUpdate {
+        channel_id: channel_id.to_owned(),
+        read_set: Some(read),
+        write_set: Some(write),
+        isolated_data: BTreeMap::new(),
+    })
+}
+
+/// The configuration of a channel after the update from `original` to `updated`: the content of
+/// `updated` with the versions that orderers assign. The next update starts from it.
+pub fn after(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
+    // Adding or removing members changes the group itself.
+    let is_changed = original.mod_policy != updated.mod_policy
+        || !original.groups.keys().eq(updated.groups.keys())
+        || !original.values.keys().eq(updated.values.keys())
+        || !original.policies.keys().eq(updated.policies.keys());
+    let group = |(key, new): (&String, &ConfigGroup)| {
+        let group = match original.groups.get(key) {
+            Some(old) => after(old, new),
+            None => ConfigGroup {
+                version: 0,
+                ..after(&ConfigGroup::default(), new)
+            },
+        };
+        (key.clone(), group)
+    };
+    ConfigGroup {
+        version: original.version.wrapping_add(u64::from(is_changed)),
+        groups: updated.groups.iter().map(group).collect(),
+        values: elements_after(&original.values, &updated.values),
+        policies: elements_after(&original.policies, &updated.policies),
+        mod_policy: updated.mod_policy.clone(),
+    }
+}
+
+/// A value or a policy, which changes as a whole.
+trait Element: Clone + Default + PartialEq {
+    fn version(&self) -> u64;
+
+    fn with_version(&self, version: u64) -> Self;
+}
+
+impl Element for ConfigValue {
+    fn version(&self) -> u64 {
+        self.version
+    }
+
+    fn with_version(&self, version: u64) -> Self {
+        Self {
+            version,
+            ..self.clone()
+        }
+    }
+}
+
+impl Element for ConfigPolicy {
+    fn version(&self) -> u64 {
+        self.version
+    }
+
+    fn with_version(&self, version: u64) -> Self {
+        Self {
+            version,
+            ..self.clone()
+        }
+    }
+}
+
+fn elements_after<T: Element>(
+    original: &BTreeMap<String, T>,
+    updated: &BTreeMap<String, T>,
+) -> BTreeMap<String, T> {
+    let after = |(key, new): (&String, &T)| {
+        let version = match original.get(key) {
+            Some(old) if new.with_version(old.version()) == *old => old.version(),
+            Some(old) => old.version().wrapping_add(1),
+            None => 0,
+        };
+        (key.clone(), new.with_version(version))
+    };
+    updated.iter().map(after).collect()
+}
+
+/// The read set and the write set of an update.
+struct Sets {
+    read: ConfigGroup,
+    write: ConfigGroup,
+}
+
+/// The two sets for a group that already has its new versions. `None` if nothing in the group
+/// changes.
+fn sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Sets> {
+    let of_version = |version| ConfigGroup {
+        version,
+        ..ConfigGroup::default()
+    };
+    let (mut read, mut write) = (of_version(original.version), of_version(updated.version));
+    let mut same = ConfigGroup::default();
+    for (key, new) in &updated.groups {
+        match original.groups.get(key).map(|old| sets(old, new)) {
+            Some(Some(group)) => {
+                read.groups.insert(key.clone(), group.read);
+                write.groups.insert(key.clone(), group.write);
+            }
+            Some(None) => drop(same.groups.insert(key.clone(), of_version(new.version))),
+            None => drop(write.groups.insert(key.clone(), new.clone())),
+        }
+    }
+    // Changed values and policies are only in the write set: the version there implies the previous
+    // one.
+    (same.values, write.values) = partition(&original.values, &updated.values);
+    (same.policies, write.policies) = partition(&original.policies, &updated.policies);
+    if original.version != updated.version {
+        // A group that changes must list everything that it keeps.
+        write.mod_policy.clone_from(&updated.mod_policy);
+        for set in [&mut read, &mut write] {
+            set.groups.extend(same.groups.clone());
+            set.values.extend(same.values.clone());
+            set.policies.extend(same.policies.clone());
+        }
+    } else if write == of_version(updated.version) {
+        return None;
+    }
+    Some(Sets { read, write })
+}
+
+/// Splits elements into unchanged ones, with only their versions, and new or changed ones.
+fn partition<T: Element>(
+    original: &BTreeMap<String, T>,
+    updated: &BTreeMap<String, T>,
+) -> (BTreeMap<String, T>, BTreeMap<String, T>) {
+    let is_same = |key: &String, new: &T| {
+        let old = original.get(key);
+        old.is_some_and(|old| old.version() == new.version())
+    };
+    let (same, changed): (BTreeMap<_, _>, _) = updated
+        .clone()
+        .into_iter()
+        .partition(|(key, new)| is_same(key, new));
+    let named = |(key, element): (String, T)| (key, T::default().with_version(element.version()));
+    (same.into_iter().map(named).collect(), changed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabric_proto::policies::Policy;
+
+    fn value(version: u64, text: &str) -> (String, ConfigValue) {
+        let (key, value) = text.split_once(' ').unwrap();
+        let value = ConfigValue {
+            version,
+            value: value.into(),
+            mod_policy: "Admins".into(),
+        };
+        (key.into(), value)
+    }
+
+    fn policy(version: u64, text: &str) -> (String, ConfigPolicy) {
+        let (key, ConfigValue { value, .. }) = value(version, text);
+        let policy = ConfigPolicy {
+            version,
+            policy: Some(Policy { r#type: 3, value }),
+            mod_policy: "Admins".into(),
+        };
+        (key, policy)
+    }
+
+    fn org(version: u64, name: &str) -> (String, ConfigGroup) {
+        let org = ConfigGroup {
+            version,
+            values: [value(3, "MSP msp")].into(),
+            ..ConfigGroup::default()
+        };
+        (name.into(), org)
+    }
+
+    /// The version of a group and of its members, with their content if the update contains it.
+    fn described(group: &ConfigGroup) -> String {
+        let text = String::from_utf8_lossy;
+        let values = group.values.iter();
+        let mut all: Vec<String> = values
+            .map(|(key, known)| format!("{key}{}{}", known.version, text(&known.value)))
+            .collect();
+        all.extend(group.policies.iter().map(|(key, known)| {
+            let policy = known.policy.clone().unwrap_or_default();
+            format!("{key}{}{}", known.version, text(&policy.value))
+        }));
+        let groups = group.groups.iter();
+        all.extend(groups.map(|(key, group)| format!("{key}{}", described(group))));
+        format!("{}[{}]{}", group.version, all.join(" "), group.mod_policy)
+    }
+
+    #[test]
+    fn changed_elements_get_a_new_version_and_others_are_only_referenced() {
+        let old = ConfigGroup {
+            version: 5,
+            groups: [org(2, "Stays"), org(2, "Goes")].into(),
+            values: [value(1, "A a"), value(1, "B b")].into(),
+            policies: [policy(7, "P x"), policy(7, "Q x")].into(),
+            mod_policy: "Admins".into(),
+        };
+        let mut new = old.clone();
+        new.groups.remove("Goes");
+        new.groups.extend([org(9, "Comes")]);
+        new.values.extend([value(40, "A changed")]);
+        new.policies.extend([policy(7, "Q y")]);
+        assert_eq!(
+            described(&after(&old, &new)),
+            "6[A2changed B1b P7x Q8y Comes0[MSP0msp] Stays2[MSP3msp]]Admins"
+        );
+        let update = config_update("mychannel", &old, &new).unwrap();
+        assert_eq!(described(&update.read_set.unwrap()), "5[B1 P7 Stays2[]]");
+        assert_eq!(
+            described(&update.write_set.unwrap()),
+            "6[A2changed B1 P7 Q8y Comes0[MSP0msp] Stays2[]]Admins"
+        );
+        assert_eq!(config_update("mychannel", &new, &new), None);
+    }
+
+    #[test]
+    fn an_unchanged_group_only_names_its_changed_members() {
+        let mut old = ConfigGroup {
+            version: 5,
+            groups: [org(2, "Stays"), org(2, "Changes")].into(),
+            values: [value(1, "A a"), value(1, "B b")].into(),
+            ..ConfigGroup::default()
+        };
+        old.mod_policy = "Admins".into();
+        let mut new = old.clone();
+        let org = new.groups.get_mut("Changes").unwrap();
+        org.values.extend([value(3, "MSP new")]);
+        let update = config_update("mychannel", &old, &new).unwrap();
+        assert_eq!(described(&update.read_set.unwrap()), "5[Changes2[]]");
+        assert_eq!(
+            described(&update.write_set.unwrap()),
+            "5[Changes2[MSP4new]]"
+        );
+    }
+}

@@ -1,0 +1,93 @@
+//! Who takes part in a running channel.
+
+use super::consensus::{BFT, ETCDRAFT, KAFKA, consenters, of_channel};
+use super::orgs::{msp_of, sections};
+use crate::crypto::{MspFolder, Revocations, key_fingerprint};
+use fabkube_model::network::Role;
+use fabric_proto::configtx::{Config, ConfigGroup};
+use fabric_proto::peer::AnchorPeers;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The consenters and the peer organizations in a channel's configuration.
+#[derive(Clone, Debug, Default)]
+pub struct Membership {
+    /// `OrdererType`.
+    pub consensus: String,
+    /// The fingerprint of each consenter's TLS key; empty if its certificate is invalid.
+    pub consenters: Vec<String>,
+    /// The number of anchor peers, by the name of the organization.
+    pub anchor_peers: BTreeMap<String, usize>,
+    /// The [`Revocations::names`] of each member, by MSP ID.
+    pub revoked: BTreeMap<String, BTreeSet<String>>,
+}
+
+impl Membership {
+    /// Missing and invalid values count as empty.
+    pub fn of(config: &Config) -> Self {
+        let group = config.channel_group.as_ref();
+        group.map(Self::of_group).unwrap_or_default()
+    }
+
+    pub(in crate::channel) fn of_group(group: &ConfigGroup) -> Self {
+        let keys = consenters(group)
+            .into_iter()
+            .map(|consenter| key_fingerprint(&consenter.server_tls_cert));
+        let orgs = group
+            .at(&["Application"])
+            .into_iter()
+            .flat_map(|application| application.groups.iter());
+        let anchor_peers = orgs.map(|(name, org)| {
+            let found: AnchorPeers = org.value("AnchorPeers").unwrap_or_default();
+            (name.clone(), found.anchor_peers.len())
+        });
+        let sections = sections(group);
+        let members = sections.iter().filter_map(|path| group.at(path));
+        let members = members.flat_map(|section| section.groups.values().filter_map(msp_of));
+        let revoked = members.map(|msp| {
+            let revocations = Revocations::of(&MspFolder::of_channel(&msp));
+            (msp.name, revocations.names().collect())
+        });
+        Self {
+            revoked: revoked.collect(),
+            consensus: of_channel(group).unwrap_or_default().r#type,
+            consenters: keys.map(Option::unwrap_or_default).collect(),
+            anchor_peers: anchor_peers.collect(),
+        }
+    }
+
+    /// Whether the consensus is Raft.
+    pub fn is_raft(&self) -> bool {
+        self.consensus == ETCDRAFT
+    }
+
+    /// Whether the consensus is Kafka.
+    pub fn is_kafka(&self) -> bool {
+        self.consensus == KAFKA
+    }
+
+    /// Whether the consensus is BFT.
+    pub fn is_bft(&self) -> bool {
+        self.consensus == BFT
+    }
+
+    /// How many blocks a working node may lack. A BFT consenter notices a gap only from two blocks
+    /// on (SmartBFT `internal/bft/heartbeatmonitor.go`).
+    pub fn tolerated_lag(&self, role: Role) -> u64 {
+        u64::from(self.is_bft() && role == Role::Orderer)
+    }
+
+    /// How many consenters must agree; `None` for Solo and Kafka. For BFT, see fabric
+    /// `common/policies/bft.go`, ComputeBFTQuorum.
+    pub fn quorum(&self) -> Option<usize> {
+        self.quorum_of(self.consenters.len())
+    }
+
+    /// The same for another number of consenters.
+    pub fn quorum_of(&self, all: usize) -> Option<usize> {
+        match &*self.consensus {
+            ETCDRAFT => Some(all / 2 + 1),
+            BFT => Some((all + all.saturating_sub(1) / 3 + 1).div_ceil(2)),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! The members, consenters and policies of a running channel, for people.
+
+use super::consensus::{BFT, bft_options, consenters, of_channel};
+use super::orgs::msp_id_of;
+use super::policy::read_policy;
+use fabric_proto::configtx::Config;
+use fabric_proto::orderer::{BatchSize, BatchTimeout};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// The main facts of a configuration. Missing and invalid values are empty.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Outline {
+    /// MSP IDs.
+    pub members: Vec<String>,
+    pub orderer_orgs: Vec<String>,
+    /// `OrdererType`.
+    pub consensus: String,
+    /// `host:port`.
+    pub consenters: Vec<String>,
+    /// How long orderers wait for a block to fill. [`Self::batch_timeout_key`] names its setting.
+    pub batch_timeout: String,
+    /// In transactions.
+    pub batch_size: u32,
+    /// By path below `/Channel`, without those of single organizations.
+    pub policies: BTreeMap<String, String>,
+}
+
+impl Outline {
+    pub fn of(config: &Config) -> Self {
+        let Some(root) = &config.channel_group else {
+            return Self::default();
+        };
+        let orgs = |section: &str| {
+            let orgs = root.at(&[section]).into_iter();
+            let orgs = orgs.flat_map(|section| section.groups.values());
+            orgs.filter_map(msp_id_of).collect()
+        };
+        let sections = root.groups.iter();
+        let sections = sections.map(|(name, group)| (format!("{name}/"), group));
+        let mut policies = BTreeMap::new();
+        for (path, group) in sections.chain([(String::new(), root)]) {
+            for (name, policy) in group.policies.iter() {
+                let rule = policy.policy.as_ref().and_then(read_policy);
+                let rule = rule.map_or("specific certificates".to_owned(), |rule| rule.to_string());
+                policies.insert(format!("{path}{name}"), rule);
+            }
+        }
+
+        let orderer = root.at(&["Orderer"]);
+        let timeout = orderer.and_then(|group| group.value::<BatchTimeout>("BatchTimeout"));
+        let size = orderer.and_then(|group| group.value::<BatchSize>("BatchSize"));
+        let consensus = of_channel(root).unwrap_or_default().r#type;
+        let batch_timeout = match &*consensus {
+            BFT => bft_options(root).request_batch_max_interval,
+            _ => timeout.unwrap_or_default().timeout,
+        };
+        Self {
+            members: orgs("Application"),
+            orderer_orgs: orgs("Orderer"),
+            consensus,
+            consenters: (consenters(root).iter())
+                .map(|consenter| format!("{}:{}", consenter.host, consenter.port))
+                .collect(),
+            batch_timeout,
+            batch_size: size.unwrap_or_default().max_message_count,
+            policies,
+        }
+    }
+
+    /// The key in configtx.yaml. BFT ignores `BatchTimeout` (fabric
+    /// `orderer/consensus/smartbft/util.go`).
+    pub fn batch_timeout_key(&self) -> &'static str {
+        match &*self.consensus {
+            BFT => "RequestBatchMaxInterval",
+            _ => "BatchTimeout",
+        }
+    }
+}

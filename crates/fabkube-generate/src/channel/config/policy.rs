@@ -1,0 +1,428 @@
+//! Encodes and decodes policies (fabric `common/policydsl`, `common/policies`). `network` parses
+//! and prints the policies of configtx.yaml.
+
+use fabkube_model::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabric_proto::configtx::{Config, ConfigGroup};
+use fabric_proto::msp::{
+    MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
+};
+use fabric_proto::peer::ApplicationPolicy;
+use fabric_proto::policies::{
+    ImplicitMetaPolicy, NOutOf, POLICY_IMPLICIT_META, POLICY_SIGNATURE, Policy, SignaturePolicy,
+    SignaturePolicyEnvelope,
+};
+use fabric_proto::smartbft::Consenter;
+use prost::Message;
+
+pub fn new_policy(policy: &network::Policy) -> Policy {
+    match policy {
+        network::Policy::ImplicitMeta { rule, sub_policy } => {
+            let value = ImplicitMetaPolicy {
+                sub_policy: sub_policy.clone(),
+                rule: *rule as i32,
+            };
+            Policy {
+                r#type: POLICY_IMPLICIT_META,
+                value: value.encode_to_vec(),
+            }
+        }
+        network::Policy::Signature(rule) => of_signatures(&signature_policy(rule)),
+    }
+}
+
+fn of_signatures(policy: &SignaturePolicyEnvelope) -> Policy {
+    Policy {
+        r#type: POLICY_SIGNATURE,
+        value: policy.encode_to_vec(),
+    }
+}
+
+/// The endorsement policy in a chaincode's definition. By default, peers use the channel's own
+/// policy (fabric `core/chaincode/lifecycle/lifecycle.go`, SetChaincodeDefinitionDefaults).
+pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
+    application_policy(endorsement).encode_to_vec()
+}
+
+/// The same as a message.
+pub fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
+    let mut policy = ApplicationPolicy::default();
+    match endorsement {
+        Some(Endorsement::Signature(network::Policy::Signature(rule))) => {
+            policy.signature_policy = Some(signature_policy(rule));
+        }
+        Some(Endorsement::Channel(path)) => {
+            policy.channel_config_policy_reference = Some(path.clone());
+        }
+        Some(Endorsement::Signature(network::Policy::ImplicitMeta { .. })) | None => {
+            policy.channel_config_policy_reference =
+                Some("/Channel/Application/Endorsement".to_owned());
+        }
+    }
+    policy
+}
+
+/// A signature policy that needs no signature (fabric `common/policydsl`, `AcceptAllPolicy`).
+pub fn accept_all() -> Policy {
+    of_signatures(&SignaturePolicyEnvelope {
+        version: 0,
+        rule: Some(n_out_of(0, Vec::new())),
+        identities: Vec::new(),
+    })
+}
+
+/// The signatures of a quorum of BFT's consenters, by their identities (fabric
+/// `common/policies/bft.go`).
+pub fn bft_block_validation(consenters: &[Consenter]) -> Policy {
+    let total = consenters.len();
+    let faulty = total.saturating_sub(1) / 3;
+    let quorum = (total + faulty + 1).div_ceil(2);
+    let identity = |consenter: &Consenter| {
+        let identity = SerializedIdentity {
+            mspid: consenter.msp_id.clone(),
+            id_bytes: consenter.identity.clone(),
+        };
+        MspPrincipal {
+            principal_classification: PRINCIPAL_IDENTITY,
+            principal: identity.encode_to_vec(),
+        }
+    };
+    of_signatures(&SignaturePolicyEnvelope {
+        version: 0,
+        rule: Some(n_out_of(quorum, (0..total).map(signed_by).collect())),
+        identities: consenters.iter().map(identity).collect(),
+    })
+}
+
+fn n_out_of(n: impl TryInto<i32>, rules: Vec<SignaturePolicy>) -> SignaturePolicy {
+    let n = n.try_into().unwrap_or(i32::MAX);
+    SignaturePolicy {
+        signed_by: None,
+        n_out_of: Some(NOutOf { n, rules }),
+    }
+}
+
+/// Needs the signature of the identity at this index.
+fn signed_by(index: usize) -> SignaturePolicy {
+    SignaturePolicy {
+        signed_by: Some(i32::try_from(index).unwrap_or(i32::MAX)),
+        n_out_of: None,
+    }
+}
+
+fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
+    let mut identities = Vec::new();
+    SignaturePolicyEnvelope {
+        version: 0,
+        rule: Some(new_rule(rule, &mut identities)),
+        identities,
+    }
+}
+
+/// Numbers identities in the same order as Fabric's expression library: first those of inner gates,
+/// then those of the gate itself. An identity that is named twice gets two numbers.
+fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy {
+    match rule {
+        Rule::SignedBy(Principal { msp_id, role }) => {
+            let role = MspRole {
+                msp_identifier: msp_id.clone(),
+                role: *role as i32,
+            };
+            identities.push(MspPrincipal {
+                principal_classification: PRINCIPAL_ROLE,
+                principal: role.encode_to_vec(),
+            });
+            signed_by(identities.len() - 1)
+        }
+        Rule::OutOf { n, rules } => {
+            let mut encoded = vec![SignaturePolicy::default(); rules.len()];
+            for inner_gates in [true, false] {
+                for (encoded, rule) in encoded.iter_mut().zip(rules) {
+                    if matches!(rule, Rule::OutOf { .. }) == inner_gates {
+                        *encoded = new_rule(rule, identities);
+                    }
+                }
+            }
+            n_out_of(*n, encoded)
+        }
+    }
+}
+
+/// Decodes a policy. `None` if configtx.yaml has no notation for its type or for one of its
+/// principals.
+pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
+    match policy.r#type {
+        POLICY_IMPLICIT_META => {
+            let ImplicitMetaPolicy { sub_policy, rule } =
+                ImplicitMetaPolicy::decode(policy.value.as_slice()).ok()?;
+            let rules = [ImplicitRule::Any, ImplicitRule::All, ImplicitRule::Majority];
+            let rule = rules.into_iter().find(|known| *known as i32 == rule)?;
+            Some(network::Policy::ImplicitMeta { rule, sub_policy })
+        }
+        POLICY_SIGNATURE => {
+            let SignaturePolicyEnvelope {
+                version: _,
+                rule,
+                identities,
+            } = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
+            Some(network::Policy::Signature(read_rule(&rule?, &identities)?))
+        }
+        _ => None,
+    }
+}
+
+/// A policy of a configuration, with the path of its group. `name` is absolute, or relative to the
+/// group at `path`.
+pub fn find<'a>(
+    root: &'a ConfigGroup,
+    path: &[&'a str],
+    name: &'a str,
+) -> Option<(Vec<&'a str>, &'a Policy)> {
+    let mut path: Vec<_> = match name.strip_prefix("/Channel/") {
+        Some(absolute) => absolute.split('/').collect(),
+        None => path.iter().copied().chain(name.split('/')).collect(),
+    };
+    let name = path.pop()?;
+    let policy = root.at(&path)?.policies.get(name)?.policy.as_ref()?;
+    Some((path, policy))
+}
+
+/// The signatures that satisfy a policy; see [`find`]. Nothing satisfies a missing one. One that
+/// cannot be read needs no signature, so that orderers decide.
+pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
+    let out_of = |n: usize, rules| Rule::OutOf {
+        n: n.try_into().unwrap_or(u32::MAX),
+        rules,
+    };
+    let found = find(root, path, name).map(|(path, policy)| (path, read_policy(policy)));
+    match found {
+        None => out_of(1, Vec::new()),
+        Some((_, None)) => out_of(0, Vec::new()),
+        Some((_, Some(network::Policy::Signature(rule)))) => rule,
+        // A path in place of a name could refer to this policy again.
+        Some((_, Some(network::Policy::ImplicitMeta { sub_policy, .. })))
+            if sub_policy.contains('/') =>
+        {
+            out_of(1, Vec::new())
+        }
+        Some((path, Some(network::Policy::ImplicitMeta { rule, sub_policy }))) => {
+            let below = |key: &String| required(root, &[&path[..], &[key]].concat(), &sub_policy);
+            let groups = root
+                .at(&path)
+                .into_iter()
+                .flat_map(|group| group.groups.keys());
+            let rules: Vec<_> = groups.map(below).collect();
+            out_of(rule.needed(rules.len()), rules)
+        }
+    }
+}
+
+/// The signatures that satisfy the endorsement policy of a chaincode or a collection. `None` if it
+/// cannot be read.
+pub fn endorsement_rule(config: &Config, policy: &ApplicationPolicy) -> Option<Rule> {
+    match &policy.channel_config_policy_reference {
+        Some(name) => Some(simplified(required(
+            config.channel_group.as_ref()?,
+            &[],
+            name,
+        ))),
+        None => signature_rule(policy.signature_policy.as_ref()?),
+    }
+}
+
+/// The same for a signature policy.
+pub fn signature_rule(policy: &SignaturePolicyEnvelope) -> Option<Rule> {
+    // Anybody can send a policy that repeats a huge name until the memory is full.
+    let is_huge = |identity: &MspPrincipal| identity.principal.len() > 128;
+    if policy.identities.iter().any(is_huge) {
+        return None;
+    }
+    read_rule(policy.rule.as_ref()?, &policy.identities).map(simplified)
+}
+
+/// Without gates around a single rule.
+fn simplified(rule: Rule) -> Rule {
+    match rule {
+        Rule::OutOf { n: 1, mut rules } if rules.len() == 1 => simplified(rules.remove(0)),
+        Rule::OutOf { n, rules } => Rule::OutOf {
+            n,
+            rules: rules.into_iter().map(simplified).collect(),
+        },
+        signed_by => signed_by,
+    }
+}
+
+/// The MSP IDs of the roles in a signature policy.
+pub fn msp_ids(policy: &SignaturePolicyEnvelope) -> impl Iterator<Item = String> {
+    let roles = policy.identities.iter();
+    roles
+        .filter(|principal| principal.principal_classification == PRINCIPAL_ROLE)
+        .filter_map(|principal| Some(MspRole::decode(&*principal.principal).ok()?.msp_identifier))
+}
+
+fn read_rule(rule: &SignaturePolicy, identities: &[MspPrincipal]) -> Option<Rule> {
+    match (&rule.signed_by, &rule.n_out_of) {
+        (Some(index), None) => {
+            let principal = identities.get(usize::try_from(*index).ok()?)?;
+            let role = (principal.principal_classification == PRINCIPAL_ROLE)
+                .then(|| MspRole::decode(principal.principal.as_slice()).ok())??;
+            let known = PrincipalRole::ALL
+                .into_iter()
+                .find(|known| *known as i32 == role.role)?;
+            Some(Rule::SignedBy(Principal {
+                msp_id: role.msp_identifier,
+                role: known,
+            }))
+        }
+        (None, Some(NOutOf { n, rules })) => {
+            let rules = rules
+                .iter()
+                .map(|rule| read_rule(rule, identities))
+                .collect::<Option<_>>()?;
+            Some(Rule::OutOf {
+                n: u32::try_from(*n).ok()?,
+                rules,
+            })
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn described(rule: &SignaturePolicy) -> String {
+        let Some(NOutOf { n, rules }) = &rule.n_out_of else {
+            return rule.signed_by.unwrap().to_string();
+        };
+        format!(
+            "{n}({})",
+            rules.iter().map(described).collect::<Vec<_>>().join(",")
+        )
+    }
+
+    /// The rule with the indices of its identities, and the MSPs of the identities in order.
+    fn encoded(rule: &str) -> (String, String) {
+        let policy = new_policy(&network::Policy::parse("Signature", rule).unwrap());
+        assert_eq!(policy.r#type, 1);
+        let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
+        let role = |p: &MspPrincipal| MspRole::decode(p.principal.as_slice()).unwrap();
+        let roles = envelope
+            .identities
+            .iter()
+            .map(role)
+            .map(|r| format!("{}{}", r.msp_identifier, r.role));
+        (
+            described(&envelope.rule.unwrap()),
+            roles.collect::<Vec<_>>().join(" "),
+        )
+    }
+
+    #[test]
+    fn inner_gates_number_their_identities_first() {
+        assert_eq!(
+            encoded("AND('A.member', OR('B.member','C.peer'))"),
+            ("2(2,1(0,1))".into(), "B0 C3 A0".into())
+        );
+        assert_eq!(
+            encoded("OR('A.admin', AND('B.admin'))"),
+            ("1(1,1(0))".into(), "B1 A1".into())
+        );
+        assert_eq!(
+            encoded(
+                "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), 'E.member', \
+                 OR('F.member'))"
+            ),
+            ("2(4,2(2,1(0,1)),5,1(3))".into(), "C2 D4 B0 F0 A0 E0".into())
+        );
+    }
+
+    #[test]
+    fn a_decoded_policy_equals_the_original() {
+        let signature = "OutOf(2, 'A.member', AND('B.member', OR('C.client', 'D.orderer')), \
+                         'E.member', OR('F.member'))";
+        for (kind, rule) in [
+            ("ImplicitMeta", "MAJORITY Admins"),
+            ("Signature", signature),
+            ("Signature", "OR('A.admin')"),
+        ] {
+            let policy = network::Policy::parse(kind, rule).unwrap();
+            assert_eq!(read_policy(&new_policy(&policy)), Some(policy));
+        }
+        let empty = SignaturePolicyEnvelope {
+            version: 0,
+            rule: None,
+            identities: Vec::new(),
+        };
+        for value in [
+            Vec::new(),
+            vec![0xff],
+            empty.encode_to_vec(),
+            hex::decode("12020805").unwrap(),
+        ] {
+            assert_eq!(
+                read_policy(&Policy {
+                    r#type: POLICY_SIGNATURE,
+                    value
+                }),
+                None
+            );
+        }
+    }
+
+    #[test]
+    fn an_identity_named_twice_is_listed_twice() {
+        assert_eq!(
+            encoded("OR('A.member', 'A.member')"),
+            ("1(0,1)".into(), "A0 A0".into())
+        );
+    }
+
+    #[test]
+    fn identity_index_zero_is_still_encoded() {
+        let policy = new_policy(&network::Policy::parse("Signature", "OR('A.member')").unwrap());
+        assert_eq!(
+            hex::encode(policy.value),
+            "120812060801120208001a0512030a0141"
+        );
+    }
+
+    #[test]
+    fn implicit_meta_policy_omits_the_default_rule() {
+        let any = new_policy(&network::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
+        assert_eq!(
+            (any.r#type, hex::encode(any.value)),
+            (3, "0a0752656164657273".into())
+        );
+        let majority =
+            new_policy(&network::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap());
+        assert_eq!(hex::encode(majority.value), "0a0641646d696e731002");
+    }
+
+    #[test]
+    fn bft_policy_requires_a_quorum_of_consenters() {
+        let quorum = |total: usize| {
+            let policy = bft_block_validation(&vec![Consenter::default(); total]);
+            let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
+            let NOutOf { n, rules } = envelope.rule.unwrap().n_out_of.unwrap();
+            (n, rules.len(), envelope.identities.len())
+        };
+        for (total, n) in [
+            (1, 1),
+            (2, 2),
+            (3, 2),
+            (4, 3),
+            (5, 4),
+            (6, 4),
+            (7, 5),
+            (10, 7),
+        ] {
+            assert_eq!(quorum(total), (n, total, total));
+        }
+    }
+
+    #[test]
+    fn accept_all_policy_has_an_empty_gate() {
+        assert_eq!(hex::encode(accept_all().value), "12021200");
+    }
+}

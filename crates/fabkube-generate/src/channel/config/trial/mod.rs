@@ -1,0 +1,162 @@
+//! Tries a configuration before anybody signs it: with the identities that the project knows, can
+//! orderers, peers, clients and administrators still do their work?
+//!
+//! What orderers refuse does no harm, and is left to them. This finds what they accept.
+
+mod cast;
+mod duties;
+mod undo;
+
+pub use cast::{Identity, Kind, Known};
+
+use cast::{Assumption, Cast};
+use duties::{Duty, Weight};
+use fabkube_model::diag::{Code, Place, Problem};
+use fabkube_model::network::Channel;
+use fabric_proto::configtx::ConfigGroup;
+use std::collections::BTreeMap;
+use undo::Undo;
+
+/// What speaks against a configuration.
+#[derive(Clone, Debug, Default)]
+pub struct Objections {
+    /// The first reason why transactions or the undo are certain to fail.
+    pub fatal: Option<String>,
+    /// What may be fatal, or fails without being fatal. The keys identify these in every release.
+    pub doubts: BTreeMap<String, String>,
+}
+
+/// Tries the change from `before` to `after`, or a new channel. What has failed before is not
+/// held against the change.
+pub fn objections(before: Option<&ConfigGroup>, after: &ConfigGroup, known: &Known) -> Objections {
+    let mut found = Objections::default();
+    if before == Some(after) {
+        return found;
+    }
+    let (old, new) = (
+        before.map(|root| Cast::new(root, &known.identities)),
+        Cast::new(after, &known.identities),
+    );
+    let undo = Undo::new(before, after);
+    // The change itself is what the old configuration has to permit.
+    let of_old = old
+        .iter()
+        .flat_map(|cast| duties::all(cast, known, &Undo::new(Some(after), cast.root)));
+    let former: BTreeMap<_, _> = of_old.map(|duty| (duty.key.clone(), duty)).collect();
+    // Whoever admits a company means to rely on it as on the others.
+    let admits_others = old
+        .as_ref()
+        .is_none_or(|old| !new.others.is_subset(&old.others) && has_same_policies(old.root, after));
+
+    for Duty {
+        key,
+        failure,
+        weight,
+        needs,
+    } in duties::all(&new, known, &undo)
+    {
+        let needed = former
+            .get(&key)
+            .map_or(Some(Assumption::Usual), |duty| duty.needs);
+        let text = match needs {
+            _ if needed.is_none() || needs.is_some_and(|needs| Some(needs) <= needed) => continue,
+            Some(Assumption::Usual) if admits_others => continue,
+            Some(_) => {
+                format!("{failure}, unless identities that your project lacks make up for it")
+            }
+            None if weight == Weight::Vital => {
+                found.fatal.get_or_insert(failure);
+                continue;
+            }
+            None => failure,
+        };
+        found.doubts.insert(key, text);
+    }
+    found
+}
+
+/// Whether the groups that both have are equal in their policies.
+fn has_same_policies(one: &ConfigGroup, other: &ConfigGroup) -> bool {
+    // With BFT, it changes with each consenter.
+    let policies = |group: &'_ ConfigGroup| {
+        let all = group
+            .policies
+            .iter()
+            .filter(|(name, _)| *name != "BlockValidation");
+        all.map(|(name, found)| (name.clone(), found.policy.clone()))
+            .collect::<Vec<_>>()
+    };
+    let mut both = one
+        .groups
+        .iter()
+        .filter_map(|(name, group)| Some((group, other.groups.get(name)?)));
+    policies(one) == policies(other) && both.all(|(one, other)| has_same_policies(one, other))
+}
+
+/// The doubts that need no identities, and so cost nothing.
+pub fn oddities(root: &ConfigGroup) -> Objections {
+    let all = duties::oddities(root).into_iter();
+    Objections {
+        fatal: None,
+        doubts: all.map(|duty| (duty.key, duty.failure)).collect(),
+    }
+}
+
+/// Where the files define a channel and its organizations.
+#[derive(Clone, Debug, Default)]
+pub struct Places {
+    pub channel: Place,
+    /// Each with the ways in which a message can name it.
+    orgs: Vec<([String; 2], Place)>,
+}
+
+impl Places {
+    pub fn of(channel: &Channel) -> Self {
+        let orgs = channel.config.orgs().map(|(_, org)| {
+            let names = [format!("`{}`", org.msp_id), format!("/{}/", org.name)];
+            (names, org.place.clone())
+        });
+        Self {
+            channel: channel.place.clone(),
+            orgs: orgs.collect(),
+        }
+    }
+
+    /// For a configuration that does not come from the files.
+    pub fn only(place: &Place) -> Self {
+        Self {
+            channel: place.clone(),
+            orgs: Vec::new(),
+        }
+    }
+
+    fn problem(&self, code: Code, message: String) -> Problem {
+        let mut orgs = self.orgs.iter();
+        let org = orgs.find(|(names, _)| names.iter().any(|name| message.contains(name)));
+        Problem::new(code, message).at(org.map_or(&self.channel, |(_, place)| place))
+    }
+}
+
+impl Objections {
+    /// An error if it is fatal.
+    pub fn refusal(&self, channel: &str, places: &Places) -> Option<Problem> {
+        let message = format!(
+            "this configuration would break `{channel}`: {}",
+            self.fatal.as_ref()?
+        );
+        let help = "correct the policy or the value in configtx.yaml";
+        Some(places.problem(Code::FK0438, message).help(help))
+    }
+
+    /// That error, or else a warning for each doubt.
+    pub fn problems(&self, channel: &str, places: &Places) -> Vec<Problem> {
+        let warning = |doubt| {
+            let problem = places.problem(Code::FK0439, format!("in `{channel}`, {doubt}"));
+            problem.help("correct the policy or the value in configtx.yaml, unless you intend this")
+        };
+        match self.refusal(channel, places) {
+            Some(refusal) => vec![refusal],
+            None => self.doubts.values().map(warning).collect(),
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! Finds config updates in files, with or without signatures and envelopes.
+
+use fabric_proto::common::{ChannelHeader, Envelope, HEADER_TYPE_CONFIG_UPDATE, Payload};
+use fabric_proto::configtx::{ConfigUpdate, ConfigUpdateEnvelope};
+use prost::Message;
+use sha2::{Digest, Sha256};
+
+/// The format of a signed update.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wrapping {
+    /// A `ConfigUpdateEnvelope`: the update and its signatures.
+    Signatures,
+    /// An `Envelope` around it, signed as a whole by the last signer. Orderers need this format.
+    Envelope,
+}
+
+/// An update that was found in a file.
+pub struct FoundUpdate {
+    pub channel: String,
+    pub update: ConfigUpdateEnvelope,
+    pub wrapping: Wrapping,
+}
+
+/// These messages look alike on the wire; only their content shows the type.
+pub fn read(bytes: &[u8]) -> Option<FoundUpdate> {
+    in_envelope(bytes)
+        .or_else(|| with_signatures(ConfigUpdateEnvelope::decode(bytes).ok()?))
+        .or_else(|| {
+            with_signatures(ConfigUpdateEnvelope {
+                config_update: bytes.to_vec(),
+                signatures: Vec::new(),
+            })
+        })
+}
+
+/// `sha256:` and the SHA-256 of the bytes that signatures cover.
+pub fn fingerprint(update: &ConfigUpdateEnvelope) -> String {
+    format!(
+        "sha256:{}",
+        hex::encode(Sha256::digest(&update.config_update))
+    )
+}
+
+fn in_envelope(bytes: &[u8]) -> Option<FoundUpdate> {
+    let payload = Payload::decode(Envelope::decode(bytes).ok()?.payload.as_slice()).ok()?;
+    let header = ChannelHeader::decode(payload.header?.channel_header.as_slice()).ok()?;
+    let found = with_signatures(ConfigUpdateEnvelope::decode(payload.data.as_slice()).ok()?)?;
+    let is_one = header.r#type == HEADER_TYPE_CONFIG_UPDATE && header.channel_id == found.channel;
+    is_one.then_some(FoundUpdate {
+        wrapping: Wrapping::Envelope,
+        ..found
+    })
+}
+
+fn with_signatures(update: ConfigUpdateEnvelope) -> Option<FoundUpdate> {
+    Some(FoundUpdate {
+        channel: channel_of(&update.config_update)?,
+        update,
+        wrapping: Wrapping::Signatures,
+    })
+}
+
+/// The channel of an update. `None` if the bytes are not an update.
+fn channel_of(update: &[u8]) -> Option<String> {
+    let ConfigUpdate {
+        channel_id,
+        read_set,
+        write_set,
+        isolated_data: _,
+    } = ConfigUpdate::decode(update).ok()?;
+    let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || ".-".contains(c);
+    (!channel_id.is_empty()
+        && channel_id.chars().all(is_name)
+        && read_set.is_some()
+        && write_set.is_some())
+    .then_some(channel_id)
+}

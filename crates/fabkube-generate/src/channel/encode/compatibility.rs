@@ -1,0 +1,253 @@
+//! Checks whether a configuration works in a running channel: whether its capabilities support the
+//! MSPs, and whether external consenters can be reached. `network` checks policies and numbers.
+
+use crate::crypto::{Certificate, MspFolder, OuConfig};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::{
+    Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
+    PrincipalRole, Rule, take_definitions,
+};
+use fabkube_model::store::Store;
+use fabric_proto::msp::MspConfig;
+use std::path::Path;
+
+/// What a channel reads from an MSP about roles.
+#[derive(Clone, Copy, Debug)]
+struct Roles {
+    /// Certificates in `admincerts`.
+    has_admins: bool,
+    has_node_ous: bool,
+    makes_admins: bool,
+    makes_orderers: bool,
+}
+
+/// Checks the MSP of an org of this network, as it is stored or will be generated.
+pub(super) fn check_org(
+    channel: &Channel,
+    member: &MemberOrg,
+    org: &Org,
+    keys: &Store,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    check(channel, member, Roles::of(org, keys)?, problems);
+    Ok(())
+}
+
+impl Roles {
+    fn of(org: &Org, keys: &Store) -> Result<Self, Stop> {
+        let dir = org.dir().join("msp");
+        if !keys.has(&dir)? {
+            let is_on = org.node_ous == NodeOus::On;
+            return Ok(Roles {
+                has_admins: !is_on,
+                has_node_ous: org.node_ous.has_roles(org.kind),
+                makes_admins: is_on,
+                makes_orderers: is_on,
+            });
+        }
+        // `crypto` reports errors in the files themselves.
+        let folder = MspFolder::read_administration(keys, &dir)?;
+        let node_ous = OuConfig::read_unchecked(folder.config.as_ref()).node_ous;
+        let ous = node_ous.filter(|ous| ous.enable == Some(true));
+        Ok(Roles {
+            has_admins: !folder.admincerts.is_empty(),
+            has_node_ous: ous.is_some(),
+            makes_admins: ous.as_ref().is_some_and(|ous| ous.admin.is_some()),
+            makes_orderers: ous.as_ref().is_some_and(|ous| ous.orderer.is_some()),
+        })
+    }
+}
+
+fn msp_version(channel: &Channel) -> MspVersion {
+    let capabilities = channel.config.capabilities.iter().flatten();
+    MspVersion::of(capabilities.map(String::as_str))
+}
+
+/// Checks an MSP from another folder. If it could not be read, it is empty, and the error has been
+/// reported.
+pub(super) fn check_msp_config(
+    channel: &Channel,
+    member: &MemberOrg,
+    config: &MspConfig,
+    problems: &mut Problems,
+) {
+    let Some(msp) = config.fabric().filter(|msp| !msp.root_certs.is_empty()) else {
+        return;
+    };
+    let ous = msp.fabric_node_ous.as_ref();
+    let roles = Roles {
+        has_admins: !msp.admins.is_empty(),
+        has_node_ous: ous.is_some(),
+        makes_admins: ous.is_some_and(|ous| ous.admin_ou_identifier.is_some()),
+        makes_orderers: ous.is_some_and(|ous| ous.orderer_ou_identifier.is_some()),
+    };
+    check(channel, member, roles, problems);
+}
+
+/// An MSP needs administrators that the channel recognizes (fabric `msp/mspimplsetup.go`).
+fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Problems) {
+    let Roles {
+        has_admins,
+        has_node_ous,
+        makes_admins,
+        makes_orderers,
+    } = roles;
+    let name = &org.name;
+    let newer = "set the `Capabilities` of the channel itself, not those of `Orderer` or \
+                 `Application`, to `{V2_0: true}`, or with Fabric 1.4 to `{V1_4_3: true}`";
+    let (message, help) = match msp_version(channel) {
+        MspVersion::V1_4_3 if has_admins || makes_admins => return,
+        MspVersion::V1_1 if has_node_ous && (makes_admins || makes_orderers) => (
+            format!(
+                "the channel's capabilities are too old for the MSP of `{name}`, which defines \
+                 administrators and orderers by NodeOUs"
+            ),
+            newer,
+        ),
+        MspVersion::V1_0 if has_node_ous && !has_admins => (
+            format!(
+                "the MSP of `{name}` defines administrators by NodeOUs, which a channel without \
+                 capabilities ignores"
+            ),
+            newer,
+        ),
+        _ if has_admins => return,
+        _ => (
+            format!(
+                "the MSP of `{name}` has no administrators: `admincerts` is empty, and no NodeOUs \
+                 define them"
+            ),
+            "put an administrator's certificate into the folder `admincerts` of the MSP",
+        ),
+    };
+    problems.push(
+        Problem::new(Code::FK0411, message)
+            .at(&org.place)
+            .help(help),
+    );
+}
+
+/// Nobody satisfies a policy that requires a role if certificates have no roles. Orderers would
+/// answer peers FORBIDDEN.
+pub(super) fn check_policies(
+    network: &Network,
+    channel: &Channel,
+    keys: &Store,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let reads_roles = msp_version(channel) != MspVersion::V1_0;
+    let mut dead: Vec<&MemberOrg> = Vec::new();
+    let mut have_keys = false;
+    for (_, member) in channel.config.orgs() {
+        let Some(org) = member.org().map(|id| network.org(id)) else {
+            continue;
+        };
+        let has_roles = reads_roles && Roles::of(org, keys)?.has_node_ous;
+        let is_dead = org.kind == OrgKind::Peer
+            && !org.nodes.is_empty()
+            && !has_roles
+            && needs_roles(channel, member);
+        if is_dead && dead.iter().all(|known| known.msp_id != member.msp_id) {
+            have_keys |= keys.has(&org.dir().join("msp"))?;
+            dead.push(member);
+        }
+    }
+    let Some(first) = dead.first() else {
+        return Ok(());
+    };
+    let names: Vec<&str> = dead.iter().map(|member| member.name.as_str()).collect();
+    let message = format!(
+        "no peer or client can satisfy the policies of `{}`: they require roles such as `peer`, \
+         but {}",
+        names.join("`, `"),
+        if reads_roles {
+            "the certificates contain no roles"
+        } else {
+            "a channel without `Capabilities` ignores roles"
+        }
+    );
+    let gets_roles = first
+        .org()
+        .is_some_and(|id| network.org(id).node_ous == NodeOus::On);
+    let help = if !reads_roles {
+        "add `Capabilities: {V2_0: true}` to the profile and to its Orderer and Application \
+         sections; for Fabric 1.4, write `V1_4_2`"
+            .to_owned()
+    } else if !have_keys {
+        let whose = if dead.len() == 1 {
+            "this org"
+        } else {
+            "these orgs"
+        };
+        format!("set `EnableNodeOUs: true` for {whose} in crypto-config.yaml")
+    } else if gets_roles {
+        "add roles to the certificates: `fabkube crypto renew --node-ous` (`fabkube explain keys`)"
+            .to_owned()
+    } else {
+        format!(
+            "require members instead of roles in their policies: `Rule: \"OR('{}.member')\"`",
+            first.msp_id
+        )
+    };
+    let places = dead.iter().map(|member| member.place.clone());
+    problems.push(
+        Problem::new(Code::FK0416, message)
+            .at_all(places)
+            .help(help),
+    );
+    Ok(())
+}
+
+/// Whether an org has policies that its peers and clients can only satisfy by their roles.
+fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
+    use PrincipalRole::{Client, Member, Peer};
+    let application = channel.config.application.as_ref();
+    let endorses = application.is_some_and(|config| take_definitions(&config.capabilities));
+    let is_used = |name: &str| match name {
+        "Readers" | "Writers" => true,
+        "Endorsement" => endorses,
+        _ => false,
+    };
+    let holds_for = |rule: &Rule, roles: &[PrincipalRole]| {
+        rule.holds(&|principal| principal.msp_id == org.msp_id && roles.contains(&principal.role))
+    };
+    org.policies.iter().any(|(name, policy)| match policy {
+        Policy::Signature(rule) => {
+            is_used(name) && !holds_for(rule, &[Member]) && holds_for(rule, &[Member, Client, Peer])
+        }
+        Policy::ImplicitMeta { .. } => false,
+    })
+}
+
+/// The certificate of an external consenter must contain its host. Consenters of this network are
+/// checked together with their keys.
+pub(super) fn check_names(
+    consenter: &Consenter,
+    path: &Path,
+    bytes: &[u8],
+    problems: &mut Problems,
+) {
+    let address = consenter.address.deployed();
+    let Some(certificate) = Certificate::parse(bytes)
+        .ok()
+        .filter(|certificate| !certificate.names(&address.host))
+    else {
+        return;
+    };
+    let message = format!(
+        "the certificate `{}` of consenter `{address}` does not contain this host",
+        path.display()
+    );
+    let reissue = "ask the operator of this orderer for a certificate that contains the host";
+    let help = match certificate.sans().first() {
+        Some(name) => {
+            format!("set `Host` to a name in the certificate, such as `{name}`, or {reissue}")
+        }
+        None => reissue.to_owned(),
+    };
+    problems.push(
+        Problem::new(Code::FK0412, message)
+            .at(&consenter.place)
+            .help(help),
+    );
+}

@@ -1,0 +1,163 @@
+//! Encodes the consensus type and the consenters of a channel. `network` decides which consensus
+//! types a Fabric version supports.
+
+use super::input::Encoding;
+use crate::channel::config::consensus::{BFT, ETCDRAFT, KAFKA, as_in_bft};
+use crate::channel::file::if_file;
+use crate::crypto::{key_fingerprint, only_certificates};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::network::{
+    self, BftConsenter, BftOptions, CertificateSource, Consensus, Consenter,
+};
+use fabric_proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
+use fabric_proto::smartbft::{self, Orderers};
+use prost::Message;
+use std::path::Path;
+
+/// The `ConsensusType` value. It contains whole certificate files, unchanged (fabric
+/// `common/channelconfig`, `MarshalEtcdRaftMetadata`).
+pub(super) fn consensus_type(
+    consensus: &Consensus,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConsensusType, Stop> {
+    let (name, metadata) = match consensus {
+        Consensus::Solo => ("solo", Vec::new()),
+        Consensus::Kafka { brokers: _ } => (KAFKA, Vec::new()),
+        Consensus::Raft {
+            consenters,
+            options,
+        } => {
+            let metadata = RaftMetadata {
+                consenters: consenters
+                    .iter()
+                    .map(|c| raft_consenter(c, encoding, problems))
+                    .collect::<Result<_, _>>()?,
+                options: Some(raft_options(options)),
+            };
+            (ETCDRAFT, metadata.encode_to_vec())
+        }
+        Consensus::Bft { options, .. } => (BFT, bft_options(options).encode_to_vec()),
+    };
+    Ok(ConsensusType {
+        r#type: name.into(),
+        metadata,
+        state: 0,
+    })
+}
+
+/// The `Orderers` value: BFT's consenters, in the order of the file.
+pub(super) fn orderers(
+    consenters: &[BftConsenter],
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<Orderers, Stop> {
+    let mut consenter_mapping = Vec::new();
+    for bft in consenters {
+        consenter_mapping.push(smartbft::Consenter {
+            id: bft.id,
+            msp_id: bft.msp_id.clone(),
+            identity: certificate(&bft.identity, encoding, &bft.consenter.place, problems)?,
+            ..as_in_bft(raft_consenter(&bft.consenter, encoding, problems)?)
+        });
+    }
+    Ok(Orderers { consenter_mapping })
+}
+
+fn raft_consenter(
+    consenter: &Consenter,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<RaftConsenter, Stop> {
+    let address = encoding.hosts.of(&consenter.address);
+    let mut read = |source| certificate(source, encoding, &consenter.place, problems);
+    Ok(RaftConsenter {
+        host: address.host.clone(),
+        port: u32::from(address.port),
+        client_tls_cert: read(&consenter.client_tls_cert)?,
+        server_tls_cert: read(&consenter.server_tls_cert)?,
+    })
+}
+
+fn certificate(
+    source: &CertificateSource,
+    encoding: Encoding<'_>,
+    place: &Place,
+    problems: &mut Problems,
+) -> Result<Vec<u8>, Stop> {
+    match source {
+        CertificateSource::NodeTls(node) => {
+            Ok(encoding.public.node(*node).tls.certificate.pem.clone())
+        }
+        CertificateSource::NodeSigning(node) => {
+            Ok(encoding.public.node(*node).certificate.pem.clone())
+        }
+        CertificateSource::File(path) => {
+            Ok(certificate_file(path, place, problems)?.unwrap_or_default())
+        }
+    }
+}
+
+fn raft_options(options: &network::RaftOptions) -> RaftOptions {
+    RaftOptions {
+        tick_interval: options.tick_interval.clone(),
+        election_tick: options.election_tick,
+        heartbeat_tick: options.heartbeat_tick,
+        max_inflight_blocks: options.max_inflight_blocks,
+        snapshot_interval_size: options.snapshot_interval_size,
+    }
+}
+
+fn bft_options(options: &BftOptions) -> smartbft::Options {
+    let options = options.clone();
+    smartbft::Options {
+        request_batch_max_count: options.request_batch_max_count,
+        request_batch_max_bytes: options.request_batch_max_bytes,
+        request_batch_max_interval: options.request_batch_max_interval,
+        incoming_message_buffer_size: options.incoming_message_buffer_size,
+        request_pool_size: options.request_pool_size,
+        request_forward_timeout: options.request_forward_timeout,
+        request_complain_timeout: options.request_complain_timeout,
+        request_auto_remove_timeout: options.request_auto_remove_timeout,
+        request_max_bytes: options.request_max_bytes,
+        view_change_resend_interval: options.view_change_resend_interval,
+        view_change_timeout: options.view_change_timeout,
+        leader_heartbeat_timeout: options.leader_heartbeat_timeout,
+        leader_heartbeat_count: options.leader_heartbeat_count,
+        collect_timeout: options.collect_timeout,
+        sync_on_start: options.sync_on_start,
+        speed_up_view_change: options.speed_up_view_change,
+        leader_rotation: options.leader_rotation as i32,
+        decisions_per_leader: options.decisions_per_leader,
+    }
+}
+
+/// A consenter's certificate, from a file that can be anywhere. See [`only_certificates`].
+pub(super) fn certificate_file(
+    path: &Path,
+    place: &Place,
+    problems: &mut Problems,
+) -> Result<Option<Vec<u8>>, Stop> {
+    let real = Dir::anywhere(path)?.real().to_owned();
+    let name = Path::new(real.file_name().unwrap_or_default());
+    let bytes = if_file(Dir::anywhere(fs::parent(&real))?.read(name))?;
+    let message = match &bytes {
+        None => format!(
+            "the consenter certificate `{}` was not found",
+            path.display()
+        ),
+        Some(bytes) if key_fingerprint(bytes).is_none() => {
+            format!("`{}` is not a PEM certificate", path.display())
+        }
+        Some(_) => return Ok(bytes.and_then(only_certificates)),
+    };
+    problems.push(Problem::new(Code::FK0409, message).at(place).help(
+        "the path is relative to the folder of configtx.yaml. If your network runs the consenter, \
+         add it to crypto-config.yaml, and end the path with \
+         `ordererOrganizations/<Domain>/orderers/<node>/tls/server.crt` (for `Identity`: \
+         `…/<node>/msp/signcerts/<node>-cert.pem`): fabkube then generates the certificate. If \
+         another company runs it, import the file that it exported: `fabkube import FILE`",
+    ));
+    Ok(None)
+}

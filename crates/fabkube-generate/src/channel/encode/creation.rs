@@ -1,0 +1,288 @@
+//! Transactions for channels that are created through a system channel: one creates the channel,
+//! others set the anchor peers of an org. They contain no MSPs, so they need no keys.
+
+use super::groups;
+use super::input::Hosts;
+use crate::channel::config::block::{now, transaction};
+use crate::channel::config::delta::config_update;
+use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
+use fabkube_model::network::{Channel, MemberOrg, Network};
+use fabric_proto::common::{ChannelHeader, Envelope, Payload, Timestamp};
+use fabric_proto::configtx::{
+    ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,
+};
+use fabric_proto::configuration::Consortium;
+use fabric_proto::msp::MspConfig;
+use prost::Message;
+use std::collections::BTreeMap;
+
+const APPLICATION: &str = "Application";
+
+/// The transaction that creates a channel through a system channel (fabric
+/// `internal/configtxgen/encoder`, `MakeChannelCreationTransaction`). It contains the time, so
+/// every call returns other bytes.
+pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
+    let (channel_id, config) = (&channel.name, &channel.config);
+    let (Some(consortium), Some(application)) = (&config.consortium, &config.application) else {
+        return Err(Stop::Internal(format!(
+            "the channel `{channel_id}` has no consortium or no Application section"
+        )));
+    };
+    let mut whole = groups::new_application_outline(application);
+    // Only the names of its orgs, which are the same on both sides.
+    whole.groups = application
+        .orgs
+        .iter()
+        .map(|org| (org.name.clone(), ConfigGroup::default()))
+        .collect();
+    let template = ConfigGroup {
+        values: BTreeMap::new(),
+        policies: BTreeMap::new(),
+        ..whole.clone()
+    };
+    let mut update = config_update(channel_id, &root(template), &root(whole)).ok_or_else(|| {
+        Stop::Internal(format!(
+            "the Application section of channel `{channel_id}` is empty"
+        ))
+    })?;
+    // Orderers look for the consortium in the write set. Fabric also puts it into the read set.
+    let (read, write) = (&mut update.read_set, &mut update.write_set);
+    read.get_or_insert_default()
+        .values
+        .insert("Consortium".to_owned(), ConfigValue::default());
+    let name = consortium.clone();
+    write
+        .get_or_insert_default()
+        .add_value("Consortium", &Consortium { name }, "");
+    Ok(wrapped(channel_id, &update, Some(now())))
+}
+
+/// An unsigned transaction without its time, for manifests, which must be the same in every run.
+/// `peer` replaces the header when it signs (fabric `internal/peer/channel/create.go`,
+/// `sanityCheckAndSignConfigTx`). Fails if the bytes are not a transaction.
+pub fn without_time(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
+    let damaged = |error: prost::DecodeError| Stop::Internal(error.to_string());
+    let mut envelope = Envelope::decode(transaction).map_err(damaged)?;
+    let mut payload = Payload::decode(&*envelope.payload).map_err(damaged)?;
+    let header = payload.header.get_or_insert_default();
+    let mut channel = ChannelHeader::decode(&*header.channel_header).map_err(damaged)?;
+
+    channel.timestamp = None;
+    header.channel_header = channel.encode_to_vec();
+    envelope.payload = payload.encode_to_vec();
+    Ok(envelope.encode_to_vec())
+}
+
+/// A file for the folder of artifacts, such as a transaction.
+#[derive(Clone, Debug)]
+pub struct ArtifactFile {
+    pub file: String,
+    pub bytes: Vec<u8>,
+}
+
+/// Selects the org whose anchor peers a transaction sets.
+#[derive(Clone, Copy)]
+pub struct AnchorsOf<'a> {
+    pub network: &'a Network,
+    /// Its name in crypto-config.yaml or configtx.yaml, or its MSP ID.
+    pub org: &'a str,
+    pub hosts: Hosts,
+    /// Whether the channel was created by a transaction.
+    pub was_created: bool,
+}
+
+/// The transaction that sets the anchor peers of an org, in the format of the version's
+/// configtxgen. The channel must have been created by a transaction and not changed since.
+/// Problems: FK0279, FK0281, FK0601, and an org without anchor peers.
+pub fn anchor_peers(
+    channel: &Channel,
+    of: &AnchorsOf<'_>,
+    problems: &mut Problems,
+) -> Result<ArtifactFile, Stop> {
+    let AnchorsOf {
+        network,
+        org,
+        hosts,
+        was_created,
+    } = *of;
+    let version = network.fabric_version;
+    // Its configtxgen does not generate them either.
+    if version.is_from(3, 0) {
+        let message = format!("Fabric {version} has no transactions for anchor peers");
+        problems.push(Problem::new(Code::FK0281, message).at(&channel.place).help(
+            "nothing to do: the genesis block of the channel already has the anchor peers of \
+             configtx.yaml",
+        ));
+    }
+    if !was_created {
+        let message = format!(
+            "the genesis block of `{}` already has the anchor peers, so orderers would refuse a \
+             transaction for them",
+            channel.name
+        );
+        let mut problem = Problem::new(Code::FK0279, message)
+            .at(&channel.place)
+            .help(format!(
+                "nothing to do: only a channel that is created from `{}.tx` needs such a \
+                 transaction",
+                channel.name
+            ));
+        if hosts == Hosts::AsWritten {
+            // configtxgen creates it anyway.
+            problem.severity = Severity::Warning;
+        }
+        problems.push(problem);
+    }
+    let members = channel.config.application_orgs();
+    let is_it = |member: &&MemberOrg| {
+        let known_as = member.org().map(|id| network.org(id));
+        member.name.eq_ignore_ascii_case(org)
+            || member.msp_id.eq_ignore_ascii_case(org)
+            || known_as.is_some_and(|known| known.is_called(org))
+    };
+    let Some(member) = members.iter().find(is_it) else {
+        let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
+        let problem = Problem::new(
+            Code::FK0601,
+            format!("`{org}` is not a member of channel `{}`", channel.name),
+        );
+        problems.push(
+            problem
+                .at(&channel.place)
+                .help(format!("its members are `{}`", names.join("`, `"))),
+        );
+        return Err(Stop::Reported);
+    };
+    if let Some(foreign) = &member.foreign {
+        let message = format!(
+            "`{}` is marked `SkipAsForeign`, so its policies are unknown, but the transaction \
+             must contain them",
+            member.name
+        );
+        problems.push(
+            Problem::new(Code::FK0273, message)
+                .at(foreign)
+                .help("remove `SkipAsForeign`, or let the org set its own anchor peers"),
+        );
+    } else if member.anchor_peers.is_empty() {
+        let mut problem = Problem::new(
+            Code::FK0244,
+            format!("`{}` has no anchor peers in configtx.yaml", member.name),
+        )
+        .at(&member.place);
+        problem.severity = Severity::Error;
+        let first = member.org().and_then(|id| network.org(id).nodes.first());
+        let host = first.map_or("HOST", |peer| &peer.common_name);
+        problems.push(problem.help(format!(
+            "add one of its peers: `AnchorPeers: [{{Host: {host}, Port: 7051}}]`"
+        )));
+    }
+    problems.stop_on_errors()?;
+    let extra = member
+        .policies
+        .iter()
+        .any(|(name, _)| !OF_EVERY_ORG.contains(&name.as_str()));
+    let is_by_hand = !(version.is_from(2, 0) || extra && hosts == Hosts::Deployed);
+    if extra && is_by_hand {
+        let message = format!(
+            "the transaction removes all policies of `{}` except {}",
+            member.name,
+            OF_EVERY_ORG.join(", ")
+        );
+        problems.push(Problem::new(Code::FK0282, message).at(&member.place).help(
+            "to keep them, omit `--as-written`, which copies this behavior of configtxgen 1.4",
+        ));
+    }
+    let bytes = if is_by_hand {
+        wrapped(&channel.name, &by_hand(&channel.name, member, hosts), None)
+    } else {
+        let update = computed(&channel.name, member, hosts)
+            .ok_or_else(|| Stop::Internal(format!("`{}` has no anchor peers", member.name)))?;
+        wrapped(&channel.name, &update, Some(now()))
+    };
+    Ok(ArtifactFile {
+        file: format!("{}.{}.anchors.tx", member.msp_id, channel.name),
+        bytes,
+    })
+}
+
+/// The policies that configtxgen 1.4 assumes for every org.
+const OF_EVERY_ORG: [&str; 3] = ["Readers", "Writers", "Admins"];
+
+/// As configtxgen 2.x: the difference between the org without and with its anchor peers, in a
+/// channel of version 1 (`cmd/configtxgen/main.go`, `doOutputAnchorPeersUpdate`).
+fn computed(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> Option<ConfigUpdate> {
+    let with = groups::new_application_org_with(org, &MspConfig::default(), hosts);
+    let mut without = with.clone();
+    without.values.remove(groups::ANCHOR_PEERS)?;
+    config_update(
+        channel_id,
+        &with_org(&org.name, without),
+        &with_org(&org.name, with),
+    )
+}
+
+/// As configtxgen 1.4: built by hand, with exactly three policies for every org (fabric 1.4
+/// `common/tools/configtxgen/main.go`).
+fn by_hand(channel_id: &str, org: &MemberOrg, hosts: Hosts) -> ConfigUpdate {
+    let policies = OF_EVERY_ORG.map(|name| (name.to_owned(), ConfigPolicy::default()));
+    let read = ConfigGroup {
+        values: BTreeMap::from([(groups::MSP.to_owned(), ConfigValue::default())]),
+        policies: BTreeMap::from(policies),
+        ..ConfigGroup::default()
+    };
+    let mut whole = groups::new_application_org_with(org, &MspConfig::default(), hosts);
+    let mut write = ConfigGroup {
+        version: 1,
+        mod_policy: groups::ADMINS.into(),
+        ..read.clone()
+    };
+    write
+        .values
+        .extend(whole.values.remove_entry(groups::ANCHOR_PEERS));
+    ConfigUpdate {
+        channel_id: channel_id.to_owned(),
+        read_set: Some(with_org(&org.name, read)),
+        write_set: Some(with_org(&org.name, write)),
+        isolated_data: BTreeMap::new(),
+    }
+}
+
+/// A channel of version 1 that contains only an org.
+fn with_org(name: &str, org: ConfigGroup) -> ConfigGroup {
+    root(ConfigGroup {
+        version: 1,
+        groups: BTreeMap::from([(name.to_owned(), org)]),
+        mod_policy: groups::ADMINS.into(),
+        ..ConfigGroup::default()
+    })
+}
+
+fn root(application: ConfigGroup) -> ConfigGroup {
+    ConfigGroup {
+        groups: BTreeMap::from([(APPLICATION.to_owned(), application)]),
+        ..ConfigGroup::default()
+    }
+}
+
+fn wrapped(channel_id: &str, update: &ConfigUpdate, time: Option<Timestamp>) -> Vec<u8> {
+    transaction(channel_id, &ConfigUpdateEnvelope::unsigned(update), time)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_time_is_removed() {
+        let update = ConfigUpdate {
+            channel_id: "trade".into(),
+            ..ConfigUpdate::default()
+        };
+        let timed = wrapped("trade", &update, Some(now()));
+        assert_eq!(
+            without_time(&timed).unwrap(),
+            wrapped("trade", &update, None)
+        );
+    }
+}

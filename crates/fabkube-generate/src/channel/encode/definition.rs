@@ -1,0 +1,119 @@
+//! The definition of a chaincode in a channel, as `peer lifecycle chaincode` encodes it.
+
+use super::deployment::spec;
+use crate::channel::config::policy::{application_policy, endorsement};
+use crate::channel::inspect::summary::digest;
+use fabkube_model::network::{Chaincode, ChaincodeChannel, Collection, Endorsement, Language};
+use fabric_proto::Instantiation;
+use fabric_proto::peer::{ApplicationPolicy, ChaincodeId};
+use fabric_proto::rpc::lifecycle::{
+    CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
+    StaticCollectionConfig,
+};
+use prost::Message;
+
+/// The definition with the defaults that peers fill in. Its sequence is 0 unless the files set one.
+pub fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definition {
+    let plugin =
+        |name: &Option<String>, default: &str| name.as_deref().unwrap_or(default).to_owned();
+    Definition {
+        sequence: chaincode
+            .sequence
+            .unwrap_or(0)
+            .try_into()
+            .unwrap_or(i64::MAX),
+        name: chaincode.name.clone(),
+        version: chaincode.version.clone(),
+        endorsement_plugin: plugin(&chaincode.plugins.endorsement, "escc"),
+        validation_plugin: plugin(&chaincode.plugins.validation, "vscc"),
+        validation_parameter: endorsement(channel.endorsement.as_ref()),
+        collections: Some(CollectionConfigPackage {
+            config: chaincode.collections.iter().map(collection).collect(),
+        }),
+        init_required: chaincode.init_required,
+        source: None,
+    }
+}
+
+/// A digest of everything in a definition except its sequence and its package.
+pub fn definition_digest(definition: &Definition) -> String {
+    let mut collections = definition.collections.clone().unwrap_or_default();
+    collections.config.sort_by_key(Message::encode_to_vec);
+    let content = Definition {
+        sequence: 0,
+        source: None,
+        collections: Some(collections),
+        ..definition.clone()
+    };
+    digest(&content.encode_to_vec())
+}
+
+/// The call of Fabric 1.4 that starts a chaincode in a channel, with the `arguments` of `Init`.
+pub fn instantiation(
+    definition: Definition,
+    language: Option<Language>,
+    arguments: Vec<Vec<u8>>,
+) -> Instantiation {
+    let id = ChaincodeId {
+        path: String::new(),
+        name: definition.name,
+        version: definition.version,
+    };
+    let mut spec = spec(id, language.unwrap_or(Language::Golang));
+    spec.input.get_or_insert_default().args = arguments;
+    let policy = ApplicationPolicy::decode(&*definition.validation_parameter);
+    let policy = policy.unwrap_or_default().signature_policy;
+    Instantiation {
+        spec,
+        policy: policy.unwrap_or_default(),
+        endorsement_plugin: definition.endorsement_plugin,
+        validation_plugin: definition.validation_plugin,
+        collections: definition
+            .collections
+            .filter(|package| !package.config.is_empty()),
+    }
+}
+
+fn collection(collection: &Collection) -> CollectionConfig {
+    let members = application_policy(Some(&Endorsement::Signature(collection.policy.clone())));
+    let config = StaticCollectionConfig {
+        name: collection.name.clone(),
+        member_orgs_policy: Some(CollectionPolicyConfig {
+            signature_policy: members.signature_policy,
+        }),
+        required_peer_count: collection
+            .required_peers
+            .value
+            .try_into()
+            .unwrap_or(i32::MAX),
+        maximum_peer_count: collection.max_peers,
+        block_to_live: collection.block_to_live,
+        member_only_read: collection.member_only_read.unwrap_or_default(),
+        member_only_write: collection.member_only_write,
+        endorsement_policy: collection
+            .endorsement
+            .as_ref()
+            .map(|policy| application_policy(Some(policy))),
+    };
+    CollectionConfig {
+        static_collection_config: Some(config),
+    }
+}
+
+/// Lets serde write a definition as its protobuf message in base64: `#[serde(with = "…")]`.
+pub mod as_base64 {
+    use base64::prelude::{BASE64_STANDARD, Engine as _};
+    use fabric_proto::rpc::lifecycle::Definition;
+    use prost::Message;
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub fn serialize<S: Serializer>(definition: &Definition, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&BASE64_STANDARD.encode(definition.encode_to_vec()))
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Definition, D::Error> {
+        let bytes = BASE64_STANDARD.decode(String::deserialize(from)?);
+        Definition::decode(&*bytes.map_err(Error::custom)?).map_err(Error::custom)
+    }
+}

@@ -1,0 +1,44 @@
+//! The install package of Fabric 1.4: the sources of a chaincode and their description in one
+//! message (fabric `protos/peer/chaincode.proto`). `chaincode` collects the sources.
+
+use fabkube_model::network::{Chaincode, Language};
+use fabric_proto::peer::{ChaincodeDeploymentSpec, ChaincodeId, ChaincodeInput, ChaincodeSpec};
+use prost::Message;
+
+/// Encodes the message. `code` is a gzipped tar file; Go sources also need their import path.
+pub fn deployment(
+    chaincode: &Chaincode,
+    language: Language,
+    import_path: String,
+    code: Vec<u8>,
+) -> Vec<u8> {
+    let id = ChaincodeId {
+        path: import_path,
+        name: chaincode.name.clone(),
+        version: chaincode.version.clone(),
+    };
+    ChaincodeDeploymentSpec {
+        chaincode_spec: Some(spec(id, language)),
+        code_package: code,
+    }
+    .encode_to_vec()
+}
+
+/// The description of a chaincode, without arguments.
+pub(super) fn spec(id: ChaincodeId, language: Language) -> ChaincodeSpec {
+    ChaincodeSpec {
+        r#type: number(language),
+        chaincode_id: Some(id),
+        input: Some(ChaincodeInput::default()),
+        timeout: 0,
+    }
+}
+
+/// `ChaincodeSpec.Type`.
+fn number(language: Language) -> i32 {
+    match language {
+        Language::Golang => 1,
+        Language::Node => 2,
+        Language::Java => 4,
+    }
+}

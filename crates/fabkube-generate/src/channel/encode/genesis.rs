@@ -1,0 +1,23 @@
+//! Creates a genesis block, like configtxgen's `-outputBlock`.
+
+use super::groups;
+use super::input::Encoding;
+use crate::channel::config::block;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::Channel;
+
+/// Creates a new genesis block for one channel without storing it. Every call returns another one.
+pub fn genesis_block(
+    channel: &Channel,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<Vec<u8>, Stop> {
+    let group = groups::new_channel_group(channel, encoding, problems)?;
+    problems.stop_on_errors()?;
+    Ok(block::genesis(
+        &channel.name,
+        group,
+        encoding.network.fabric_version,
+        &block::Stamp::now()?,
+    ))
+}

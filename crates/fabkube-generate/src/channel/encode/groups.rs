@@ -1,0 +1,305 @@
+//! Builds the configuration tree of a channel, group by group, with the order and names of Fabric's
+//! own encoder (`internal/configtxgen/encoder/encoder.go`). `consensus`, `msp` and `policy` encode
+//! the longer values.
+
+use super::input::{Encoding, Hosts};
+use super::{consensus, msp};
+use crate::channel::config::consensus::validate_by_consenters;
+use crate::channel::config::policy;
+use fabkube_model::diag::{Problem, Problems, Stop};
+use fabkube_model::guard;
+use fabkube_model::network::{
+    self, Address, AnchorPeer, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule,
+    MemberOrg, OrdererConfig, Policy,
+};
+use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
+use fabric_proto::configuration::{
+    BlockDataHashingStructure, Capabilities, Capability, Consortium, HashingAlgorithm,
+    OrdererAddresses,
+};
+use fabric_proto::msp::MspConfig;
+use fabric_proto::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, KafkaBrokers};
+use fabric_proto::peer::{self, Acls, AnchorPeers, ApiResource};
+use prost::Message;
+
+/// The policy that controls nearly all changes.
+pub(super) const ADMINS: &str = "Admins";
+
+/// The key of an org's MSP.
+pub(super) const MSP: &str = "MSP";
+
+/// The key of an org's anchor peers.
+pub(super) const ANCHOR_PEERS: &str = "AnchorPeers";
+
+/// The policy that controls everything that belongs to the ordering service, in every group.
+const ORDERER_ADMINS: &str = "/Channel/Orderer/Admins";
+
+/// The root: `/Channel`.
+pub fn new_channel_group(
+    channel: &Channel,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConfigGroup, Stop> {
+    let ChannelConfig {
+        consortium,
+        capabilities,
+        policies,
+        orderer,
+        application,
+        consortiums,
+    } = &channel.config;
+    let mut group = new_group(policies);
+    let (name, width) = ("SHA256".to_owned(), u32::MAX);
+    group.add_value("HashingAlgorithm", &HashingAlgorithm { name }, ADMINS);
+    let hashing = BlockDataHashingStructure { width };
+    group.add_value("BlockDataHashingStructure", &hashing, ADMINS);
+    if let Some(name) = consortium.clone() {
+        group.add_value("Consortium", &Consortium { name }, ADMINS);
+    }
+    add_capabilities(&mut group, capabilities);
+    if let Some(orderer) = orderer {
+        if !orderer.addresses.is_empty() {
+            let addresses = addresses(&orderer.addresses, encoding.hosts);
+            group.add_value("OrdererAddresses", &addresses, ORDERER_ADMINS);
+        }
+        let orderer = new_orderer_group(orderer, encoding, problems)?;
+        group.groups.insert("Orderer".to_owned(), orderer);
+    }
+    if let Some(application) = application {
+        let application = new_application_group(application, encoding, problems)?;
+        group.groups.insert("Application".to_owned(), application);
+    }
+    if let Some(consortiums) = consortiums {
+        let consortiums = new_consortiums_group(consortiums, encoding, problems)?;
+        group.groups.insert("Consortiums".to_owned(), consortiums);
+    }
+
+    // Blocks, updates and bundles are all made from this.
+    if guard::holds_key(&group.encode_to_vec()) {
+        let what = format!("the configuration of `{}`", channel.name);
+        problems.push(Problem::private_key(&what).at(&channel.place));
+        return Err(Stop::Reported);
+    }
+    Ok(group)
+}
+
+/// `/Channel/Orderer`.
+pub(super) fn new_orderer_group(
+    orderer: &OrdererConfig,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConfigGroup, Stop> {
+    let OrdererConfig {
+        consensus,
+        addresses: _,
+        batch_timeout,
+        batch_size,
+        max_channels,
+        capabilities,
+        policies,
+        orgs,
+    } = orderer;
+    let mut group = new_group(policies);
+    let batch_size = BatchSize {
+        max_message_count: batch_size.max_message_count,
+        absolute_max_bytes: batch_size.absolute_max_bytes,
+        preferred_max_bytes: batch_size.preferred_max_bytes,
+    };
+    group.add_value("BatchSize", &batch_size, ADMINS);
+    let timeout = batch_timeout.clone();
+    group.add_value("BatchTimeout", &BatchTimeout { timeout }, ADMINS);
+    let max_count = *max_channels;
+    let restrictions = ChannelRestrictions { max_count };
+    group.add_value("ChannelRestrictions", &restrictions, ADMINS);
+    add_capabilities(&mut group, capabilities);
+    match consensus {
+        Consensus::Solo | Consensus::Raft { .. } => {}
+        Consensus::Kafka { brokers } => {
+            let brokers = brokers.iter().map(|broker| broker.value.clone()).collect();
+            group.add_value("KafkaBrokers", &KafkaBrokers { brokers }, ADMINS);
+        }
+        Consensus::Bft { consenters, .. } => {
+            let orderers = consensus::orderers(consenters, encoding, problems)?;
+            group.add_value("Orderers", &orderers, ADMINS);
+            // Replaces the policy in the file.
+            validate_by_consenters(&mut group);
+        }
+    }
+    let consensus = consensus::consensus_type(consensus, encoding, problems)?;
+    group.add_value("ConsensusType", &consensus, ADMINS);
+    for org in orgs {
+        let group_of_org = new_orderer_org_group(org, encoding, problems)?;
+        group.groups.insert(org.name.clone(), group_of_org);
+    }
+    Ok(group)
+}
+
+/// `/Channel/Orderer/<org>`.
+pub(super) fn new_orderer_org_group(
+    org: &MemberOrg,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConfigGroup, Stop> {
+    let mut group = new_org_group(org, &msp::new_msp_config(org, encoding, problems)?);
+    if !org.orderer_endpoints.is_empty() {
+        let endpoints = addresses(&org.orderer_endpoints, encoding.hosts);
+        group.add_value("Endpoints", &endpoints, ADMINS);
+    }
+    Ok(group)
+}
+
+/// `/Channel/Application`.
+pub(super) fn new_application_group(
+    application: &ApplicationConfig,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConfigGroup, Stop> {
+    let mut group = new_application_outline(application);
+    for org in &application.orgs {
+        let group_of_org = new_application_org_group(org, encoding, problems)?;
+        group.groups.insert(org.name.clone(), group_of_org);
+    }
+    Ok(group)
+}
+
+/// `/Channel/Application` without its orgs.
+pub(super) fn new_application_outline(application: &ApplicationConfig) -> ConfigGroup {
+    let ApplicationConfig {
+        capabilities,
+        policies,
+        acls,
+        orgs: _,
+    } = application;
+    let mut group = new_group(policies);
+    if !acls.is_empty() {
+        let resource = |acl: &network::Acl| {
+            let policy_ref = acl.policy_ref.clone();
+            (acl.resource.clone(), ApiResource { policy_ref })
+        };
+        let acls = acls.iter().map(resource).collect();
+        group.add_value("ACLs", &Acls { acls }, ADMINS);
+    }
+    add_capabilities(&mut group, capabilities);
+    group
+}
+
+/// `/Channel/Application/<org>`.
+pub(super) fn new_application_org_group(
+    org: &MemberOrg,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConfigGroup, Stop> {
+    let msp = msp::new_msp_config(org, encoding, problems)?;
+    Ok(new_application_org_with(org, &msp, encoding.hosts))
+}
+
+/// `/Channel/Application/<org>` with this MSP.
+pub(super) fn new_application_org_with(
+    org: &MemberOrg,
+    msp: &MspConfig,
+    hosts: Hosts,
+) -> ConfigGroup {
+    let mut group = new_org_group(org, msp);
+    if !org.anchor_peers.is_empty() {
+        let peer = |anchor: &AnchorPeer| {
+            let address = hosts.of(&anchor.address);
+            peer::AnchorPeer {
+                host: address.host.clone(),
+                port: i32::from(address.port),
+            }
+        };
+        let anchor_peers = org.anchor_peers.iter().map(peer).collect();
+        group.add_value(ANCHOR_PEERS, &AnchorPeers { anchor_peers }, ADMINS);
+    }
+    group
+}
+
+/// `/Channel/Consortiums`. Its Admins policy only counts within the channel's Admins policy, and
+/// always agrees.
+pub(super) fn new_consortiums_group(
+    consortiums: &[network::Consortium],
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConfigGroup, Stop> {
+    let mut group = ConfigGroup {
+        mod_policy: ORDERER_ADMINS.into(),
+        ..ConfigGroup::default()
+    };
+    let admins = ConfigPolicy {
+        version: 0,
+        policy: Some(policy::accept_all()),
+        mod_policy: ORDERER_ADMINS.into(),
+    };
+    group.policies.insert(ADMINS.into(), admins);
+    for consortium in consortiums {
+        let of_consortium = new_consortium_group(consortium, encoding, problems)?;
+        group.groups.insert(consortium.name.clone(), of_consortium);
+    }
+    Ok(group)
+}
+
+/// `/Channel/Consortiums/<consortium>`.
+pub(super) fn new_consortium_group(
+    consortium: &network::Consortium,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<ConfigGroup, Stop> {
+    let mut group = ConfigGroup {
+        mod_policy: ORDERER_ADMINS.into(),
+        ..ConfigGroup::default()
+    };
+    let any_admin = Policy::ImplicitMeta {
+        rule: ImplicitRule::Any,
+        sub_policy: ADMINS.into(),
+    };
+    let any_admin = policy::new_policy(&any_admin);
+    group.add_value("ChannelCreationPolicy", &any_admin, ORDERER_ADMINS);
+    for org in &consortium.orgs {
+        let msp = msp::new_msp_config(org, encoding, problems)?;
+        group
+            .groups
+            .insert(org.name.clone(), new_org_group(org, &msp));
+    }
+    Ok(group)
+}
+
+/// The content that an org's group has in every section. `/Channel/Consortiums/<consortium>/<org>`
+/// has nothing else.
+fn new_org_group(org: &MemberOrg, msp: &MspConfig) -> ConfigGroup {
+    let mut group = new_group(&org.policies);
+    group.add_value(MSP, msp, ADMINS);
+    group
+}
+
+/// A group with its policies. Its admins can change it.
+fn new_group(policies: &[(String, Policy)]) -> ConfigGroup {
+    let policies = policies.iter().map(|(name, policy)| {
+        let policy = ConfigPolicy {
+            version: 0,
+            policy: Some(policy::new_policy(policy)),
+            mod_policy: ADMINS.into(),
+        };
+        (name.clone(), policy)
+    });
+    ConfigGroup {
+        policies: policies.collect(),
+        mod_policy: ADMINS.into(),
+        ..ConfigGroup::default()
+    }
+}
+
+/// Adds nothing if the file has no map of capabilities, and an empty value if all of them are off.
+fn add_capabilities(group: &mut ConfigGroup, capabilities: &network::Capabilities) {
+    if let Some(names) = capabilities {
+        let switched_on = |name: &String| (name.clone(), Capability {});
+        let capabilities = names.iter().map(switched_on).collect();
+        group.add_value("Capabilities", &Capabilities { capabilities }, ADMINS);
+    }
+}
+
+fn addresses(list: &[Address], hosts: Hosts) -> OrdererAddresses {
+    let address = |address| hosts.of(address).to_string();
+    OrdererAddresses {
+        addresses: list.iter().map(address).collect(),
+    }
+}

@@ -1,0 +1,285 @@
+//! Encodes the `MSP` value of an org: the public part of its MSP folder (fabric
+//! `msp/configbuilder.go`).
+
+use super::input::Encoding;
+use crate::channel::file::if_file;
+use crate::crypto::{self, MspFolder, NodeOus, OuConfig, OuIdentifier, PemFile};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::Dir;
+use fabkube_model::network::{MemberOrg, MspSource};
+use fabric_proto::msp::{
+    FabricCryptoConfig, FabricMspConfig, FabricNodeOus, FabricOuIdentifier, IdemixMspConfig,
+    MSP_FABRIC, MSP_IDEMIX, MspConfig,
+};
+use prost::Message;
+use std::path::{Path, PathBuf};
+
+/// The MSP of an org, from the store or from a folder elsewhere.
+pub(super) fn new_msp_config(
+    org: &MemberOrg,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) -> Result<MspConfig, Stop> {
+    match &org.msp {
+        MspSource::Org(id) => {
+            let dir = encoding.network.org(*id).dir().join("msp");
+            let folder = &encoding.public.org(*id).msp;
+            Verifying {
+                org,
+                dir,
+                folder,
+                elsewhere: None,
+            }
+            .config(problems)
+        }
+        MspSource::Folder(dir) => msp_config(org, dir, problems),
+        MspSource::Idemix(dir) => idemix_msp_config(org, dir, problems),
+    }
+}
+
+/// The public keys of an Idemix issuer (fabric `msp/configbuilder.go`, `GetIdemixMspConfig`).
+/// configtxgen would also publish a signer's secret from this folder; fabkube leaves it out.
+pub(super) fn idemix_msp_config(
+    org: &MemberOrg,
+    dir: &Path,
+    problems: &mut Problems,
+) -> Result<MspConfig, Stop> {
+    let dir = Dir::anywhere(&dir.join("msp"))?;
+    let mut read = |name: &str| -> Result<Vec<u8>, Stop> {
+        let path = dir.path(name.as_ref());
+        dir.check_type(name.as_ref())?;
+        let bytes = if_file(dir.read(name.as_ref()))?;
+        if bytes.is_none() {
+            let message = format!(
+                "the Idemix key `{}` of `{}` was not found",
+                path.display(),
+                org.name
+            );
+            problems.push(Problem::new(Code::FK0408, message).at(&org.place).help(
+                "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
+                 RevocationPublicKey, as created by idemixgen",
+            ));
+        }
+        Ok(bytes.unwrap_or_default())
+    };
+    let (ipk, revocation_pk) = (read("IssuerPublicKey")?, read("RevocationPublicKey")?);
+    let config = IdemixMspConfig {
+        name: org.msp_id.clone(),
+        ipk,
+        signer: None,
+        revocation_pk,
+        epoch: 0,
+    };
+    Ok(MspConfig {
+        r#type: MSP_IDEMIX,
+        config: config.encode_to_vec(),
+    })
+}
+
+/// The problem of an org whose MSP folder is missing.
+pub(super) fn no_msp_folder(org: &MemberOrg, dir: &Path) -> Problem {
+    let message = format!(
+        "the MSP folder `{}` of `{}` was not found",
+        dir.display(),
+        org.name
+    );
+    Problem::new(Code::FK0408, message).at(&org.place)
+}
+
+/// The verifying MSP in a folder.
+pub(super) fn msp_config(
+    org: &MemberOrg,
+    dir: &Path,
+    problems: &mut Problems,
+) -> Result<MspConfig, Stop> {
+    let opened = Dir::anywhere(dir)?;
+    if !opened.is_dir(Path::new(""))? {
+        problems.push(no_msp_folder(org, dir).help(
+            "`MSPDir` is relative to the folder of configtx.yaml. If another company runs the \
+             org, import the file that it exported: `fabkube import FILE`. If the org is in \
+             crypto-config.yaml, end the path with `peerOrganizations/<Domain>/msp` or \
+             `ordererOrganizations/<Domain>/msp`, and fabkube generates the folder",
+        ));
+        return Ok(MspConfig::default());
+    }
+    let folder = MspFolder::elsewhere(dir, problems)?;
+    Verifying {
+        org,
+        dir: dir.to_path_buf(),
+        folder: &folder,
+        elsewhere: Some(&opened),
+    }
+    .config(problems)
+}
+
+/// The MSP folder of an org, ready for encoding.
+struct Verifying<'a> {
+    pub org: &'a MemberOrg,
+    /// Its path, for messages.
+    pub dir: PathBuf,
+    pub folder: &'a MspFolder,
+    /// Its folder, if it is not in the store. `config.yaml` can name certificates anywhere in it.
+    pub elsewhere: Option<&'a Dir>,
+}
+
+impl Verifying<'_> {
+    /// Reports problems of a folder elsewhere. `crypto` has already reported those of the store.
+    fn report(&self, problem: Problem, problems: &mut Problems) {
+        if self.elsewhere.is_some() {
+            problems.push(problem);
+        }
+    }
+
+    fn config(&self, problems: &mut Problems) -> Result<MspConfig, Stop> {
+        let root_certs = whole_files(&self.folder.cacerts);
+        if root_certs.is_empty() {
+            self.report(
+                Problem::new(
+                    Code::FK0408,
+                    format!(
+                        "`{}` has no CA certificate in `cacerts`",
+                        self.dir.display()
+                    ),
+                )
+                .at(&self.org.place)
+                .help(
+                    "set `MSPDir` to an `msp` folder that has the organization's CA certificate \
+                     in `cacerts`",
+                ),
+                problems,
+            );
+        }
+        let tls_root_certs = whole_files(&self.folder.tlscacerts);
+        // Fabric reads them only if there are TLS root certificates.
+        let tls_intermediate_certs = match tls_root_certs.as_slice() {
+            [] => Vec::new(),
+            _ => whole_files(&self.folder.tlsintermediatecerts),
+        };
+        let config = self.folder.config.as_ref();
+        let OuConfig {
+            organizational_unit_identifiers,
+            node_ous,
+        } = match self.elsewhere {
+            Some(dir) => OuConfig::read(&dir.path("config.yaml".as_ref()), config, problems),
+            None => OuConfig::read_unchecked(config),
+        };
+        let config = FabricMspConfig {
+            name: self.org.msp_id.clone(),
+            root_certs,
+            intermediate_certs: whole_files(&self.folder.intermediatecerts),
+            admins: whole_files(&self.folder.admincerts),
+            revocation_list: whole_files(&self.folder.crls),
+            signing_identity: None,
+            organizational_unit_identifiers: self.ou_identifiers(
+                organizational_unit_identifiers.unwrap_or_default(),
+                problems,
+            )?,
+            crypto_config: Some(FabricCryptoConfig {
+                signature_hash_family: "SHA2".into(),
+                identity_identifier_hash_function: "SHA256".into(),
+            }),
+            tls_root_certs,
+            tls_intermediate_certs,
+            fabric_node_ous: node_ous
+                .filter(|node_ous| node_ous.enable == Some(true))
+                .map(|node_ous| self.node_ous(node_ous, problems))
+                .transpose()?,
+        };
+        Ok(MspConfig {
+            r#type: MSP_FABRIC,
+            config: config.encode_to_vec(),
+        })
+    }
+
+    fn ou_identifiers(
+        &self,
+        list: Vec<OuIdentifier>,
+        problems: &mut Problems,
+    ) -> Result<Vec<FabricOuIdentifier>, Stop> {
+        let mut identifiers = Vec::new();
+        for identifier in list {
+            let path = identifier.certificate.unwrap_or_default();
+            let name = identifier.organizational_unit_identifier;
+            match self.certificate_at(&path)? {
+                Some(certificate) => identifiers.push(FabricOuIdentifier {
+                    certificate,
+                    organizational_unit_identifier: name.unwrap_or_default(),
+                }),
+                None => {
+                    let owner = "an organizational unit identifier";
+                    self.report_missing(Code::FK0409, &path, owner, problems);
+                }
+            }
+        }
+        Ok(identifiers)
+    }
+
+    fn node_ous(&self, node_ous: NodeOus, problems: &mut Problems) -> Result<FabricNodeOus, Stop> {
+        let mut identifier = |identifier: Option<OuIdentifier>| {
+            self.node_ou(identifier.unwrap_or_default(), problems)
+        };
+        Ok(FabricNodeOus {
+            enable: true,
+            client_ou_identifier: identifier(node_ous.client)?,
+            peer_ou_identifier: identifier(node_ous.peer)?,
+            admin_ou_identifier: identifier(node_ous.admin)?,
+            orderer_ou_identifier: identifier(node_ous.orderer)?,
+        })
+    }
+
+    /// Returns `None` without a name. If the certificate is missing, leaves it out, and Fabric
+    /// accepts any CA of the MSP.
+    fn node_ou(
+        &self,
+        identifier: OuIdentifier,
+        problems: &mut Problems,
+    ) -> Result<Option<FabricOuIdentifier>, Stop> {
+        let name = identifier.organizational_unit_identifier;
+        let Some(name) = name.filter(|name| !name.is_empty()) else {
+            return Ok(None);
+        };
+        let path = identifier.certificate.unwrap_or_default();
+        let certificate = self.certificate_at(&path)?;
+        if certificate.is_none() && !path.is_empty() {
+            let owner = format!("the node OU `{name}`");
+            self.report_missing(Code::FK0410, &path, &owner, problems);
+        }
+        Ok(Some(FabricOuIdentifier {
+            certificate: certificate.unwrap_or_default(),
+            organizational_unit_identifier: name,
+        }))
+    }
+
+    /// Reports a certificate that `config.yaml` names, but that does not exist.
+    fn report_missing(&self, code: Code, path: &str, owner: &str, problems: &mut Problems) {
+        let message = format!(
+            "the certificate `{path}` of {owner} was not found in `{}`",
+            self.dir.display()
+        );
+        let problem = Problem::new(code, message)
+            .at(&Place::file(&self.dir.join("config.yaml")))
+            .at(&self.org.place)
+            .help(
+                "set `Certificate` to a file that exists in the MSP folder, such as \
+                 `cacerts/FILE.pem`",
+            );
+        self.report(problem, problems);
+    }
+
+    /// Reads a certificate that `config.yaml` names by its path within the MSP folder.
+    fn certificate_at(&self, path: &str) -> Result<Option<Vec<u8>>, Stop> {
+        if let Some((files, name)) = self.folder.at(path) {
+            let file = files.iter().find(|file| name == file.name.as_str());
+            return Ok(file.map(|file| file.bytes.clone()));
+        }
+        let Some(dir) = self.elsewhere else {
+            return Ok(None);
+        };
+        let bytes = if_file(dir.read(path.trim_start_matches('/').as_ref()))?;
+        Ok(bytes.and_then(crypto::only_certificates))
+    }
+}
+
+fn whole_files(files: &[PemFile]) -> Vec<Vec<u8>> {
+    files.iter().map(|file| file.bytes.clone()).collect()
+}

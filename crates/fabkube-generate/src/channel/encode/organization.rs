@@ -1,0 +1,83 @@
+//! Prints the configuration group of an organization, like configtxgen's `-printOrg`. It can be
+//! added to a running channel.
+
+use super::groups;
+use super::input::{Encoding, Hosts};
+use super::msp::no_msp_folder;
+use crate::channel::inspect::json;
+use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::fs::Dir;
+use fabkube_model::network::{LoneOrg, MemberOrg, MspSource, Network};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::schema::Major;
+use prost::Message;
+use std::path::Path;
+
+/// The group as JSON, in the form of the network's Fabric version. Reads only the MSP folder of the
+/// org; for an org of the network, this is below `keys`. Generates nothing.
+pub fn organization(
+    network: &Network,
+    keys: &Path,
+    org: LoneOrg,
+    hosts: Hosts,
+    problems: &mut Problems,
+) -> Result<String, Stop> {
+    let nobody = PublicMaterial { orgs: Vec::new() };
+    let encoding = Encoding {
+        network,
+        public: &nobody,
+        hosts,
+    };
+    let (group, section) = match org {
+        LoneOrg::Foreign => (
+            ConfigGroup {
+                mod_policy: groups::ADMINS.into(),
+                ..ConfigGroup::default()
+            },
+            "Orderer",
+        ),
+        LoneOrg::Orderer(org) => {
+            let org = in_folder(org, network, keys, problems)?;
+            (
+                groups::new_orderer_org_group(&org, encoding, problems)?,
+                "Orderer",
+            )
+        }
+        LoneOrg::Application(org) => {
+            let org = in_folder(org, network, keys, problems)?;
+            (
+                groups::new_application_org_group(&org, encoding, problems)?,
+                "Application",
+            )
+        }
+    };
+    problems.stop_on_errors()?;
+    let decoded = json::decode_org(
+        &group.encode_to_vec(),
+        section,
+        Major::of(network.fabric_version.major),
+    );
+    decoded
+        .map(|decoded| json::text(&decoded.value))
+        .map_err(Stop::Internal)
+}
+
+/// The org with its MSP in a folder on disk.
+fn in_folder(
+    mut org: MemberOrg,
+    network: &Network,
+    keys: &Path,
+    problems: &mut Problems,
+) -> Result<MemberOrg, Stop> {
+    if let MspSource::Org(id) = org.msp {
+        let dir = keys.join(network.org(id).dir()).join("msp");
+        if !Dir::named(&dir)?.is_dir(Path::new(""))? {
+            let problem = no_msp_folder(&org, &dir);
+            problems.push(problem.help("run `fabkube crypto generate` to generate it"));
+            return Err(Stop::Reported);
+        }
+        org.msp = MspSource::Folder(dir);
+    }
+    Ok(org)
+}

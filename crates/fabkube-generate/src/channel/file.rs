@@ -1,0 +1,23 @@
+//! Reads files that users name.
+
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs;
+use std::path::Path;
+
+/// The result of reading a file; `None` also if it is a folder.
+pub fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8>>, Stop> {
+    match read {
+        Err(error) if error.is_of_folder() => Ok(None),
+        read => Ok(read?),
+    }
+}
+
+/// Reads a file that the user named on the command line.
+pub fn file_bytes(path: &Path, problems: &mut Problems) -> Result<Vec<u8>, Stop> {
+    if let Some(bytes) = if_file(fs::named::read(path))? {
+        return Ok(bytes);
+    }
+    let problem = Problem::new(Code::FK0102, format!("`{}` was not found", path.display()));
+    problems.push(problem.at(&Place::file(path)).help("check the path"));
+    Err(Stop::Reported)
+}

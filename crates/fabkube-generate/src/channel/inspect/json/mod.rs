@@ -1,0 +1,111 @@
+//! Prints Fabric's protobuf messages as JSON, exactly like `configtxlator proto_decode`
+//! (fabric-config `protolator`).
+
+mod read;
+mod recognize;
+mod text;
+
+pub use read::{Decoded, Remark, RemarkKind};
+pub use recognize::recognize;
+pub use text::text;
+
+use fabric_proto::configtx::{ConfigGroup, value_schema};
+use fabric_proto::schema::{Declared, Major, Schema};
+use fabric_proto::{
+    common, configtx, configuration, ledger, msp, orderer, peer, policies, smartbft,
+};
+use serde_json::Value;
+
+/// Decodes a message as one major version of configtxlator prints it. Errors say where the bytes
+/// are invalid.
+pub fn decode(bytes: &[u8], schema: &'static Schema, major: Major) -> Result<Decoded, String> {
+    read::Reader::new(major).read(bytes, schema)
+}
+
+/// Decodes the group of an org below `/Channel/Orderer` or `/Channel/Application`.
+pub fn decode_org(bytes: &[u8], section: &str, major: Major) -> Result<Decoded, String> {
+    read::Reader::new(major)
+        .in_group(&[section, "org"])
+        .read(bytes, ConfigGroup::schema())
+}
+
+/// Decodes a value of a configuration. `group` is the path of its group below `/Channel`. `None` if
+/// Fabric has no such value there, or the bytes are invalid.
+pub fn decode_value(bytes: &[u8], group: &[&str], key: &str) -> Option<Decoded> {
+    let schema = value_schema(group, key, Major::V3)?;
+    decode(bytes, schema(), Major::V3).ok()
+}
+
+/// Whether two values of a configuration have the same content, even if encoded differently.
+pub fn is_same_value(one: &[u8], other: &[u8], group: &[&str], key: &str) -> bool {
+    // The difference may be in what the JSON omits.
+    let whole = |bytes| {
+        decode_value(bytes, group, key)
+            .filter(|decoded| decoded.remarks.is_empty())
+            .map(|decoded| decoded.value)
+    };
+    one == other || whole(one).is_some_and(|one| whole(other) == Some(one))
+}
+
+/// Decodes a message as the named version prints it. Without a version, uses the first one that
+/// supports the content.
+pub fn decode_as_needed(
+    bytes: &[u8],
+    schema: &'static Schema,
+    named: Option<Major>,
+) -> Result<Decoded, String> {
+    match named {
+        Some(major) => decode(bytes, schema, major),
+        None => {
+            let newest = decode(bytes, schema, Major::V3)?;
+            if needs_v3(&newest.value) {
+                Ok(newest)
+            } else {
+                decode(bytes, schema, Major::V2)
+            }
+        }
+    }
+}
+
+/// Whether Fabric 2.x cannot print a message that was decoded as 3.x: it contains BFT consenters or
+/// a capability of 3.x.
+fn needs_v3(value: &Value) -> bool {
+    let map_has = |key: &str, starts: &str| {
+        value[key]
+            .as_object()
+            .is_some_and(|map| map.keys().any(|k| k.starts_with(starts)))
+    };
+    let here = map_has("values", "Orderers")
+        || map_has("capabilities", "V3_")
+        || (value["type"] == "BFT" && value["metadata"].is_object());
+    here || match value {
+        Value::Object(map) => map.values().any(needs_v3),
+        Value::Array(list) => list.iter().any(needs_v3),
+        _ => false,
+    }
+}
+
+/// Finds a type by its name, as for configtxlator's `--type`.
+pub fn message_type(name: &str) -> Option<&'static Schema> {
+    types().find(|schema| schema.name == name)
+}
+
+/// All messages that users can name.
+pub fn types() -> impl Iterator<Item = &'static Schema> {
+    let packages = [
+        common::SCHEMAS,
+        configtx::SCHEMAS,
+        configuration::SCHEMAS,
+        ledger::SCHEMAS,
+        msp::SCHEMAS,
+        orderer::SCHEMAS,
+        peer::SCHEMAS,
+        policies::SCHEMAS,
+        smartbft::SCHEMAS,
+    ];
+    let schemas = packages.into_iter().flatten().map(|schema| schema());
+    schemas.filter(|schema| !schema.is_part)
+}
+
+#[cfg(test)]
+mod tests;

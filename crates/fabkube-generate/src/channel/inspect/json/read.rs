@@ -1,0 +1,367 @@
+//! Decodes a message into JSON by its schema, which knows the differences between releases. Errors
+//! contain the path.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use fabric_proto::configtx::{ConfigGroup, is_known_group, value_schema};
+use fabric_proto::schema::{Declared, Field, Held, Kind, Label, Major, Schema};
+use fabric_proto::wire::{Fields, Raw};
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+/// How deep messages can be nested. Fabric's deepest messages are policies, far below this limit.
+const MAX_DEPTH: usize = 200;
+
+/// The seconds that a timestamp can have, from year 1 to 9999 (`google.protobuf.Timestamp`).
+const SECONDS: std::ops::RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
+
+/// A decoded message.
+#[derive(Clone, Debug)]
+pub struct Decoded {
+    pub value: Value,
+    /// What the JSON omits, or shows differently than configtxlator.
+    pub remarks: Vec<Remark>,
+}
+
+/// A part of the message that is missing from the JSON, or not decoded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Remark {
+    /// For example `data.data[0].payload`.
+    pub path: String,
+    pub kind: RemarkKind,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RemarkKind {
+    /// A field that the message does not have. It is omitted.
+    UnknownField { message: &'static str, number: u32 },
+    /// Bytes or a group that configtxlator refuses, with the reason. They are printed undecoded.
+    Refused(&'static str),
+}
+
+pub struct Reader {
+    major: Major,
+    /// The position in a configuration tree: the keys of the groups below `/Channel`.
+    group: Option<Vec<String>>,
+    path: Vec<String>,
+    remarks: Vec<Remark>,
+    depth: usize,
+}
+
+impl Reader {
+    pub fn new(major: Major) -> Self {
+        Self {
+            major,
+            group: None,
+            path: Vec::new(),
+            remarks: Vec::new(),
+            depth: 0,
+        }
+    }
+
+    /// Starts at a group of a configuration tree, given its path below `/Channel`.
+    pub fn in_group(mut self, path: &[&str]) -> Self {
+        self.group = Some(path.iter().copied().map(str::to_owned).collect());
+        self
+    }
+
+    /// Reads the whole message. Errors say where the bytes are invalid.
+    pub fn read(mut self, bytes: &[u8], message: &'static Schema) -> Result<Decoded, String> {
+        match self.message(bytes, message) {
+            Ok(value) => Ok(Decoded {
+                value,
+                remarks: self.remarks,
+            }),
+            Err(reason) if self.path.is_empty() => Err(reason),
+            Err(reason) => Err(format!("at `{}`: {reason}", self.path())),
+        }
+    }
+
+    /// Reads below a part of the path. After an error, the path still shows where it happened.
+    fn below<T>(
+        &mut self,
+        part: String,
+        read: impl FnOnce(&mut Self) -> Result<T, String>,
+    ) -> Result<T, String> {
+        self.path.push(part);
+        let result = read(self)?;
+        self.path.pop();
+        Ok(result)
+    }
+
+    fn remark(&mut self, kind: RemarkKind) {
+        self.remarks.push(Remark {
+            path: self.path(),
+            kind,
+        });
+    }
+
+    fn path(&self) -> String {
+        self.path.join(".").replace(".[", "[")
+    }
+
+    /// A message, its keys in order.
+    fn message(&mut self, bytes: &[u8], message: &'static Schema) -> Result<Value, String> {
+        if self.depth == MAX_DEPTH {
+            return Err(format!(
+                "messages are nested more than {MAX_DEPTH} levels deep"
+            ));
+        }
+        self.depth += 1;
+        let mut wire = Fields::parse(bytes)?;
+        let known: Vec<&'static Field> = message
+            .fields
+            .iter()
+            .filter(|field| field.is_in(self.major))
+            .collect();
+        let chosen = choose(&mut wire, &known);
+        let mut members = BTreeMap::new();
+        for field in &known {
+            if field.label == Label::Choice && chosen != Some(field.number) {
+                continue;
+            }
+            let value = self.below(field.name.to_owned(), |reader| reader.field(&wire, field))?;
+            members.insert(field.name, value);
+        }
+        for (number, raw) in wire.iter() {
+            if !known
+                .iter()
+                .any(|field| field.number == number && fits(field, raw))
+            {
+                self.remark(RemarkKind::UnknownField {
+                    message: message.name,
+                    number,
+                });
+            }
+        }
+        self.depth -= 1;
+        Ok(members
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), value))
+            .collect::<Map<_, _>>()
+            .into())
+    }
+
+    fn field(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
+        match field.label {
+            Label::One | Label::Choice => self.one(wire, field),
+            Label::Many => {
+                let all: Vec<&[u8]> = wire.all_bytes(field.number).collect();
+                let mut list = Vec::new();
+                for (i, bytes) in all.into_iter().enumerate() {
+                    list.push(self.below(format!("[{i}]"), |reader| {
+                        reader.element(bytes, field.kind, wire)
+                    })?);
+                }
+                Ok(Value::Array(list))
+            }
+            Label::Map => self.map(wire, field),
+        }
+    }
+
+    /// A field that is not repeated, or its default.
+    fn one(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
+        let number = wire.varint(field.number).unwrap_or_default();
+        let kind = match field.kind {
+            Kind::ConfigValue => self.config_value(),
+            kind => kind,
+        };
+        // Numbers are truncated as in Go.
+        Ok(match kind {
+            Kind::Bool => json!(number != 0),
+            Kind::Int32 => json!(number as i32),
+            Kind::Uint32 => json!(number as u32),
+            Kind::Int64 => json!((number as i64).to_string()),
+            Kind::Uint64 => json!(number.to_string()),
+            Kind::Enum(names) => match usize::try_from(number as i32)
+                .ok()
+                .and_then(|number| names.get(number))
+            {
+                Some(name) => json!(name),
+                None => json!(number as i32),
+            },
+            Kind::Text => json!(utf8(
+                wire.all_bytes(field.number)
+                    .try_fold(&b""[..], |_, text| utf8(text).map(str::as_bytes))?
+            )?),
+            Kind::Bytes => match wire.bytes(field.number) {
+                Some(bytes) if !bytes.is_empty() || self.major == Major::V1 => base64(bytes),
+                _ if self.major == Major::V3 => json!(""),
+                _ => Value::Null,
+            },
+            Kind::Timestamp => match wire.merged(field.number) {
+                Some(bytes) => timestamp(&bytes)?,
+                None => Value::Null,
+            },
+            Kind::Message(message) => match wire.merged(field.number) {
+                Some(bytes) => self.message(&bytes, message())?,
+                None => Value::Null,
+            },
+            Kind::Holds(_) | Kind::HoldsBy(_) => match wire.bytes(field.number) {
+                Some(bytes) if !bytes.is_empty() || self.major == Major::V1 => {
+                    self.element(bytes, kind, wire)?
+                }
+                _ => Value::Null,
+            },
+            Kind::Tree => {
+                self.group = Some(Vec::new());
+                let tree = match wire.merged(field.number) {
+                    Some(bytes) => self.message(&bytes, ConfigGroup::schema())?,
+                    None => Value::Null,
+                };
+                self.group = None;
+                tree
+            }
+            Kind::Groups | Kind::ConfigValue => Value::Null,
+        })
+    }
+
+    /// The type of a configuration value, which depends on its position in the tree. Outside of a
+    /// tree it is unknown.
+    fn config_value(&self) -> Kind {
+        let Some(group) = &self.group else {
+            return Kind::Bytes;
+        };
+        // The path ends with the key of the value and the name of this field.
+        let key = self.path.iter().rev().nth(1).map_or("", String::as_str);
+        let group: Vec<&str> = group.iter().map(String::as_str).collect();
+        value_schema(&group, key, self.major).map_or(
+            Kind::HoldsBy(|_, _| Held::Refused("this group has no value of this name")),
+            Kind::Holds,
+        )
+    }
+
+    /// A group within a group.
+    fn group(&mut self, bytes: &[u8], key: &str) -> Result<Value, String> {
+        let outer = self.group.take();
+        if let Some(outer) = &outer {
+            let mut path: Vec<&str> = outer.iter().map(String::as_str).collect();
+            path.push(key);
+            if is_known_group(&path) {
+                self.group = Some(path.into_iter().map(str::to_owned).collect());
+            } else {
+                self.remark(RemarkKind::Refused("Fabric has no group of this name here"));
+            }
+        }
+        let group = self.message(bytes, ConfigGroup::schema())?;
+        self.group = outer;
+        Ok(group)
+    }
+
+    /// An element of a list or a map, even if it is empty. `around` is the message that contains
+    /// it.
+    fn element(&mut self, bytes: &[u8], kind: Kind, around: &Fields<'_>) -> Result<Value, String> {
+        match kind {
+            Kind::Text => Ok(json!(utf8(bytes)?)),
+            Kind::Message(message) | Kind::Holds(message) => self.message(bytes, message()),
+            Kind::HoldsBy(by) => match by(around, self.major) {
+                Held::Message(message) => self.message(bytes, message()),
+                Held::Bytes => Ok(base64(bytes)),
+                Held::Refused(reason) => {
+                    self.remark(RemarkKind::Refused(reason));
+                    Ok(base64(bytes))
+                }
+            },
+            _ => Ok(base64(bytes)),
+        }
+    }
+
+    /// A map with text keys. If a key occurs twice, the last entry counts.
+    fn map(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
+        let mut entries = BTreeMap::new();
+        for bytes in wire.all_bytes(field.number) {
+            let entry = Fields::parse(bytes)?;
+            let key = utf8(entry.bytes(1).unwrap_or_default())?;
+            entries.insert(key, entry);
+        }
+        let mut members = Map::new();
+        for (key, entry) in entries {
+            // An entry without a value.
+            let value = match (entry.merged(2), field.kind, self.major) {
+                (Some(value), _, _) => value,
+                (None, Kind::Bytes, Major::V1 | Major::V2) => {
+                    members.insert(key.to_owned(), Value::Null);
+                    continue;
+                }
+                (None, Kind::HoldsBy(_), _) | (None, _, Major::V1) => continue,
+                (None, _, _) => Default::default(),
+            };
+            let value = self.below(key.to_owned(), |reader| match field.kind {
+                Kind::Groups => reader.group(&value, key),
+                kind => reader.element(&value, kind, wire),
+            })?;
+            members.insert(key.to_owned(), value);
+        }
+        Ok(members.into())
+    }
+}
+
+/// The field that is set, of several that exclude each other: the last one. As in Go, it loses what
+/// it had before one of the others.
+fn choose(wire: &mut Fields<'_>, known: &[&Field]) -> Option<u32> {
+    let is_choice = |number: u32, raw: Raw<'_>| {
+        known
+            .iter()
+            .any(|field| field.label == Label::Choice && field.number == number && fits(field, raw))
+    };
+    let (chosen, _) = wire.iter().rfind(|&(number, raw)| is_choice(number, raw))?;
+    wire.reset(chosen, |number, raw| {
+        number != chosen && is_choice(number, raw)
+    });
+    Some(chosen)
+}
+
+/// Whether the content on the wire can belong to the field.
+fn fits(field: &Field, raw: Raw<'_>) -> bool {
+    let is_number = matches!(
+        field.kind,
+        Kind::Bool | Kind::Int32 | Kind::Int64 | Kind::Uint32 | Kind::Uint64 | Kind::Enum(_)
+    ) && field.label != Label::Map;
+    match raw {
+        Raw::Varint(_) => is_number,
+        Raw::Bytes(_) => !is_number,
+        Raw::Other => false,
+    }
+}
+
+fn utf8(bytes: &[u8]) -> Result<&str, String> {
+    std::str::from_utf8(bytes).map_err(|_| "invalid UTF-8 in a text".to_owned())
+}
+
+fn base64(bytes: &[u8]) -> Value {
+    json!(STANDARD.encode(bytes))
+}
+
+/// For example `2026-11-20T12:12:46Z`, with 0, 3, 6 or 9 decimal places.
+fn timestamp(bytes: &[u8]) -> Result<Value, String> {
+    let wire = Fields::parse(bytes)?;
+    let (seconds, nanos) = (
+        wire.varint(1).unwrap_or_default() as i64,
+        wire.varint(2).unwrap_or_default() as i32,
+    );
+    let out_of_range = || format!("invalid timestamp: {seconds} seconds and {nanos} nanoseconds");
+    let nanos = u32::try_from(nanos)
+        .ok()
+        .filter(|nanos| *nanos < 1_000_000_000)
+        .ok_or_else(out_of_range)?;
+    let moment = SECONDS
+        .contains(&seconds)
+        .then(|| OffsetDateTime::from_unix_timestamp(seconds).ok())
+        .flatten();
+    let whole = moment
+        .and_then(|moment| moment.format(&Rfc3339).ok())
+        .ok_or_else(out_of_range)?;
+    let digits = match nanos {
+        0 => String::new(),
+        _ => {
+            let mut digits = format!(".{nanos:09}");
+            while digits.ends_with("000") {
+                digits.truncate(digits.len() - 3);
+            }
+            digits
+        }
+    };
+    Ok(json!(format!("{}{digits}Z", whole.trim_end_matches('Z'))))
+}

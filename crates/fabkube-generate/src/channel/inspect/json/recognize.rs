@@ -1,0 +1,49 @@
+//! Detects the message type of a file. Protobuf does not store it, so this tries every type that
+//! channel files have.
+
+use super::decode;
+use fabric_proto::common::{Block, Envelope};
+use fabric_proto::configtx::{Config, ConfigEnvelope, ConfigUpdate, ConfigUpdateEnvelope};
+use fabric_proto::schema::{Declared, Major, Schema, SchemaOf};
+use serde_json::Value;
+
+/// The types of files, with the fields that are always set. If two types fit equally well, the
+/// first one wins.
+const CANDIDATES: &[(SchemaOf, &[&str])] = &[
+    (Block::schema, &["header", "data"]),
+    (Envelope::schema, &["payload"]),
+    (ConfigUpdateEnvelope::schema, &["config_update"]),
+    (ConfigUpdate::schema, &["write_set"]),
+    (ConfigEnvelope::schema, &["config"]),
+    (Config::schema, &["channel_group"]),
+];
+
+/// The type that fits best: one that can be decoded, has its required fields set, and has the
+/// fewest unknown fields. `None` if no type fits.
+pub fn recognize(bytes: &[u8]) -> Option<&'static Schema> {
+    let fit = |(schema, needed): &(SchemaOf, &[&str])| {
+        let decoded = decode(bytes, schema(), Major::V3).ok()?;
+        let has = |key: &str| is_something(&decoded.value[key]);
+        needed
+            .iter()
+            .all(|key| has(key))
+            .then_some((decoded.remarks.len(), schema()))
+    };
+    CANDIDATES
+        .iter()
+        .filter_map(fit)
+        .min_by_key(|(remarks, _)| *remarks)
+        .map(|(_, schema)| schema)
+}
+
+/// Whether a part has content. An empty message fits every type.
+fn is_something(value: &Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::Object(map) => map.values().any(is_something),
+        Value::Array(list) => !list.is_empty(),
+        Value::String(text) => !text.is_empty() && text != "0",
+        Value::Number(number) => number.as_i64() != Some(0),
+        Value::Bool(set) => *set,
+    }
+}

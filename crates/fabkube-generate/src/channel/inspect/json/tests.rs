@@ -1,0 +1,240 @@
+use super::*;
+use serde_json::Value;
+use serde_json::json;
+
+fn fixture(name: &str) -> Vec<u8> {
+    let path = fabkube_model::fs::testing::repository()
+        .join("tests/fixtures/inspect")
+        .join(name);
+    fabkube_model::fs::testing::read(&path).unwrap()
+}
+
+fn read(bytes: &[u8], name: &str, major: Major) -> Decoded {
+    decode(bytes, message_type(name).unwrap(), major).unwrap()
+}
+
+/// A field of bytes, text or a message.
+fn field(number: u8, content: &[u8]) -> Vec<u8> {
+    [
+        &[number << 3 | 2, u8::try_from(content.len()).unwrap()],
+        content,
+    ]
+    .concat()
+}
+
+#[test]
+fn every_type_of_file_is_recognized() {
+    for (file, expected) in [
+        ("config.block", "common.Block"),
+        ("trade.block", "common.Block"),
+        ("transaction.block", "common.Block"),
+        ("mychannel.tx", "common.Envelope"),
+        ("update.tx", "common.Envelope"),
+        ("update.pb", "common.ConfigUpdate"),
+        ("envelope.pb", "common.ConfigUpdateEnvelope"),
+        ("configenvelope.pb", "common.ConfigEnvelope"),
+        ("config.pb", "common.Config"),
+    ] {
+        assert_eq!(
+            recognize(&fixture(file)).map(|message| message.name),
+            Some(expected),
+            "{file}"
+        );
+    }
+    assert!(recognize(b"").is_none() && recognize(b"some text\n").is_none());
+}
+
+#[test]
+fn absent_bytes_are_null_before_3_0_and_empty_since() {
+    let of = |major| read(b"", "msp.SerializedIdentity", major).value["id_bytes"].clone();
+    assert_eq!(
+        [of(Major::V1), of(Major::V2), of(Major::V3)],
+        [Value::Null, Value::Null, json!("")]
+    );
+}
+
+#[test]
+fn bft_configurations_are_printed_like_fabric_3_0() {
+    let message = |bytes: &[u8], name| {
+        decode_as_needed(bytes, message_type(name).unwrap(), None)
+            .unwrap()
+            .value
+    };
+    let hash = |block: &str| {
+        message(&fixture(block), "common.Block")["data"]["data"][0]["payload"]["header"]
+            ["channel_header"]["tls_cert_hash"]
+            .clone()
+    };
+    assert_eq!(
+        [hash("trade.block"), hash("config.block")],
+        [json!(""), Value::Null]
+    );
+    let v3 = field(1, &[field(1, b"V3_0"), field(2, b"")].concat());
+    let majors = [None, Some(Major::V2)];
+    let needs = majors.map(|major| {
+        decode_as_needed(&v3, message_type("common.Capabilities").unwrap(), major)
+            .unwrap()
+            .value
+    });
+    assert_eq!(
+        needs,
+        [
+            json!({"capabilities": {"V3_0": {}}}),
+            json!({"capabilities": {"V3_0": {}}})
+        ]
+    );
+    assert!(needs_v3(&needs[0]));
+}
+
+#[test]
+fn numbers_and_times_are_formatted_like_go() {
+    let header = [
+        &[
+            0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1,
+        ],
+        &field(3, &[0x08, 1, 0x10, 0xc0, 0x84, 0x3d])[..],
+    ];
+    let value = read(&header.concat(), "common.ChannelHeader", Major::V2).value;
+    assert_eq!((&value["type"], &value["epoch"]), (&json!(-1), &json!("0")));
+    assert_eq!(value["timestamp"], json!("1970-01-01T00:00:01.001Z"));
+    let role = read(&[0x10, 9], "common.MSPRole", Major::V2).value;
+    assert_eq!(
+        role["role"],
+        json!(9),
+        "an unknown number of an enumeration stays a number"
+    );
+}
+
+#[test]
+fn omitted_and_refused_parts_are_reported() {
+    let unknown = read(&field(9, b"x"), "common.HashingAlgorithm", Major::V2);
+    assert_eq!(unknown.value, json!({"name": ""}));
+    let kind = RemarkKind::UnknownField {
+        message: "common.HashingAlgorithm",
+        number: 9,
+    };
+    assert_eq!(
+        unknown.remarks,
+        [Remark {
+            path: String::new(),
+            kind
+        }]
+    );
+
+    let refused = read(
+        &[&[0x08, 7], &field(2, b"x")[..]].concat(),
+        "common.Policy",
+        Major::V2,
+    );
+    assert_eq!(refused.value, json!({"type": 7, "value": "eA=="}));
+    assert_eq!(
+        (refused.remarks.len(), refused.remarks[0].path.as_str()),
+        (1, "value")
+    );
+
+    let group = field(2, &[field(1, b"Strange"), field(2, b"")].concat());
+    let config = read(&field(2, &group), "common.Config", Major::V2);
+    assert_eq!(config.remarks.len(), 1);
+    assert_eq!(config.remarks[0].path, "channel_group.groups.Strange");
+}
+
+#[test]
+fn errors_within_a_message_have_a_path() {
+    let envelope = field(1, &field(1, &field(1, &[0x08])));
+    let reason = decode(
+        &envelope,
+        message_type("common.Envelope").unwrap(),
+        Major::V2,
+    )
+    .unwrap_err();
+    assert!(
+        reason.starts_with("at `payload.header.channel_header`: "),
+        "{reason}"
+    );
+}
+
+/// Nested gates of any depth, each in its own message.
+#[test]
+fn messages_nested_too_deep_are_refused() {
+    let mut nested = Vec::new();
+    for _ in 0..100_000 {
+        let mut outer = vec![0x12];
+        prost::encoding::encode_varint(nested.len() as u64, &mut outer);
+        if nested.len() > 4_000 {
+            break;
+        }
+        outer.extend_from_slice(&nested);
+        nested = outer;
+    }
+    let reason = decode(
+        &nested,
+        message_type("common.SignaturePolicy").unwrap(),
+        Major::V2,
+    )
+    .unwrap_err();
+    assert!(
+        reason.ends_with("messages are nested more than 200 levels deep"),
+        "{reason}"
+    );
+}
+
+/// No bytes cause a panic, and a truncated file is never accepted as complete.
+#[test]
+fn truncated_and_damaged_files_are_handled() {
+    let mut seed = 1_u64;
+    let mut random = |below: usize| {
+        seed = seed
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
+        usize::try_from(seed >> 33).unwrap() % below
+    };
+    for file in [
+        "transaction.block",
+        "update.tx",
+        "mychannel.tx",
+        "envelope.pb",
+        "update.pb",
+        "config.pb",
+    ] {
+        let whole = fixture(file);
+        let message = recognize(&whole).unwrap();
+        for length in (0..whole.len()).step_by(1 + whole.len() / 100) {
+            let cut = &whole[..length];
+            let _ = recognize(cut);
+            for major in [Major::V1, Major::V2, Major::V3] {
+                if let Ok(decoded) = decode(cut, message, major) {
+                    assert!(
+                        decoded.value != decode(&whole, message, major).unwrap().value,
+                        "{file} cut at {length}"
+                    );
+                }
+            }
+        }
+        for _ in 0..200 {
+            let mut damaged = whole.clone();
+            for _ in 0..=random(3) {
+                let at = random(damaged.len());
+                damaged[at] = u8::try_from(random(256)).unwrap();
+            }
+            if let Ok(decoded) = decode_as_needed(&damaged, message, None) {
+                crate::channel::inspect::summary::page(message.name, &decoded.value);
+            }
+        }
+    }
+}
+
+/// Go reads `n: 0`, which needs no signature.
+#[test]
+fn a_member_of_a_oneof_starts_anew_after_another() {
+    use fabric_proto::policies::SignaturePolicy;
+    use fabric_proto::schema::{Declared, Major};
+
+    let (two_of, signed_by, no_number) = (b"\x12\x02\x08\x02", b"\x08\x01", b"\x12\x00");
+    let needed = |parts: &[&[u8]]| {
+        let reader = super::read::Reader::new(Major::V2);
+        let read = reader.read(&parts.concat(), SignaturePolicy::schema());
+        read.unwrap().value["n_out_of"]["n"].clone()
+    };
+    assert_eq!(needed(&[signed_by, two_of, no_number]), 2);
+    assert_eq!(needed(&[two_of, signed_by, no_number]), 0);
+}

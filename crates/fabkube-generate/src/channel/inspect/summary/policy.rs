@@ -1,0 +1,104 @@
+//! Policies as written in configtx.yaml. Units and identities, such as those of BFT's consenters,
+//! have no notation there, so their names are printed.
+
+use super::page::bytes;
+use super::{digest, list, omitted, text};
+use crate::crypto::Certificate;
+use fabkube_model::network::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
+use serde_json::Value;
+
+/// `MAJORITY Admins`, `OR('Org1MSP.admin')`, `OutOf(3, 'OrdererMSP orderer0.example.com', …)`.
+pub fn policy(policy: &Value) -> String {
+    let value = &policy["value"];
+    match policy["type"].as_i64() {
+        Some(1) => match value["rule"]["n_out_of"]["n"].as_i64() {
+            Some(0) => "always satisfied".to_owned(),
+            _ => rule(&value["rule"], list(&value["identities"])),
+        },
+        Some(3) => match implicit_rule(text(&value["rule"])) {
+            Some(rule) => Policy::ImplicitMeta {
+                rule,
+                sub_policy: text(&value["sub_policy"]).to_owned(),
+            }
+            .to_string(),
+            None => "ImplicitMeta policy with an unknown rule".to_owned(),
+        },
+        Some(kind) => format!("unknown type {kind}"),
+        None => "none".to_owned(),
+    }
+}
+
+/// The same, with the fields that this notation omits.
+pub fn whole_policy(value: &Value) -> String {
+    let omitted = omitted(value, policy).into_iter();
+    let omitted = omitted.map(|(name, text)| format!("; {name}: {text}"));
+    [policy(value)].into_iter().chain(omitted).collect()
+}
+
+fn implicit_rule(name: &str) -> Option<ImplicitRule> {
+    [ImplicitRule::Any, ImplicitRule::All, ImplicitRule::Majority]
+        .into_iter()
+        .find(|rule| rule.to_string() == name)
+}
+
+/// The JSON limits how deep rules are nested.
+fn rule(value: &Value, identities: &[Value]) -> String {
+    let inner = &value["n_out_of"];
+    if inner.is_object() {
+        let rules: Vec<String> = list(&inner["rules"])
+            .iter()
+            .map(|rule| self::rule(rule, identities))
+            .collect();
+        return gate(
+            inner["n"]
+                .as_i64()
+                .and_then(|n| u32::try_from(n).ok())
+                .unwrap_or_default(),
+            &rules,
+        );
+    }
+    let index = value["signed_by"]
+        .as_u64()
+        .and_then(|index| usize::try_from(index).ok());
+    match index.and_then(|index| identities.get(index)) {
+        // With quotes in its MSP ID, one principal would read as two.
+        Some(identity) => format!("'{}'", principal(identity).escape_debug()),
+        None => "nobody".to_owned(),
+    }
+}
+
+/// A role as configtx.yaml writes it, an organizational unit, or the name in a certificate.
+fn principal(identity: &Value) -> String {
+    let principal = &identity["principal"];
+    let kind = text(&identity["principal_classification"]);
+    if !["ROLE", "ORGANIZATION_UNIT", "IDENTITY"].contains(&kind) {
+        return "unknown principal".to_owned();
+    }
+    let msp_id = text(&principal["msp_identifier"]);
+    let role = text(&principal["role"]).to_lowercase();
+    if let Some(role) = PrincipalRole::ALL
+        .into_iter()
+        .find(|known| known.as_str() == role)
+    {
+        return Principal {
+            msp_id: msp_id.to_owned(),
+            role,
+        }
+        .to_string();
+    }
+    match (
+        text(&principal["organizational_unit_identifier"]),
+        Certificate::parse(&bytes(&principal["id_bytes"])),
+    ) {
+        ("", Ok(certificate)) => {
+            format!(
+                "{} {} ({})",
+                text(&principal["mspid"]),
+                certificate.common_name,
+                digest(&certificate.der)
+            )
+        }
+        ("", Err(_)) => "unknown principal".to_owned(),
+        (unit, _) => format!("{msp_id} unit {unit}"),
+    }
+}

@@ -1,0 +1,171 @@
+//! Summarizes config updates: what they read, add and change (fabric `common/configtx/update.go`).
+
+use super::omitted::set_fields;
+use super::page::{Page, bytes};
+use super::{digest, facts, is_revocation, members, policy, signers, text, tree};
+use fabkube_model::diag::count;
+use serde_json::{Value, json};
+
+/// How the change of an added element begins.
+const NEW: &str = "new";
+
+/// An update with its signatures.
+pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {
+    page.line(0, what);
+    signers::of_update(envelope, 1, page);
+    sets(&envelope["config_update"], page);
+}
+
+/// An update without signatures.
+pub fn update(update: &Value, what: &str, page: &mut Page) {
+    page.line(
+        0,
+        &format!("{what}, for channel {}", text(&update["channel_id"])),
+    );
+    sets(update, page);
+}
+
+fn sets(update: &Value, page: &mut Page) {
+    // Only an update that creates a channel through a system channel names a consortium (fabric
+    // `orderer/common/msgprocessor`).
+    let consortium = &update["write_set"]["values"]["Consortium"]["value"];
+    if consortium.is_object() {
+        page.line(
+            1,
+            &format!(
+                "creates the channel in consortium {}",
+                text(&consortium["name"])
+            ),
+        );
+    }
+    page.line(0, "");
+    page.line(0, "reads");
+    read("/Channel", &update["read_set"], page);
+    page.line(0, "");
+    page.line(0, "writes");
+    group("/Channel", &update["read_set"], &update["write_set"], page);
+    for (key, data) in members(&update["isolated_data"]) {
+        page.line(1, &format!("isolated data {key}: {}", digest(&bytes(data))));
+    }
+}
+
+/// Every element of the read set with its version.
+fn read(path: &str, group: &Value, page: &mut Page) {
+    page.line(1, &format!("{path} version {}", version(group)));
+    ignored(path, group, page);
+    for (key, value) in members(&group["values"]) {
+        page.line(1, &format!("{path}/{key} version {}", version(value)));
+        ignored(&format!("{path}/{key}"), value, page);
+    }
+    for (key, policy) in members(&group["policies"]) {
+        page.line(
+            1,
+            &format!("{path}/{key} (policy) version {}", version(policy)),
+        );
+        ignored(&format!("{path}/{key} (policy)"), policy, page);
+    }
+    for (key, below) in members(&group["groups"]) {
+        read(&format!("{path}/{key}"), below, page);
+    }
+}
+
+fn version(element: &Value) -> &str {
+    match text(&element["version"]) {
+        "" => "0",
+        version => version,
+    }
+}
+
+/// How an element of the write set differs from the read set. `None` if it is unchanged.
+fn change(read: &Value, written: &Value) -> Option<String> {
+    let change = match version(written) {
+        "0" if read.is_null() => NEW.to_owned(),
+        same if !read.is_null() && same == version(read) => return None,
+        written => format!("changed to version {written}"),
+    };
+    Some(match tree::mod_policy(written) {
+        Some(mod_policy) => format!("{change} ({mod_policy})"),
+        None => change,
+    })
+}
+
+/// Mentions the content of an element that is not written, which tools leave empty.
+fn ignored(path: &str, element: &Value, page: &mut Page) {
+    let content = json!(["mod_policy", "value", "policy"].map(|key| &element[key]));
+    if !set_fields(&content).is_empty() && path != "/Channel/Consortium" {
+        let digest = digest(content.to_string().as_bytes());
+        page.line(
+            1,
+            &format!("{path} has content that orderers ignore ({digest})"),
+        );
+    }
+}
+
+fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
+    if let Some(change) = change(read, written) {
+        page.line(1, &format!("{path} {change}"));
+        if !change.starts_with(NEW) {
+            held(written, page);
+        }
+    } else {
+        ignored(path, written, page);
+    }
+    for (key, value) in members(&written["values"]) {
+        if let Some(change) = change(&read["values"][key], value) {
+            page.line(1, &format!("{path}/{key} {change}"));
+            tree::value(key, value, page);
+            if key == "MSP" && !change.starts_with(NEW) {
+                let number = facts(key, &value["value"])
+                    .keys()
+                    .filter(|fact| is_revocation(fact))
+                    .count();
+                let kept = count(number, "revocation");
+                page.line(
+                    2,
+                    &format!(
+                        "keeps {kept}, and undoes all others; `fabkube plan --proposal FILE` \
+                         shows which"
+                    ),
+                );
+            }
+        } else {
+            ignored(&format!("{path}/{key}"), value, page);
+        }
+    }
+    for (key, policy) in members(&written["policies"]) {
+        if let Some(change) = change(&read["policies"][key], policy) {
+            page.line(
+                1,
+                &format!(
+                    "{path}/{key} (policy) {change}: {}",
+                    policy::whole_policy(&policy["policy"])
+                ),
+            );
+        } else {
+            ignored(&format!("{path}/{key} (policy)"), policy, page);
+        }
+    }
+    for (key, below) in members(&written["groups"]) {
+        group(&format!("{path}/{key}"), &read["groups"][key], below, page);
+    }
+}
+
+/// The members of a changed group. The update names all members that stay; others are removed.
+fn held(written: &Value, page: &mut Page) {
+    let kinds = [("groups", ""), ("values", ""), ("policies", " (policy)")];
+    let all = kinds.iter().flat_map(|(kind, what)| {
+        members(&written[*kind]).map(move |(key, _)| format!("{key}{what}"))
+    });
+    let all: Vec<String> = all.collect();
+    page.line(
+        2,
+        &format!(
+            "members after the update: {}",
+            if all.is_empty() {
+                "nothing".to_owned()
+            } else {
+                all.join(", ")
+            }
+        ),
+    );
+}

@@ -1,0 +1,186 @@
+//! Returns the genesis blocks of a network, and creates and stores the missing ones.
+
+use super::drift;
+use super::genesis::{as_created, sha256};
+use super::history::History;
+use super::imported;
+use crate::channel::config::block;
+use crate::channel::config::trial::{self, Places};
+use crate::channel::encode::groups;
+use crate::channel::encode::input::{Encoding, Hosts};
+use crate::channel::encode::known::known;
+use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
+use fabkube_model::fs::Mode;
+use fabkube_model::lock::{ChannelLock, Lock};
+use fabkube_model::network::{Channel, Network};
+use fabkube_model::store::Store;
+use std::path::Path;
+
+/// The stored genesis blocks of a network.
+#[derive(Clone, Debug)]
+pub struct Artifacts {
+    /// In the order of [`Network::channels_with_block`].
+    pub blocks: Vec<ChannelBlock>,
+    made: Vec<String>,
+}
+
+impl Artifacts {
+    /// Adds the blocks to the lock file.
+    pub fn remember(&self, lock: &mut Lock) {
+        for known in &self.blocks {
+            let block = known.sha256.clone();
+            lock.channels.insert(
+                known.channel.clone(),
+                ChannelLock {
+                    block,
+                    unchecked: false,
+                },
+            );
+        }
+    }
+
+    /// The new files, to report to the user.
+    pub fn made(&self) -> &[String] {
+        &self.made
+    }
+}
+
+/// The genesis block of a channel.
+#[derive(Clone, Debug)]
+pub struct ChannelBlock {
+    pub channel: String,
+    /// Its file in the store: `mychannel.block`.
+    pub file: String,
+    pub bytes: Vec<u8>,
+    /// `sha256:` and the hex SHA-256 of the file.
+    pub sha256: String,
+}
+
+impl ChannelBlock {
+    fn new(channel: &Channel, bytes: Vec<u8>) -> Self {
+        let bytes = as_created(bytes);
+        Self {
+            channel: channel.name.clone(),
+            file: channel.file(),
+            sha256: sha256(&bytes),
+            bytes,
+        }
+    }
+}
+
+/// Returns the genesis block of every channel. Creates and stores missing ones.
+pub fn encode(
+    network: &Network,
+    public: &PublicMaterial,
+    history: History<'_>,
+    problems: &mut Problems,
+) -> Result<Artifacts, Stop> {
+    let encoding = Encoding {
+        network,
+        public,
+        hosts: Hosts::Deployed,
+    };
+    let store = history.store;
+    let mut missing = Vec::new();
+    for (channel, stored) in network.channels_with_block().zip(&history.blocks) {
+        let group = groups::new_channel_group(channel, encoding, problems)?;
+        match stored {
+            Some(stored) => {
+                drift::check(stored, channel, encoding, problems);
+                problems
+                    .extend(trial::oddities(&group).problems(&channel.name, &Places::of(channel)));
+                problems.extend(imported::check(stored, channel, network, group));
+            }
+            None => {
+                // After another error, the group can be incomplete.
+                if !problems.has_errors() {
+                    let found = trial::objections(None, &group, &known(channel, encoding));
+                    let found = found.problems(&channel.name, &Places::of(channel));
+                    problems.extend(
+                        found
+                            .into_iter()
+                            .map(|problem| as_warning(problem, channel)),
+                    );
+                }
+                missing.push((channel, group));
+            }
+        }
+    }
+    if let Some(system) = history.former_system {
+        for (channel, _) in &missing {
+            problems.push(may_run(channel, &system));
+        }
+    }
+    problems.stop_on_errors()?;
+
+    let mut made = Vec::new();
+    for (channel, group) in missing {
+        let file = channel.file();
+        let block = block::genesis(
+            &channel.name,
+            group,
+            network.fabric_version,
+            &block::Stamp::now()?,
+        );
+        store.add(Path::new(&file), &block, Mode::Public)?;
+        made.push(store.path(Path::new(&file)).display().to_string());
+    }
+    if !made.is_empty() {
+        store.keep()?;
+    }
+    let mut blocks = Vec::new();
+    for (channel, stored) in network.channels_with_block().zip(history.blocks) {
+        let bytes = match stored {
+            Some(stored) => stored.bytes,
+            None => store.read(Path::new(&channel.file()))?.ok_or_else(|| {
+                Stop::Internal(format!(
+                    "the block of channel `{}` was written, but cannot be found",
+                    channel.name
+                ))
+            })?,
+        };
+        blocks.push(ChannelBlock::new(channel, bytes));
+    }
+    Ok(Artifacts { blocks, made })
+}
+
+/// `render` gives the block that configtxgen would. Only `check`, `plan` and `apply` refuse it.
+fn as_warning(problem: Problem, channel: &Channel) -> Problem {
+    let (help, name) = (problem.help.clone().unwrap_or_default(), &channel.name);
+    let problem = Problem {
+        severity: Severity::Warning,
+        ..problem
+    };
+    problem.help(format!(
+        "{help}; if `render` has already written its genesis block, then run `fabkube channel \
+         genesis --replace --channel {name}`"
+    ))
+}
+
+/// Orderers may have created the channel through a system channel. A second genesis block would
+/// split it.
+fn may_run(channel: &Channel, system: &str) -> Problem {
+    let (name, file) = (&channel.name, channel.file());
+    let message = format!(
+        "the genesis block of channel `{name}` was not found, but the channel may already be \
+         running, because this network had the system channel `{system}`"
+    );
+    Problem::new(Code::FK0418, message)
+        .at(&channel.place)
+        .help(format!(
+            "if the channel is running, fetch its genesis block with `fabkube channel fetch 0 \
+             --channel {name} -o {file}`, and move it to `channel-artifacts`; if the channel is \
+             new, run `fabkube channel genesis --replace --channel {name}`"
+        ))
+}
+
+/// The genesis blocks in the store. Channels without one are skipped.
+pub fn blocks(network: &Network, store: &Store) -> Result<Vec<ChannelBlock>, Stop> {
+    let mut blocks = Vec::new();
+    for channel in network.channels_with_block() {
+        let bytes = store.read(Path::new(&channel.file()))?;
+        blocks.extend(bytes.map(|bytes| ChannelBlock::new(channel, bytes)));
+    }
+    Ok(blocks)
+}

@@ -1,0 +1,205 @@
+//! Checks that the Kafka brokers in a stored block are those that the network runs. `network`
+//! checks the brokers in the files.
+//!
+//! Brokers store a channel's messages, and a new orderer reads the whole channel, starting with the
+//! genesis block. So the names in this block must keep working, even if a config update changes the
+//! brokers.
+
+use super::genesis::Stored;
+use crate::channel::config::consensus::{KAFKA, of_channel};
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::network::{Channel, Consensus, Kafka, Network, Org, OrgKind, addresses};
+use fabric_proto::orderer::KafkaBrokers;
+use std::collections::BTreeSet;
+
+/// Reports brokers in a block that the network's Kafka does not have (FK0414). If the network runs
+/// no Kafka, the brokers are external.
+pub(super) fn check(
+    stored: &Stored,
+    channel: &Channel,
+    network: &Network,
+    problems: &mut Problems,
+) {
+    let Some(kafka) = &network.kafka else { return };
+    let rendered = names(kafka, network);
+    let is_gone =
+        |broker: &String| !rendered.contains(&broker.to_ascii_lowercase().replacen(".:", ":", 1));
+    let gone: Vec<String> = of_block(stored).into_iter().filter(is_gone).collect();
+    if gone.is_empty() {
+        return;
+    }
+    let message = format!(
+        "the genesis block of channel `{}` names Kafka brokers that your files do not deploy: `{}`",
+        channel.name,
+        gone.join("`, `")
+    );
+    let problem = Problem::new(Code::FK0414, message)
+        .at(&Place::file(&stored.path))
+        .at(now(channel));
+    problems.push(problem.help(format!(
+        "if no node has joined `{0}` yet, replace the block with `fabkube channel genesis \
+         --replace --channel {0}`; if the channel is running, add these brokers to configtx.yaml \
+         again, because they store its messages; if others run them, set `kafka: {{create: \
+         false}}` in values.yaml",
+        channel.name
+    )));
+}
+
+/// The place in the files that lists the channel's current brokers.
+fn now(channel: &Channel) -> &Place {
+    match channel.config.consensus() {
+        Some(Consensus::Kafka { brokers }) if !brokers.is_empty() => &brokers[0].place,
+        _ => &channel.place,
+    }
+}
+
+/// The Kafka brokers in a block. Empty for other consensus types.
+fn of_block(stored: &Stored) -> Vec<String> {
+    let orderer = stored.group.at(&["Orderer"]);
+    let brokers = orderer.and_then(|orderer| orderer.value::<KafkaBrokers>("KafkaBrokers"));
+    match (of_channel(&stored.group), brokers) {
+        (Some(consensus), Some(brokers)) if consensus.r#type == KAFKA => brokers.brokers,
+        _ => Vec::new(),
+    }
+}
+
+/// Every `host:port` at which orderers reach a broker or the Service over all brokers.
+fn names(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
+    let (pods, domain) = (&kafka.pods, &network.cluster_domain);
+    // A name without a namespace resolves in the orderer's own namespace.
+    let is_elsewhere = |org: &Org| org.kind == OrgKind::Orderer && org.namespace != pods.namespace;
+    let without_namespace = usize::from(network.orgs.iter().any(is_elsewhere));
+    let of_service = |service: &str| {
+        let names = addresses::service_names(service, &pods.namespace, domain);
+        names
+            .into_iter()
+            .skip(without_namespace)
+            .map(|host| format!("{host}:{}", kafka.port))
+            .collect::<Vec<_>>()
+    };
+    let of_pods = of_service(&pods.headless);
+    let of_pods = (0..pods.replicas).flat_map(|i| {
+        of_pods
+            .iter()
+            .map(move |name| format!("{}-{i}.{name}", pods.name))
+    });
+    let of_brokers = kafka.services.iter().map(|service| &service.name);
+    let services = kafka.service.iter().chain(of_brokers);
+    of_pods
+        .chain(services.flat_map(|service| of_service(service)))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabkube_model::network::sample::by_kafka;
+    use fabric_proto::configtx::{ConfigGroup, ConfigValue};
+    use fabric_proto::orderer::ConsensusType;
+    use prost::Message;
+
+    /// The genesis block of a network with Kafka.
+    fn block(brokers: &[&str]) -> Stored {
+        let value = |bytes: Vec<u8>| ConfigValue {
+            value: bytes,
+            ..ConfigValue::default()
+        };
+        let consensus = ConsensusType {
+            r#type: KAFKA.to_owned(),
+            ..ConsensusType::default()
+        };
+        let brokers = KafkaBrokers {
+            brokers: brokers.iter().map(|broker| (*broker).to_owned()).collect(),
+        };
+        let mut orderer = ConfigGroup::default();
+        orderer
+            .values
+            .insert("ConsensusType".to_owned(), value(consensus.encode_to_vec()));
+        orderer
+            .values
+            .insert("KafkaBrokers".to_owned(), value(brokers.encode_to_vec()));
+        let mut group = ConfigGroup::default();
+        group.groups.insert("Orderer".to_owned(), orderer);
+        Stored {
+            is_unchecked: false,
+            path: "mychannel.block".into(),
+            bytes: Vec::new(),
+            group,
+        }
+    }
+
+    const OF_BLOCK: [&str; 3] = [
+        "kafka-0.kafka.fabric:9092",
+        "kafka-1.kafka.fabric:9092",
+        "KAFKA-2.kafka.fabric.:9092",
+    ];
+
+    /// The messages about a block, if the files name these brokers.
+    fn messages(in_block: &[&str], in_files: &[&str], values: &str) -> Vec<String> {
+        let (network, _) = by_kafka(in_files, values);
+        let mut problems = Problems::new();
+        check(
+            &block(in_block),
+            &network.channels[0],
+            &network,
+            &mut problems,
+        );
+        problems
+            .iter()
+            .map(|problem| problem.message.clone())
+            .collect()
+    }
+
+    #[test]
+    fn brokers_can_be_added_but_not_removed() {
+        assert!(messages(&OF_BLOCK, &OF_BLOCK, "").is_empty());
+        assert!(messages(&OF_BLOCK[..2], &OF_BLOCK, "").is_empty());
+        assert!(messages(&OF_BLOCK, &OF_BLOCK[..1], "kafka: {replicas: 3}").is_empty());
+        let fewer = messages(&OF_BLOCK, &OF_BLOCK[..1], "");
+        assert!(
+            matches!(fewer.as_slice(), [one] if one.contains("deploy: `kafka-1.kafka.fabric:9092`, `KAFKA-2.")),
+            "{fewer:?}"
+        );
+    }
+
+    #[test]
+    fn another_spelling_of_a_broker_is_the_same_broker() {
+        let of_service = [
+            "kafka:9092",
+            "kafka.fabric:9092",
+            "kafka.fabric.svc:9092",
+            "kafka.fabric.svc.cluster.local:9092",
+        ];
+        assert!(messages(&of_service, &["kafka:9092"], "").is_empty());
+        assert!(
+            messages(
+                &OF_BLOCK,
+                &OF_BLOCK
+                    .map(|broker| broker.replace("fabric", "fabric.svc"))
+                    .each_ref()
+                    .map(String::as_str),
+                ""
+            )
+            .is_empty()
+        );
+        assert!(messages(&["kafka-0.kafka:9092"], &["kafka-0.kafka.fabric:9092"], "").is_empty());
+    }
+
+    #[test]
+    fn different_kafka_cluster_conflicts_with_the_block() {
+        for (in_block, in_files) in [
+            ("kafka-0.kafka.fabric:9092", "kafka-0.kafka.kafka:9092"),
+            ("kafka-0.kafka.fabric:9092", "kafka-0.kafka.fabric:9093"),
+            ("kafka-0.kafka:9092", "kafka-0.kafka.kafka:9092"),
+            ("kafka:9092", "kafka-0.kafka.fabric:9092"),
+            ("10.0.0.1:9092", "kafka:9092"),
+        ] {
+            assert_eq!(
+                messages(&[in_block], &[in_files], "").len(),
+                1,
+                "{in_block}, {in_files}"
+            );
+            assert!(messages(&[in_block], &[in_files], "kafka: {create: false}").is_empty());
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Checks that nodes can work with a stored block. It may differ from the files: updates lead from
+//! one to the other, and stored blocks are never changed.
+
+use super::genesis::Stored;
+use crate::channel::config::addresses::of_orderers;
+use crate::channel::config::orgs::{KnownRoots, stored_msp};
+use crate::channel::encode::input::Encoding;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Severity};
+use fabkube_model::network::addresses::is_loopback;
+use fabkube_model::network::{Channel, MspSource, Network};
+use std::collections::BTreeSet;
+
+/// Reports errors if nodes cannot work with the block.
+pub(super) fn check(
+    stored: &Stored,
+    channel: &Channel,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) {
+    let found = problems.count(Severity::Error);
+    check_roots(stored, channel, encoding, problems);
+    if problems.count(Severity::Error) == found {
+        check_hosts(stored, channel, encoding.network, problems);
+    }
+}
+
+/// Nodes start with the addresses in the genesis block, even if config updates have changed them.
+fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: &mut Problems) {
+    let addresses = of_orderers(&stored.group);
+    let lost: BTreeSet<&str> = addresses
+        .iter()
+        .map(|address| address.host.as_str())
+        .filter(|host| network.is_lost(host))
+        .collect();
+    if lost.is_empty() {
+        return;
+    }
+    let name = &channel.name;
+    let message = format!(
+        "the genesis block of channel `{name}` names hosts that do not resolve in the cluster: \
+         `{}`",
+        lost.iter().copied().collect::<Vec<_>>().join("`, `")
+    );
+    let replace = format!(
+        "if no node has joined `{name}` yet, create a new block: `fabkube channel genesis \
+         --replace --channel {name}`"
+    );
+    let help = if lost
+        .iter()
+        .all(|host| host.contains('.') && !is_loopback(host))
+    {
+        format!(
+            "to make these hosts resolve, set `addressing: domain` in values.yaml; or, {replace}"
+        )
+    } else {
+        replace
+    };
+    problems.push(
+        Problem::new(Code::FK0417, message)
+            .at(&Place::file(&stored.path))
+            .help(help),
+    );
+}
+
+/// A channel recognizes the nodes and users of an org by the root certificates in its block. The
+/// store must have the same ones.
+fn check_roots(
+    stored: &Stored,
+    channel: &Channel,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) {
+    for (section, org) in channel.config.orgs() {
+        let MspSource::Org(id) = org.msp else {
+            continue;
+        };
+        let Some(known) = stored_msp(&stored.group, &section, org) else {
+            continue;
+        };
+        let public = encoding.public.org(id);
+        for kind in KnownRoots::of(known).others_than(&public.msp, &public.former_keys()) {
+            let message = format!(
+                "the genesis block of channel `{}` has another {kind} for `{}` than `{}`",
+                channel.name,
+                org.name,
+                encoding.network.org(id).dir().join("msp").display()
+            );
+            problems.push(
+                Problem::new(Code::FK0407, message)
+                    .at(&Place::file(&stored.path))
+                    .at(&org.place)
+                    .help(
+                        "the keys and the block come from different networks: restore the keys of \
+                         this channel, or its original block; to start a new network, move \
+                         `channel-artifacts` away and run `fabkube render --new-network`",
+                    ),
+            );
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! Checks whether fabkube may create a channel's genesis block. If other companies are members,
+//! only one of them must create it.
+
+use super::history::History;
+use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::network::{Channel, MspSource, Network};
+
+/// Reports channels with external members that have no block yet: a block created here could start
+/// a second channel beside theirs.
+pub fn check_founders(network: &Network, history: &History<'_>, problems: &mut Problems) {
+    history
+        .absent(network)
+        .for_each(|channel| check_founder(channel, problems));
+}
+
+pub fn check_founder(channel: &Channel, problems: &mut Problems) {
+    if let Some(other) = shared_with(channel) {
+        let message = format!(
+            "channel `{}` is shared with `{other}`, so its genesis block is not generated \
+             automatically",
+            channel.name
+        );
+        problems.push(Problem::new(Code::FK0910, message).at(&channel.place).help(
+            "if another company has created the channel, import its file: `fabkube import FILE`; \
+             if nobody has created it yet, run `fabkube apply --found` or `fabkube channel \
+             genesis --found`, and send the output of `fabkube export` to the others",
+        ));
+    }
+}
+
+/// A member of the channel whose certificates are not generated here.
+pub(super) fn shared_with(channel: &Channel) -> Option<String> {
+    let org = channel
+        .config
+        .orgs()
+        .find(|(_, org)| matches!(org.msp, MspSource::Folder(_)))
+        .map(|(_, org)| org.name.clone());
+    let consenter = || {
+        channel
+            .config
+            .consenters()
+            .into_iter()
+            .find(|consenter| consenter.node().is_none())
+    };
+    org.or_else(|| consenter().map(|consenter| consenter.address.written.to_string()))
+}

@@ -1,0 +1,56 @@
+//! A genesis block that already exists: its content and its hash.
+
+use crate::channel::config::orgs::{self, KnownRoots};
+use crate::channel::config::{addresses, block};
+use fabkube_model::network::{HostPort, check_channel_name};
+use fabric_proto::common::Block;
+use fabric_proto::configtx::ConfigGroup;
+use sha2::{Digest, Sha256};
+use std::path::PathBuf;
+
+/// A genesis block in the store.
+pub(super) struct Stored {
+    pub path: PathBuf,
+    pub bytes: Vec<u8>,
+    pub group: ConfigGroup,
+    /// See [`fabkube_model::lock::ChannelLock::unchecked`].
+    pub is_unchecked: bool,
+}
+
+/// The content of a genesis block, for members that did not create it.
+pub struct FirstBlock {
+    pub channel: String,
+    pub addresses: Vec<HostPort>,
+    pub orgs: Vec<KnownRoots>,
+    pub(super) group: ConfigGroup,
+}
+
+/// Reads a genesis block, or returns why the bytes are not one.
+pub fn first_block(bytes: &[u8]) -> Result<FirstBlock, String> {
+    let block::ConfigBlock {
+        channel_id, group, ..
+    } = block::read(bytes)?;
+    check_channel_name(&channel_id)?;
+    Ok(FirstBlock {
+        channel: channel_id,
+        addresses: addresses::addresses(&group),
+        orgs: orgs::known_roots(&group),
+        group,
+    })
+}
+
+/// A genesis block as it was created, even if it was fetched from a peer. Only its header
+/// identifies a block, and covers all of its data; a peer adds its verdicts beside these.
+pub fn as_created(bytes: Vec<u8>) -> Vec<u8> {
+    let mut block = Block::from_bytes(&bytes).unwrap_or_default();
+    if block.remove_additions() {
+        block.to_bytes()
+    } else {
+        bytes
+    }
+}
+
+/// How the lock file identifies a block, [`as_created`]: `sha256:` and the hex SHA-256.
+pub fn sha256(bytes: &[u8]) -> String {
+    format!("sha256:{}", hex::encode(Sha256::digest(bytes)))
+}

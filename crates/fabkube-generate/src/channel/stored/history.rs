@@ -1,0 +1,270 @@
+//! Reads the stored genesis blocks and checks them against `fabkube.lock` and the channels in the
+//! files. `drift` checks whether their content still matches the files.
+
+use super::brokers;
+use super::genesis::{Stored, as_created, sha256};
+use crate::channel::config::consensus::consenters;
+use crate::channel::config::{block, orgs};
+use crate::crypto::{Pinned, PinnedKey, Rooted, key_fingerprint};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::lock::{ChannelLock, Lock};
+use fabkube_model::network::{Beginning, Channel, HostPort, Network, Role, SYSTEM_BLOCK};
+use fabkube_model::store::{Generate, Store};
+use std::path::{Path, PathBuf};
+
+/// The stored genesis blocks of a network, and what they contain.
+pub struct History<'a> {
+    pub(super) store: &'a Store,
+    /// In the order of [`Network::channels_with_block`].
+    pub(super) blocks: Vec<Option<Stored>>,
+    pinned: Vec<Pinned>,
+    rooted: Vec<Rooted>,
+    /// The name of the network's former system channel, if the files no longer define one.
+    pub(super) former_system: Option<String>,
+}
+
+impl<'a> History<'a> {
+    /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
+    /// the blocks contain their certificates.
+    pub fn pinned(&self) -> &[Pinned] {
+        &self.pinned
+    }
+
+    /// The orgs of this network whose CAs are in the stored blocks.
+    pub fn rooted(&self) -> &[Rooted] {
+        &self.rooted
+    }
+
+    /// Whether some channel has no block yet.
+    pub fn lacks_blocks(&self) -> bool {
+        self.blocks.iter().any(Option::is_none)
+    }
+
+    /// The channels that have no block yet, not even one that was refused.
+    pub(super) fn absent<'n>(&self, network: &'n Network) -> impl Iterator<Item = &'n Channel> {
+        network
+            .channels_with_block()
+            .filter(|channel| !self.store.has(Path::new(&channel.file())).unwrap_or(true))
+    }
+
+    /// Adds the stored blocks to the lock file.
+    pub fn remember(&self, network: &Network, lock: &mut Lock) {
+        for (channel, stored) in network.channels_with_block().zip(&self.blocks) {
+            if let Some(stored) = stored {
+                lock.channels.insert(
+                    channel.name.clone(),
+                    ChannelLock {
+                        block: sha256(&stored.bytes),
+                        unchecked: stored.is_unchecked,
+                    },
+                );
+            }
+        }
+    }
+}
+
+/// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be
+/// unchanged. Errors are only collected, so that the next stage can add those of the keys.
+pub fn history<'a>(
+    network: &Network,
+    store: &'a Store,
+    lock: &Lock,
+    problems: &mut Problems,
+) -> Result<History<'a>, Stop> {
+    let mut history = History {
+        store,
+        blocks: Vec::new(),
+        pinned: Vec::new(),
+        rooted: Vec::new(),
+        former_system: None,
+    };
+    let is_system = |channel: &Channel| channel.begins_with == Beginning::SystemBlock;
+    if !network.channels.iter().any(is_system) {
+        let known = Some(&lock.system_channel).filter(|name| !name.is_empty());
+        history.former_system = stored_system_channel(store)?.or(known.cloned());
+    }
+    for channel in network.channels_with_block() {
+        let known = lock.channels.get(&channel.name);
+        let file = channel.file();
+        let path = store.path(Path::new(&file));
+        let stored = match store.read(Path::new(&file))? {
+            Some(bytes) => stored(channel, path, bytes, known, problems),
+            None => {
+                problems.extend(missing(channel, &path, known, store.generate()));
+                None
+            }
+        };
+        if let Some(stored) = &stored {
+            brokers::check(stored, channel, network, problems);
+            history.pinned.extend(pinned(network, channel, stored));
+            for rooted in rooted(channel, stored) {
+                if !history.rooted.iter().any(|known| known.org == rooted.org) {
+                    history.rooted.push(rooted);
+                }
+            }
+        }
+        history.blocks.push(stored);
+    }
+    Ok(history)
+}
+
+/// The name of the system channel whose genesis block is stored.
+pub fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
+    let bytes = store.read(Path::new(SYSTEM_BLOCK))?;
+    let block = bytes.and_then(|bytes| block::read(&bytes).ok());
+    Ok(block
+        .filter(|block| block.group.groups.contains_key("Consortiums"))
+        .map(|block| block.channel_id))
+}
+
+fn missing(
+    channel: &Channel,
+    path: &Path,
+    known: Option<&ChannelLock>,
+    generate: Generate,
+) -> Option<Problem> {
+    let (name, path) = (&channel.name, path.display());
+    if known.is_some() {
+        let message = format!(
+            "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
+             `{name}`"
+        );
+        return Some(Problem::new(Code::FK0401, message).at(&channel.place).help(format!(
+            "restore this file from git, or fetch it from the running channel: `fabkube channel \
+             fetch 0 --channel {name} -o {path}`; if it is in another folder, add `--artifacts-dir \
+             DIR`; to start a new network, run `fabkube render --new-network`",
+        )));
+    }
+    (generate == Generate::Never).then(|| {
+        Problem::new(
+            Code::FK0402,
+            format!("the genesis block of channel `{name}` does not exist yet: `{path}`"),
+        )
+        .at(&channel.place)
+        .help(
+            "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check` to create \
+             it, and keep a backup of the file",
+        )
+    })
+}
+
+fn stored(
+    channel: &Channel,
+    path: PathBuf,
+    bytes: Vec<u8>,
+    known: Option<&ChannelLock>,
+    problems: &mut Problems,
+) -> Option<Stored> {
+    let at = Place::file(&path);
+    // Older lock files have the hash of a block as it was fetched.
+    let (of_file, bytes) = (sha256(&bytes), as_created(bytes));
+    let hash = sha256(&bytes);
+    if let Some(known) = known
+        .map(|locked| &locked.block)
+        .filter(|known| **known != hash && **known != of_file)
+    {
+        let message = format!(
+            "the genesis block of channel `{}` has changed: its hash is not the one in \
+             `fabkube.lock`",
+            channel.name
+        );
+        problems.push(Problem::new(Code::FK0403, message).at(&at).help(format!(
+            "restore the original block, which has the hash `{known}`; if another company has \
+             also created this channel, see `fabkube explain parties`; to start a new network, \
+             run `fabkube render --new-network`",
+        )));
+        return None;
+    }
+    let help = format!(
+        "replace this file with the genesis block of channel `{}`; if the channel is new, delete \
+         the file, and `fabkube render` creates the block",
+        channel.name
+    );
+    match block::read(&bytes) {
+        Ok(block) if block.channel_id == channel.name => Some(Stored {
+            path,
+            bytes,
+            group: block.group,
+            is_unchecked: known.is_some_and(|locked| locked.unchecked),
+        }),
+        Ok(other) => {
+            let message = format!(
+                "this block belongs to channel `{}`, not to `{}`",
+                other.channel_id, channel.name
+            );
+            // The name is only on configtxgen's command line, not in any file.
+            let help = match channel.begins_with {
+                Beginning::SystemBlock => format!(
+                    "if this is the name of your system channel, write `network: \
+                     {{systemChannelID: {}}}` in network.yaml",
+                    other.channel_id
+                ),
+                Beginning::Block | Beginning::Transaction => help,
+            };
+            problems.push(
+                Problem::new(Code::FK0405, message)
+                    .at(&at)
+                    .at(&channel.place)
+                    .help(help),
+            );
+            None
+        }
+        Err(reason) => {
+            let message = format!("this is not a genesis block: {reason}");
+            problems.push(Problem::new(Code::FK0404, message).at(&at).help(help));
+            None
+        }
+    }
+}
+
+/// The keys of a block's consenters that are nodes of this network. Finds nodes by a consenter's
+/// address in the files, else by their names.
+fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> {
+    let mut found = Vec::new();
+    for named in consenters(&stored.group) {
+        let address = (named.host.as_str(), named.port);
+        let same = |known: &HostPort| (known.host.as_str(), u32::from(known.port)) == address;
+        let modelled = channel.config.consenters();
+        let modelled = modelled
+            .iter()
+            .find(|known| same(&known.address.written) || same(known.address.deployed()));
+        let ours = match modelled {
+            Some(modelled) => modelled.node().is_some(),
+            None => network
+                .nodes()
+                .filter(|node| node.role == Role::Orderer)
+                .any(|node| node.host == named.host || node.sans.contains(&named.host)),
+        };
+        let keys = [
+            (PinnedKey::Tls, &named.server_tls_cert),
+            (PinnedKey::Signing, &named.identity),
+        ];
+        for (key, certificate) in keys.into_iter().filter(|_| ours) {
+            found.extend(key_fingerprint(certificate).map(|fingerprint| Pinned {
+                fingerprint,
+                key,
+                holder: format!("{}:{}", named.host, named.port),
+                place: Place::file(&stored.path),
+            }));
+        }
+    }
+    found
+}
+
+/// The orgs of this network that have an MSP in the block.
+fn rooted(channel: &Channel, stored: &Stored) -> Vec<Rooted> {
+    let known = channel
+        .config
+        .orgs()
+        .filter(|(section, org)| orgs::stored_msp(&stored.group, section, org).is_some());
+    let place = Place::file(&stored.path);
+    known
+        .filter_map(|(_, org)| {
+            Some(Rooted {
+                org: org.org()?,
+                channel: channel.name.clone(),
+                place: place.clone(),
+            })
+        })
+        .collect()
+}

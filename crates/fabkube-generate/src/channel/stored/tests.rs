@@ -1,0 +1,80 @@
+//! Tests stored blocks: they are kept, and checked against the lock file, the store and the files.
+
+use crate::channel::testing::{block_of, codes, group, public, raft_consenters, reference_block};
+use crate::channel::*;
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
+use fabkube_model::network::{CertificateSource, Network};
+use fabkube_model::store::{Generate, Store};
+
+/// The problems reported for a stored file.
+fn judged(network: &Network, block: &[u8]) -> Problems {
+    let dir = tempfile::tempdir().unwrap();
+    fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), block).unwrap();
+    let mut problems = Problems::new();
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
+    let _ = history(network, &store, &Lock::default(), &mut problems)
+        .and_then(|history| encode(network, &public(network), history, &mut problems));
+    problems
+}
+
+/// The content of files from others is checked before it becomes part of a file name.
+#[test]
+fn a_genesis_block_needs_a_valid_channel_name() {
+    let network = raft_two_orgs();
+    let named = |name: &str| first_block(&block_of(name, group(&network, Hosts::Deployed)));
+    assert!(named("mychannel").is_ok());
+    assert!(named("../../mychannel").is_err());
+}
+
+#[test]
+fn configtxgen_block_works_if_its_hosts_resolve() {
+    let network = raft_two_orgs();
+    let problems = judged(&network, &reference_block());
+    assert_eq!(codes(&problems), [Code::FK0417]);
+    let error = problems.iter().next().unwrap();
+    assert!(error.message.contains("`orderer0.example.com`"), "{error}");
+
+    let by_domain = raft_two_orgs_by_domain();
+    let problems = judged(&by_domain, &reference_block());
+    assert!(problems.is_empty(), "{problems:?}");
+}
+
+#[test]
+fn the_keys_of_our_consenters_are_pinned() {
+    let (dir, mut network) = (tempfile::tempdir().unwrap(), raft_two_orgs());
+    fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), &reference_block())
+        .unwrap();
+    let store = Store::open(dir.path(), Generate::Missing).unwrap();
+    let pinned = |network: &Network| {
+        history(network, &store, &Lock::default(), &mut Problems::new())
+            .unwrap()
+            .pinned()
+            .to_vec()
+    };
+    let public = public(&network);
+    let keys: Vec<String> = public.orgs[0]
+        .nodes
+        .iter()
+        .map(|node| node.tls.certificate.key_fingerprint.clone())
+        .collect();
+    assert_eq!(
+        pinned(&network)
+            .into_iter()
+            .map(|p| p.fingerprint)
+            .collect::<Vec<_>>(),
+        keys
+    );
+    // One consenter is external; another is in the block, but no longer in the files.
+    let consenters = raft_consenters(&mut network);
+    consenters[0].server_tls_cert = CertificateSource::File("their.crt".into());
+    consenters.pop();
+    assert_eq!(
+        pinned(&network)
+            .into_iter()
+            .map(|p| p.fingerprint)
+            .collect::<Vec<_>>(),
+        keys[1..]
+    );
+}

@@ -1,0 +1,161 @@
+//! Reads the fixture for tests of this stage: public certificates, and the block that configtxgen
+//! created from them. `network::sample` has the matching network.
+
+use super::config::block;
+use super::config::consensus::{consenters, replace_consenters};
+use super::encode::groups;
+use super::{Encoding, Hosts};
+use crate::crypto::{Certificate, IdentityPublic, MspFolder, OrgPublic, PublicMaterial, TlsPublic};
+use fabkube_model::diag::{Code, Problems};
+use fabkube_model::network::{
+    ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org, Role,
+};
+use fabkube_model::store::{Generate, Store};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::smartbft::Consenter as KnownConsenter;
+use std::path::{Path, PathBuf};
+
+/// `tests/fixtures/raft-two-orgs`.
+pub(super) fn fixture() -> PathBuf {
+    fixture_of("raft-two-orgs")
+}
+
+pub(super) fn fixture_of(name: &str) -> PathBuf {
+    fabkube_model::fs::testing::repository()
+        .join("tests/fixtures")
+        .join(name)
+}
+
+/// The block of configtxgen 2.5.16.
+pub(super) fn reference_block() -> Vec<u8> {
+    fabkube_model::fs::testing::read(
+        &fixture().join("configtxgen-2.5/TwoOrgsApplicationGenesis.block"),
+    )
+    .unwrap()
+}
+
+/// A genesis block with a configuration.
+pub(super) fn block_of(channel: &str, group: ConfigGroup) -> Vec<u8> {
+    let version = FabricVersion::new(2, 5, 16);
+    block::genesis(channel, group, version, &block::Stamp::now().unwrap())
+}
+
+/// The public material of the fixture.
+pub(super) fn public(network: &Network) -> PublicMaterial {
+    public_in(network, &fixture())
+}
+
+/// The public material of a network, from a folder that only contains what a block needs.
+pub(super) fn public_in(network: &Network, project: &Path) -> PublicMaterial {
+    let dir = project.join("crypto-config");
+    PublicMaterial {
+        orgs: network
+            .orgs
+            .iter()
+            .map(|org| org_public(org, &dir))
+            .collect(),
+    }
+}
+
+fn org_public(org: &Org, dir: &Path) -> OrgPublic {
+    let parsed = |below: &Path| {
+        Certificate::parse(
+            &fabkube_model::fs::testing::read(&dir.join(org.dir()).join(below)).unwrap(),
+        )
+        .unwrap()
+    };
+    let node = |common_name: &String| {
+        let folder = Path::new("orderers").join(common_name);
+        let tls = parsed(&folder.join("tls/server.crt"));
+        let signing = folder.join(format!("msp/signcerts/{common_name}-cert.pem"));
+        // Blocks of Raft contain no signing certificates, so its fixture has none.
+        let has_signing = fabkube_model::fs::named::exists(&dir.join(org.dir()).join(&signing));
+        IdentityPublic {
+            msp: MspFolder::default(),
+            certificate: if has_signing.unwrap() {
+                parsed(&signing)
+            } else {
+                tls.clone()
+            },
+            tls: TlsPublic {
+                certificate: tls,
+                chain: String::new(),
+                ca: Vec::new(),
+            },
+        }
+    };
+    let msp = MspFolder::read_unchecked(
+        &Store::open(dir, Generate::Never).unwrap(),
+        &org.dir().join("msp"),
+    )
+    .unwrap();
+    OrgPublic {
+        revocations: Default::default(),
+        revoked_nodes: Vec::new(),
+        former: Vec::new(),
+        msp,
+        ca: parsed(Path::new(&format!("ca/ca.{}-cert.pem", org.domain))),
+        tlsca: parsed(Path::new(&format!("tlsca/tlsca.{}-cert.pem", org.domain))),
+        // Blocks contain no certificates of peers, so the fixture has none.
+        nodes: org
+            .nodes
+            .iter()
+            .filter(|n| n.role == Role::Orderer)
+            .map(|n| node(&n.common_name))
+            .collect(),
+        users: Vec::new(),
+        authorities: [Vec::new(), Vec::new()],
+        fabric_ca: None,
+        chaincodes: Vec::new(),
+    }
+}
+
+/// The Orderer section of a network's only channel.
+pub(super) fn orderer(network: &mut Network) -> &mut OrdererConfig {
+    network.channels[0].config.orderer.as_mut().unwrap()
+}
+
+/// The consenters of that channel, which must use Raft.
+pub(super) fn raft_consenters(network: &mut Network) -> &mut Vec<Consenter> {
+    match &mut orderer(network).consensus {
+        Consensus::Raft { consenters, .. } => consenters,
+        other => panic!("not Raft: {other:?}"),
+    }
+}
+
+/// Its Application section.
+pub(super) fn application(network: &mut Network) -> &mut ApplicationConfig {
+    network.channels[0].config.application.as_mut().unwrap()
+}
+
+/// Changes the consenters of a configuration.
+pub(super) fn edit_consenters(
+    group: &mut ConfigGroup,
+    edit: impl FnOnce(&mut Vec<KnownConsenter>),
+) {
+    let mut list = consenters(group);
+    edit(&mut list);
+    replace_consenters(group, list);
+}
+
+/// The configuration tree of a network's only channel. Fails if a problem is reported.
+pub(super) fn group(network: &Network, hosts: Hosts) -> ConfigGroup {
+    group_of(network, &public(network), hosts)
+}
+
+/// The same with the public material of another fixture.
+pub(super) fn group_of(network: &Network, public: &PublicMaterial, hosts: Hosts) -> ConfigGroup {
+    let mut problems = Problems::new();
+    let encoding = Encoding {
+        network,
+        public,
+        hosts,
+    };
+    let group = groups::new_channel_group(&network.channels[0], encoding, &mut problems).unwrap();
+    assert!(problems.is_empty(), "{problems:?}");
+    group
+}
+
+pub(super) fn codes(problems: &Problems) -> Vec<Code> {
+    problems.iter().map(|problem| problem.code).collect()
+}

@@ -1,0 +1,115 @@
+//! Computes config updates from a running configuration to another one, in steps that orderers
+//! accept. `signing` signs them, `peer` sends them.
+
+use super::changes::{self, Change};
+use super::current::{Current, Target};
+use super::{checks, normalize, steps};
+use crate::channel::config::trial::Places;
+use crate::channel::config::{block, delta};
+use crate::channel::file::file_bytes;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabric_proto::configtx::{Config, ConfigUpdateEnvelope};
+use prost::Message;
+use std::path::Path;
+
+/// One update. If there are several, each follows the previous one.
+#[derive(Clone, Debug)]
+pub struct Update {
+    /// What it changes, ordered by path.
+    pub changes: Vec<Change>,
+    /// A `ConfigUpdate`, or an envelope around it.
+    pub bytes: Vec<u8>,
+}
+
+/// The format of an update.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Form {
+    /// A `ConfigUpdate`, like the output of `configtxlator compute_update`.
+    Bare,
+    /// An unsigned envelope, for `peer channel signconfigtx` and `peer channel update`.
+    Envelope,
+}
+
+impl Current {
+    /// The configuration from another block, or from a `Config` message.
+    pub fn target_of_file(&self, path: &Path, problems: &mut Problems) -> Result<Target, Stop> {
+        let place = Place::file(path);
+        let bytes = file_bytes(path, problems)?;
+        let config = || {
+            Config::decode(bytes.as_slice())
+                .ok()?
+                .channel_group
+                .filter(|group| !group.groups.is_empty())
+        };
+        let mut group = match (block::read_config(&bytes), config()) {
+            (Ok(block), _) => {
+                self.check_same(&block.channel_id, &place, problems)?;
+                block.group
+            }
+            (Err(_), Some(group)) => group,
+            (Err(reason), None) => {
+                let message =
+                    format!("this is neither a `Config` message nor a config block: {reason}");
+                problems.push(Problem::new(Code::FK0430, message).at(&place).help(
+                    "use a config block, or convert JSON with `configtxlator proto_encode --type \
+                     common.Config`",
+                ));
+                return Err(Stop::Reported);
+            }
+        };
+        normalize::normalize_values(&self.group, &mut group);
+        Ok(Target {
+            group,
+            places: Places::only(&place),
+            known: Default::default(),
+        })
+    }
+
+    /// The updates that lead to the target. Empty if nothing differs. Reports what orderers would
+    /// refuse as errors.
+    pub fn updates_to(
+        &self,
+        target: Target,
+        form: Form,
+        problems: &mut Problems,
+    ) -> Result<Vec<Update>, Stop> {
+        checks::report_refused(self, &target, problems);
+        problems.stop_on_errors()?;
+        let Target {
+            group,
+            places,
+            known: users,
+        } = target;
+        problems.extend(
+            self.objections(&group, &users)
+                .problems(&self.channel, &places),
+        );
+        problems.stop_on_errors()?;
+        let mut updates = Vec::new();
+        let mut known = self.group.clone();
+        for step in steps::steps(&self.group, group) {
+            let Some(update) = delta::config_update(&self.channel, &known, &step) else {
+                continue;
+            };
+            let bytes = match form {
+                Form::Bare => update.encode_to_vec(),
+                Form::Envelope => {
+                    let update = ConfigUpdateEnvelope::unsigned(&update);
+                    block::transaction(&self.channel, &update, Some(block::now()))
+                }
+            };
+            updates.push(Update {
+                changes: changes::between(&known, &step),
+                bytes,
+            });
+            known = delta::after(&known, &step);
+        }
+        let reached = Target {
+            group: known,
+            places,
+            known: users,
+        };
+        checks::report_leaving(self, &reached, problems);
+        Ok(updates)
+    }
+}

@@ -1,0 +1,186 @@
+//! The running configuration of a channel, and the one that it should get.
+
+use crate::channel::config::block;
+use crate::channel::config::orgs::sections;
+use crate::channel::config::trial::{Known, Objections, Places, objections};
+use crate::channel::file::file_bytes;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabric_proto::configtx::{Config, ConfigGroup};
+use fabric_proto::configuration::Capabilities;
+use fabric_proto::orderer::ConsensusType;
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+
+/// The running configuration of a channel, read from a block.
+#[derive(Clone, Debug)]
+pub struct Current {
+    pub channel: String,
+    /// The number of the block.
+    pub number: u64,
+    pub(super) group: ConfigGroup,
+    pub(super) place: Place,
+}
+
+/// The configuration that a channel should get.
+#[derive(Clone, Debug)]
+pub struct Target {
+    pub(super) group: ConfigGroup,
+    pub(super) places: Places,
+    /// Empty if it does not come from the files.
+    pub(super) known: Known,
+}
+
+/// `ConsensusType.State`, which configtx.yaml does not have.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration, Serialize, Deserialize,
+)]
+#[repr(i32)]
+pub enum ConsensusState {
+    Normal = 0,
+    /// Orderers only accept config updates.
+    Maintenance = 1,
+}
+
+impl Target {
+    /// Only adds and removes orgs. Everything else stays as the channel has it, including changed
+    /// settings of orgs that stay.
+    pub(super) fn with_only_orgs(self, current: &Current) -> Self {
+        let mut group = current.group.clone();
+        // Ordering orgs are excluded, because their consenters would have to change too.
+        for section in sections(&group)
+            .into_iter()
+            .filter(|section| section[0] != "Orderer")
+        {
+            let (wanted, known) = (self.group.at(&section), group.at_mut(&section));
+            let (Some(wanted), Some(known)) = (wanted, known) else {
+                continue;
+            };
+            let known = &mut known.groups;
+            known.retain(|name, _| wanted.groups.contains_key(name));
+            for (name, org) in &wanted.groups {
+                known.entry(name.clone()).or_insert_with(|| org.clone());
+            }
+        }
+        Self { group, ..self }
+    }
+}
+
+impl Current {
+    /// From a node's answer, which has no block number.
+    pub fn new(channel: &str, config: Config) -> Self {
+        Self {
+            channel: channel.to_owned(),
+            number: 0,
+            group: config.channel_group.unwrap_or_default(),
+            place: Place::option(&format!("the running channel {channel}")),
+        }
+    }
+
+    /// Reads a config block, as written by `fabkube channel fetch config`.
+    pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+        Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
+    }
+
+    /// Decodes a config block. `place` names its source in messages.
+    pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
+        match block::read_config(bytes) {
+            Ok(block) => Ok(Self {
+                channel: block.channel_id,
+                number: block.number,
+                group: block.group,
+                place,
+            }),
+            Err(reason) => {
+                let message = format!("this is not a config block: {reason}");
+                problems.push(Problem::new(Code::FK0430, message).at(&place).help(
+                    "fetch the channel's latest config block: `fabkube channel fetch config \
+                     --channel CHANNEL -o FILE`",
+                ));
+                Err(Stop::Reported)
+            }
+        }
+    }
+
+    /// Checks that the block belongs to this channel.
+    pub fn check_channel(&self, name: &str, problems: &mut Problems) -> Result<(), Stop> {
+        if self.channel == name {
+            return Ok(());
+        }
+        let own = &self.channel;
+        let message = format!("this block belongs to channel `{own}`, not to `{name}`");
+        problems.push(
+            Problem::new(Code::FK0405, message)
+                .at(&self.place)
+                .help(format!(
+                    "to update `{name}`, fetch its own config block with `fabkube channel fetch \
+                     config`; to update `{own}`, remove `--channel`"
+                )),
+        );
+        Err(Stop::Reported)
+    }
+
+    /// Reports a file of another channel.
+    pub(super) fn check_same(
+        &self,
+        other: &str,
+        place: &Place,
+        problems: &mut Problems,
+    ) -> Result<(), Stop> {
+        if self.channel == other {
+            return Ok(());
+        }
+        let message = format!(
+            "this file belongs to channel `{other}`, not to `{}`",
+            self.channel
+        );
+        let problem = Problem::new(Code::FK0405, message)
+            .at(place)
+            .at(&self.place);
+        problems.push(problem.help("use two configurations of the same channel"));
+        Err(Stop::Reported)
+    }
+
+    /// Changes only the state of the consensus. Orderers accept no other change in the same update,
+    /// and need the capability V1_4_2 or later (fabric
+    /// `orderer/common/msgprocessor/maintenancefilter.go`).
+    pub fn target_of_state(
+        &self,
+        state: ConsensusState,
+        problems: &mut Problems,
+    ) -> Result<Target, Stop> {
+        let mut group = self.group.clone();
+        let orderer = group.groups.entry("Orderer".into()).or_default();
+        let capable = orderer
+            .value("Capabilities")
+            .is_some_and(|known: Capabilities| {
+                known.capabilities.keys().any(|name| name != "V1_1")
+            });
+        if let (false, ConsensusState::Maintenance) = (capable, state) {
+            let message = format!(
+                "the orderers of channel `{}` do not support maintenance mode",
+                self.channel
+            );
+            problems.push(Problem::new(Code::FK0431, message).at(&self.place).help(
+                "first add the capability V1_4_2 or later to `/Channel/Orderer`, in a separate \
+                 update",
+            ));
+            return Err(Stop::Reported);
+        }
+        let state = state.into();
+        if let Some(known) = orderer.value::<ConsensusType>("ConsensusType")
+            && known.state != state
+        {
+            orderer.replace_value("ConsensusType", &ConsensusType { state, ..known });
+        }
+        Ok(Target {
+            group,
+            places: Places::only(&self.place),
+            known: Known::default(),
+        })
+    }
+
+    /// What speaks against changing to this configuration.
+    pub(super) fn objections(&self, after: &ConfigGroup, known: &Known) -> Objections {
+        objections(Some(&self.group), after, known)
+    }
+}

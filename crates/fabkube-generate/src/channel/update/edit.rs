@@ -1,0 +1,160 @@
+//! Computes an update that contains only some of the differences between a channel and the files.
+
+use super::current::{ConsensusState, Current};
+use super::settings::{Part, SettingKey, replaced_keys, tls_key};
+use super::signing::valid_signer;
+use super::wanted::Wanted;
+use crate::channel::config::consensus::{consenters, replace_consenters};
+use crate::channel::config::delta;
+use crate::channel::config::trial::Places;
+use fabkube_model::diag::{Problems, Stop};
+use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
+use fabric_proto::smartbft::Consenter;
+use prost::Message;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// What one update changes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Edit {
+    /// These settings become as in the files.
+    Settings(Vec<SettingKey>),
+    /// Removes the consenter with this TLS key, even if the files have it.
+    RemoveConsenter(String),
+    State(ConsensusState),
+}
+
+impl Current {
+    /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing. Fails if it is fatal.
+    pub fn update(
+        &self,
+        wanted: &Wanted,
+        edit: &Edit,
+        problems: &mut Problems,
+    ) -> Result<Option<Vec<u8>>, Stop> {
+        let group = match edit {
+            Edit::State(state) => self.target_of_state(*state, problems)?.group,
+            Edit::RemoveConsenter(key) => {
+                let replaced =
+                    replaced_keys(&self.group, &wanted.clone().target(self, problems)?.group);
+                let (mut group, mut list) = (self.group.clone(), consenters(&self.group));
+                list.retain(|consenter| tls_key(consenter) != *replaced.get(key).unwrap_or(key));
+                replace_consenters(&mut group, list);
+                group
+            }
+            Edit::Settings(keys) => edited(
+                &self.group,
+                &wanted.clone().target(self, problems)?.group,
+                keys,
+            ),
+        };
+        // A plan has tried the whole change, but a part of it can be fatal alone.
+        problems.extend(
+            self.objections(&group, wanted.known())
+                .refusal(&self.channel, &Places::only(&self.place)),
+        );
+        problems.stop_on_errors()?;
+        let update = delta::config_update(&self.channel, &self.group, &group);
+        Ok(update.map(|update| update.encode_to_vec()))
+    }
+
+    /// The MSP ID of the member whose administrator has signed the update of an edit, if one has.
+    pub fn signer(
+        &self,
+        wanted: &Wanted,
+        edit: &Edit,
+        signature: &ConfigSignature,
+    ) -> Option<String> {
+        let update = self.update(wanted, edit, &mut Problems::new()).ok()??;
+        valid_signer(&update, signature, |id, certificate| {
+            self.accepts(id, certificate)
+        })
+    }
+}
+
+/// `current`, with some settings as in `target`.
+fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> ConfigGroup {
+    fn copy<T: Clone>(key: &str, from: &BTreeMap<String, T>, to: &mut BTreeMap<String, T>) {
+        match from.get(key) {
+            Some(element) => to.insert(key.to_owned(), element.clone()),
+            None => to.remove(key),
+        };
+    }
+
+    let (mut edited, mut list) = (current.clone(), consenters(current));
+    let mut has_new_list = false;
+    for key in keys {
+        let Some(parent) = key.parent() else { continue };
+        let (Some(from), Some(to)) = (target.at(&parent.group), edited.at_mut(&parent.group))
+        else {
+            continue;
+        };
+        match &key.part {
+            Part::Group => copy(&key.group[parent.group.len()], &from.groups, &mut to.groups),
+            Part::Value(name) => copy(name, &from.values, &mut to.values),
+            Part::Policy(name) => copy(name, &from.policies, &mut to.policies),
+            Part::Consenter(key) => {
+                let has_key = |consenter: &Consenter| tls_key(consenter) == *key;
+                let old = replaced_keys(current, target).remove(key);
+                let place = list
+                    .iter()
+                    .position(|consenter| tls_key(consenter) == *old.as_ref().unwrap_or(key));
+                let place = place.map_or(list.len()..list.len(), |index| index..index + 1);
+                list.splice(place, consenters(target).into_iter().filter(has_key));
+                has_new_list = true;
+            }
+        }
+        if key.is_value("ConsensusType") {
+            copy("Orderers", &from.values, &mut to.values);
+            has_new_list = true;
+        }
+    }
+    // Encoding an unchanged list again could change its bytes, and so need the orderers'
+    // signatures.
+    if has_new_list {
+        replace_consenters(&mut edited, list);
+    }
+    edited
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::channel::Hosts;
+    use crate::channel::testing::group;
+    use crate::channel::update::settings::{Settings, settings};
+    use crate::channel::update::tests::change;
+    use fabkube_model::network::sample::raft_two_orgs;
+    use fabric_proto::orderer::BatchTimeout;
+    use std::collections::BTreeSet;
+
+    fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {
+        let (one, other) = (settings(one), settings(other));
+        let keys = one
+            .keys()
+            .chain(other.keys())
+            .collect::<BTreeSet<_>>()
+            .into_iter();
+        let digest = |of: &Settings, key| of.get(key).map(|setting| setting.digest.clone());
+        keys.filter(|key| digest(&one, key) != digest(&other, key))
+            .cloned()
+            .collect()
+    }
+
+    #[test]
+    fn an_edit_changes_only_its_settings() {
+        let current = group(&raft_two_orgs(), Hosts::AsWritten);
+        let mut target = current.clone();
+        replace_consenters(&mut target, consenters(&current)[..1].to_vec());
+        let orderer = target.at_mut(&["Orderer"]).unwrap();
+        change(orderer, "BatchTimeout", |batch: &mut BatchTimeout| {
+            batch.timeout = "7s".into();
+        });
+
+        let all = differences(&current, &target);
+        assert_eq!(all.len(), 3, "{all:?}");
+        for key in all.chunks(1) {
+            assert_eq!(differences(&current, &edited(&current, &target, key)), key);
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! Orgs and consenters whose keys and certificates are elsewhere: in a consortium, each org has its
+//! own keys and only the names of the others. An update keeps them as the running channel has them.
+
+use super::current::Current;
+use crate::channel::config::consensus::{consenters, replace_consenters};
+use crate::channel::config::orgs::msp_id_of;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::fs::Dir;
+use fabkube_model::network::{
+    BftConsenter, CertificateSource, Channel, Consensus, Consenter, MemberOrg, MspSource,
+};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::smartbft;
+use prost::Message;
+use std::path::Path;
+
+/// What an update copies from the running channel, because the files only name it. It is part of
+/// `Wanted`.
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Elsewhere {
+    #[prost(message, repeated, tag = "1")]
+    orgs: Vec<OrgElsewhere>,
+    #[prost(message, repeated, tag = "2")]
+    consenters: Vec<ConsenterElsewhere>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct OrgElsewhere {
+    /// The path below `/Channel` of the group that contains the org.
+    #[prost(string, repeated, tag = "1")]
+    section: Vec<String>,
+    #[prost(string, tag = "2")]
+    name: String,
+    #[prost(string, tag = "3")]
+    msp_id: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct ConsenterElsewhere {
+    /// `host:port`, as deployed and as written in the files: a channel has one of them.
+    #[prost(string, repeated, tag = "1")]
+    addresses: Vec<String>,
+    /// Only BFT has an ID and an MSP ID.
+    #[prost(uint32, tag = "2")]
+    id: u32,
+    #[prost(string, tag = "3")]
+    msp_id: String,
+}
+
+impl Elsewhere {
+    /// Removes orgs and consenters without local definition from a channel, with a note for each.
+    /// If the running channel is known and does not have them either, they stay, and the
+    /// encoder reports what is missing.
+    pub(super) fn take(
+        channel: &mut Channel,
+        current: Option<&Current>,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let mut taken = Self::default();
+        let config = &mut channel.config;
+        for (section, orgs) in config.orgs_mut() {
+            for org in std::mem::take(orgs) {
+                let is_known = current.is_none_or(|current| {
+                    key_in(&current.group, &section, &org.msp_id, &org.name).is_some()
+                });
+                let Some((why, remedy)) = why_missing(&org)?.filter(|_| is_known) else {
+                    orgs.push(org);
+                    continue;
+                };
+                let message = format!(
+                    "the update does not change `{}` in `/Channel/{}`: {why}",
+                    org.name,
+                    section.join("/")
+                );
+                problems.push(
+                    Problem::new(Code::FK0432, message)
+                        .at(&org.place)
+                        .help(format!(
+                            "if another company runs this org, you need to do nothing: its own \
+                             administrators update it. If it is your org, {remedy}"
+                        )),
+                );
+                taken.orgs.push(OrgElsewhere {
+                    section: section.clone(),
+                    name: org.name,
+                    msp_id: org.msp_id,
+                });
+            }
+        }
+        match config
+            .orderer
+            .as_mut()
+            .map(|orderer| &mut orderer.consensus)
+        {
+            Some(Consensus::Raft { consenters, .. }) => {
+                for consenter in std::mem::take(consenters) {
+                    if !taken.take_consenter(&consenter, None, current, problems)? {
+                        consenters.push(consenter);
+                    }
+                }
+            }
+            Some(Consensus::Bft { consenters, .. }) => {
+                for bft in std::mem::take(consenters) {
+                    if !taken.take_consenter(&bft.consenter, Some(&bft), current, problems)? {
+                        consenters.push(bft);
+                    }
+                }
+            }
+            Some(Consensus::Solo | Consensus::Kafka { .. }) | None => {}
+        }
+        Ok(taken)
+    }
+
+    /// Adds the ordering orgs and the consenters of another channel.
+    pub(super) fn add_orderers(&mut self, other: &Self) {
+        let orgs = other.orgs.iter().filter(|org| org.section == ["Orderer"]);
+        self.orgs.extend(orgs.cloned());
+        self.consenters.clone_from(&other.consenters);
+    }
+
+    /// Removes a consenter if one of its certificates is missing and the channel may have it.
+    /// Returns whether it did.
+    fn take_consenter(
+        &mut self,
+        consenter: &Consenter,
+        of_bft: Option<&BftConsenter>,
+        current: Option<&Current>,
+        problems: &mut Problems,
+    ) -> Result<bool, Stop> {
+        let elsewhere = ConsenterElsewhere::new(consenter, of_bft);
+        let identity = of_bft.map(|bft| &bft.identity);
+        let certificates = [&consenter.client_tls_cert, &consenter.server_tls_cert];
+        let missing = missing_certificate(identity.into_iter().chain(certificates))?;
+        let is_known = current.is_none_or(|current| elsewhere.known(&current.group).is_some());
+        let Some(missing) = missing.filter(|_| is_known) else {
+            return Ok(false);
+        };
+        let message = format!(
+            "the update keeps the current certificates of consenter `{}`: `{}` was not found",
+            consenter.address.deployed(),
+            missing.display()
+        );
+        problems.push(Problem::new(Code::FK0432, message).at(&consenter.place));
+        self.consenters.push(elsewhere);
+        Ok(true)
+    }
+
+    /// Adds the removed orgs and consenters to the encoded configuration, as the channel has them.
+    /// Returns those that the channel does not have. The caller updates BFT's BlockValidation
+    /// policy afterwards.
+    pub(super) fn put_back(self, current: &ConfigGroup, fresh: &mut ConfigGroup) -> Vec<String> {
+        let mut unknown = Vec::new();
+        for OrgElsewhere {
+            section,
+            name,
+            msp_id,
+        } in self.orgs
+        {
+            let known = key_in(current, &section, &msp_id, &name)
+                .and_then(|key| Some((current.at(&section)?.groups.get(&key)?.clone(), key)));
+            let group = fresh.at_mut(&section);
+            match (known, group) {
+                (Some((known, key)), Some(group)) => drop(group.groups.insert(key, known)),
+                _ => unknown.push(format!(
+                    "the org `{name}` in `/Channel/{}`",
+                    section.join("/")
+                )),
+            }
+        }
+        if self.consenters.is_empty() {
+            return unknown;
+        }
+        let mut all = consenters(fresh);
+        for elsewhere in self.consenters {
+            match elsewhere.known(current) {
+                Some(consenter) => all.push(consenter),
+                None => unknown.push(format!(
+                    "the consenter `{}`",
+                    elsewhere.addresses.join("` or `")
+                )),
+            }
+        }
+        replace_consenters(fresh, all);
+        unknown
+    }
+}
+
+impl ConsenterElsewhere {
+    fn new(consenter: &Consenter, of_bft: Option<&BftConsenter>) -> Self {
+        let mut addresses = vec![
+            consenter.address.deployed().to_string(),
+            consenter.address.written.to_string(),
+        ];
+        addresses.dedup();
+        Self {
+            addresses,
+            id: of_bft.map_or(0, |bft| bft.id),
+            msp_id: of_bft.map_or_else(String::new, |bft| bft.msp_id.clone()),
+        }
+    }
+
+    /// This consenter in a channel's configuration.
+    fn known(&self, group: &ConfigGroup) -> Option<smartbft::Consenter> {
+        consenters(group).into_iter().find(|known| {
+            let address = format!("{}:{}", known.host, known.port);
+            (known.id, &known.msp_id) == (self.id, &self.msp_id)
+                && self.addresses.contains(&address)
+        })
+    }
+}
+
+/// Why the definition of an org is missing, if it is, and the remedy if the org is the user's own.
+fn why_missing(org: &MemberOrg) -> Result<Option<(String, &'static str)>, Stop> {
+    let marked = "it is marked `SkipAsForeign`";
+    Ok(match &org.msp {
+        _ if org.foreign.is_some() => Some((marked.to_owned(), "remove `SkipAsForeign`")),
+        MspSource::Folder(dir) | MspSource::Idemix(dir)
+            if !Dir::anywhere(dir)?.is_dir(Path::new(""))? =>
+        {
+            let why = format!("its `MSPDir` `{}` was not found", dir.display());
+            Some((why, "correct `MSPDir`"))
+        }
+        MspSource::Folder(_) | MspSource::Org(_) | MspSource::Idemix(_) => None,
+    })
+}
+
+/// The first missing certificate of a consenter.
+fn missing_certificate<'a>(
+    certificates: impl Iterator<Item = &'a CertificateSource>,
+) -> Result<Option<&'a Path>, Stop> {
+    for source in certificates {
+        if let CertificateSource::File(path) = source
+            && !Dir::anywhere(path)?.real().exists()
+        {
+            return Ok(Some(path));
+        }
+    }
+    Ok(None)
+}
+
+/// The key of an org's group. Finds it by MSP ID, or by name if the files do not have the ID.
+pub(super) fn key_in(
+    group: &ConfigGroup,
+    section: &[String],
+    msp_id: &str,
+    name: &str,
+) -> Option<String> {
+    let orgs = &group.at(section)?.groups;
+    let its = |(key, group): &(&String, &ConfigGroup)| match msp_id {
+        "" => *key == name,
+        id => msp_id_of(group).is_some_and(|known| known == id),
+    };
+    orgs.iter().find(its).map(|(key, _)| key.clone())
+}

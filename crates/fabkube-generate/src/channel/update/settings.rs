@@ -1,0 +1,417 @@
+//! A configuration as a flat list of settings, so that a channel and the files can be compared
+//! value by value.
+
+use super::current::{ConsensusState, Current, Target};
+use super::wanted::Wanted;
+use super::{changes, checks};
+use crate::channel::config::consensus::{self, BFT, consenters};
+use crate::channel::config::membership::Membership;
+use crate::channel::config::orgs::msp_of;
+use crate::channel::config::policy::required;
+use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation};
+use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
+use fabkube_model::diag::{Code, Problem, Problems};
+use fabkube_model::network::Rule;
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::smartbft::Consenter;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// Identifies a setting. It prints as `/Channel/Orderer BatchSize`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SettingKey {
+    /// The path of its group below `/Channel`.
+    pub group: Vec<String>,
+    pub part: Part,
+}
+
+/// What a setting is within its group.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Part {
+    /// The group itself. Adding or removing it includes its content.
+    Group,
+    /// `ConsensusType` is without its state and its consenters.
+    Value(String),
+    Policy(String),
+    /// By the fingerprint of its TLS key.
+    Consenter(String),
+}
+
+/// The content of a setting.
+#[derive(Clone, Debug)]
+pub struct Setting {
+    /// Its parts by name, as `channel inspect --summary` shows them.
+    pub facts: Facts,
+    /// Equal for equal facts.
+    pub digest: String,
+    /// For an MSP, the fingerprints of the keys of its root CAs.
+    pub roots: BTreeSet<String>,
+    /// For an MSP, the fingerprint of the CA behind each fact of a revocation.
+    pub revokers: BTreeMap<String, String>,
+    /// Who must sign a change of it. For a group: who must sign to add or remove an element.
+    pub guard: Rule,
+}
+
+/// All settings of a configuration.
+pub type Settings = BTreeMap<SettingKey, Setting>;
+
+/// A channel's configuration beside the one in the files.
+#[derive(Clone, Debug)]
+pub struct Comparison {
+    pub running: Settings,
+    /// Organizations of other companies are as the channel has them.
+    pub wanted: Settings,
+    /// Of the running configuration.
+    pub membership: Membership,
+    /// The new TLS keys of consenters that still have an old one. [`Self::running`] and
+    /// [`Self::membership`] list these consenters by their new keys.
+    pub replaced: BTreeSet<String>,
+    pub state: ConsensusState,
+    /// Whose peers must endorse the commit of a chaincode definition.
+    pub commit_policy: Rule,
+    /// Why the change to the files needs consent. The keys stay the same across releases.
+    pub doubts: BTreeMap<String, String>,
+}
+
+impl SettingKey {
+    /// The key of a part of the group with this path.
+    pub fn new(group: &[impl AsRef<str>], part: Part) -> Self {
+        Self {
+            group: group.iter().map(|name| name.as_ref().to_owned()).collect(),
+            part,
+        }
+    }
+
+    /// The group that contains it; `None` for `/Channel` itself.
+    pub fn parent(&self) -> Option<Self> {
+        let group = match self.part {
+            Part::Group => self.group.split_last()?.1,
+            _ => &self.group,
+        };
+        Some(Self::new(group, Part::Group))
+    }
+
+    /// Whether it has the addresses at which peers and clients reach orderers.
+    pub fn lists_orderers(&self) -> bool {
+        self.is_value("Endpoints") || self.is_value("OrdererAddresses")
+    }
+
+    /// Whether it is a value with this name.
+    pub fn is_value(&self, name: &str) -> bool {
+        matches!(&self.part, Part::Value(key) if key == name)
+    }
+}
+
+impl fmt::Display for SettingKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("/Channel")?;
+        for name in &self.group {
+            write!(f, "/{name}")?;
+        }
+        match &self.part {
+            Part::Group => Ok(()),
+            Part::Value(key) => write!(f, " {key}"),
+            Part::Policy(name) => write!(f, " policy {name}"),
+            Part::Consenter(key) => write!(f, " consenter {key}"),
+        }
+    }
+}
+
+/// Why the change of a setting needs consent. Names are those of organizations.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub enum SettingHazard {
+    #[error("removes the member `{0}`")]
+    RemovesMember(String),
+    #[error("removes a consenter")]
+    RemovesConsenter,
+    #[error("undoes a revocation of `{0}`")]
+    UndoesRevocation(String),
+    #[error("adds a root CA to `{0}`")]
+    AddsRoot(String),
+    #[error("drops a root CA of `{0}`, which locks out everybody who still uses its certificates")]
+    DropsRoot(String),
+    #[error("a change of capabilities cannot be undone")]
+    ChangesCapabilities,
+}
+
+impl Setting {
+    /// A setting without root CAs.
+    pub fn new(facts: Facts, guard: Rule) -> Self {
+        let text: String = facts
+            .iter()
+            .flat_map(|(name, value)| [name, "\0", value, "\0"])
+            .collect();
+        Self {
+            digest: digest(text.as_bytes()),
+            facts,
+            roots: BTreeSet::new(),
+            revokers: BTreeMap::new(),
+            guard,
+        }
+    }
+
+    /// Why a change from `old` to `new` needs consent, whoever makes it.
+    pub fn hazards(key: &SettingKey, old: Option<&Self>, new: Option<&Self>) -> Vec<SettingHazard> {
+        let name = key.group.last().cloned().unwrap_or_default();
+        match (&key.part, old, new) {
+            (Part::Group, Some(_), None) => vec![SettingHazard::RemovesMember(name)],
+            (Part::Consenter(_), Some(_), None) => vec![SettingHazard::RemovesConsenter],
+            (_, Some(old), Some(new)) if key.is_value("MSP") => {
+                let mut hazards = Vec::new();
+                if new.lacks_revocations_of(old) {
+                    hazards.push(SettingHazard::UndoesRevocation(name.clone()));
+                }
+                if !new.roots.is_subset(&old.roots) {
+                    hazards.push(SettingHazard::AddsRoot(name.clone()));
+                }
+                if !old.roots.is_subset(&new.roots) {
+                    hazards.push(SettingHazard::DropsRoot(name));
+                }
+                hazards
+            }
+            _ if key.is_value("Capabilities") => vec![SettingHazard::ChangesCapabilities],
+            _ => Vec::new(),
+        }
+    }
+
+    /// For an MSP: whether another version of it has revoked more. Nothing of a CA is valid that
+    /// this version no longer has.
+    pub fn lacks_revocations_of(&self, old: &Self) -> bool {
+        let is_dropped = |ca: &String| old.roots.contains(ca) && !self.roots.contains(ca);
+        old.facts.keys().any(|fact| {
+            is_revocation(fact)
+                && !self.facts.contains_key(fact)
+                && !old.revokers.get(fact).is_some_and(is_dropped)
+        })
+    }
+
+    /// For an MSP: whether it differs from another version only in revocations and administrators.
+    pub fn only_revokes(&self, old: &Self) -> bool {
+        let is_other = |(fact, _): &(&String, &String)| {
+            !is_revocation(fact) && !fact.starts_with("admincerts ")
+        };
+        self.facts
+            .iter()
+            .filter(is_other)
+            .eq(old.facts.iter().filter(is_other))
+    }
+
+    /// The fact with this name; empty if there is none.
+    pub fn fact(&self, name: &str) -> &str {
+        self.facts.get(name).map_or("", String::as_str)
+    }
+}
+
+impl Current {
+    /// Compares it with the files. Fails with the reasons why no update can lead to them.
+    pub fn compare(&self, wanted: &Wanted) -> Result<Comparison, Vec<Problem>> {
+        let mut problems = Problems::new();
+        let target = wanted.clone().target(self, &mut problems);
+        if let Ok(target) = &target {
+            checks::report_refused_structure(self, target, &mut problems);
+        }
+        let (Ok(target), false) = (target, problems.has_errors()) else {
+            return Err(problems.iter().cloned().collect());
+        };
+
+        let objections = self.objections(&target.group, &target.known);
+        if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
+            let lines = changes::between(&self.group, &target.group).into_iter();
+            let lines: String = lines
+                .map(|change| format!("\n{}", change.to_string().trim_start()))
+                .collect();
+            return Err(vec![
+                refusal.help(format!("correct configtx.yaml, which changes:{lines}")),
+            ]);
+        }
+
+        let state = consensus::of_channel(&self.group).unwrap_or_default().state;
+        let (mut running, mut membership) =
+            (settings(&self.group), Membership::of_group(&self.group));
+        let replaced = replaced_keys(&self.group, &target.group);
+        for (new, old) in &replaced {
+            let key =
+                |tls_key: &String| SettingKey::new(&["Orderer"], Part::Consenter(tls_key.clone()));
+            let setting = running.remove(&key(old));
+            running.extend(setting.map(|setting| (key(new), setting)));
+            let listed = membership
+                .consenters
+                .iter_mut()
+                .filter(|consenter| *consenter == old);
+            listed.for_each(|consenter| consenter.clone_from(new));
+        }
+        Ok(Comparison {
+            running,
+            wanted: settings(&target.group),
+            membership,
+            replaced: replaced.into_keys().collect(),
+            state: state.try_into().unwrap_or(ConsensusState::Normal),
+            commit_policy: commit_policy(&self.group),
+            doubts: objections.doubts,
+        })
+    }
+
+    /// Reports MSPs that would lose a revocation.
+    pub fn check_revocations(&self, target: &Target, problems: &mut Problems) {
+        let wanted = settings(&target.group);
+        for (key, old) in settings(&self.group)
+            .iter()
+            .filter(|(key, _)| key.is_value("MSP"))
+        {
+            if wanted
+                .get(key)
+                .is_some_and(|new| new.lacks_revocations_of(old))
+            {
+                let message = format!("the update would undo a revocation of `{}`", old.fact("ID"));
+                let help = "get the newest files of its folder `msp/crls`; to undo the \
+                            revocation, run `fabkube apply`";
+                problems.push(
+                    Problem::new(Code::FK0437, message)
+                        .at(&self.place)
+                        .help(help),
+                );
+            }
+        }
+    }
+}
+
+/// The old TLS key of each consenter that has a new one at the same address, by the new one.
+pub(super) fn replaced_keys(
+    current: &ConfigGroup,
+    target: &ConfigGroup,
+) -> BTreeMap<String, String> {
+    let [old, new] = [current, target].map(|group| {
+        let entry = |consenter: Consenter| (tls_key(&consenter), (consenter.host, consenter.port));
+        consenters(group)
+            .into_iter()
+            .map(entry)
+            .collect::<BTreeMap<_, _>>()
+    });
+    let added = new.iter().filter(|(key, _)| !old.contains_key(*key));
+    let pairs = added.filter_map(|(key, address)| {
+        let (former, _) = old.iter().find(|(old_key, old_address)| {
+            *old_address == address && !new.contains_key(*old_key)
+        })?;
+        Some((key.clone(), former.clone()))
+    });
+    pairs.collect()
+}
+
+/// The default is a majority (fabric `core/chaincode/lifecycle/lifecycle.go`,
+/// LifecycleEndorsementPolicyAsBytes).
+fn commit_policy(root: &ConfigGroup) -> Rule {
+    let application = root.at(&["Application"]);
+    if application.is_some_and(|group| group.policies.contains_key("LifecycleEndorsement")) {
+        return required(root, &["Application"], "LifecycleEndorsement");
+    }
+    let orgs = application
+        .into_iter()
+        .flat_map(|group| group.groups.keys());
+    let rules: Vec<_> = orgs
+        .map(|org| required(root, &["Application", org], "Readers"))
+        .collect();
+    Rule::OutOf {
+        n: u32::try_from(rules.len() / 2 + 1).unwrap_or(u32::MAX),
+        rules,
+    }
+}
+
+pub(super) fn settings(root: &ConfigGroup) -> Settings {
+    let mut all = Settings::new();
+    add_group(root, &[], &mut all);
+
+    let orderer = root.at(&["Orderer"]).map(|group| &group.values);
+    let list = orderer.and_then(|values| values.get("Orderers").or(values.get("ConsensusType")));
+    let guard = required(
+        root,
+        &["Orderer"],
+        list.map_or("", |value| &value.mod_policy),
+    );
+    for consenter in consenters(root) {
+        let certificates = [
+            &*consenter.client_tls_cert,
+            &consenter.server_tls_cert,
+            &consenter.identity,
+        ];
+        let address = format!("{}:{}", consenter.host, consenter.port);
+        let mut facts = Facts::from([
+            ("address".to_owned(), address),
+            ("certificates".to_owned(), digest(&certificates.concat())),
+        ]);
+        if !consenter.msp_id.is_empty() {
+            let id = format!("{} of {}", consenter.id, consenter.msp_id);
+            facts.insert("ID".to_owned(), id);
+        }
+        let key = SettingKey::new(&["Orderer"], Part::Consenter(tls_key(&consenter)));
+        all.insert(key, Setting::new(facts, guard.clone()));
+    }
+    all
+}
+
+fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
+    let Some(group) = root.at(path) else { return };
+    let setting = |facts, mod_policy: &str| Setting::new(facts, required(root, path, mod_policy));
+    let mut add = |part, setting| all.insert(SettingKey::new(path, part), setting);
+    add(Part::Group, setting(Facts::new(), &group.mod_policy));
+
+    for (key, value) in group.values.iter().filter(|(key, _)| *key != "Orderers") {
+        let mut facts = changes::facts(path, key, &value.value);
+        if key == "ConsensusType" {
+            facts.retain(|name, _| name != "state" && !name.starts_with("consenter "));
+        }
+        let mut setting = setting(facts, &value.mod_policy);
+        if let Some(msp) = (key == "MSP").then(|| msp_of(group)).flatten() {
+            let roots = msp.root_certs.iter().chain(&msp.tls_root_certs);
+            setting.roots = roots
+                .flat_map(|pem| Trusted::all("", pem))
+                .map(|trusted| trusted.fingerprint)
+                .collect();
+            let revocations = Revocations::of(&MspFolder::of_channel(&msp));
+            let revoked = revocations.with_authorities();
+            setting.revokers = revoked
+                .map(|(name, ca)| (format!("{REVOKED}{name}"), ca.key_fingerprint.clone()))
+                .collect();
+        }
+        add(Part::Value(key.clone()), setting);
+    }
+
+    let is_bft = || consensus::of_channel(root).is_some_and(|consensus| consensus.r#type == BFT);
+    for (name, policy) in &group.policies {
+        let text = match name == "BlockValidation" && is_bft() {
+            // It changes with each consenter.
+            true => "a quorum of the consenters".to_owned(),
+            false => changes::policy(policy.policy.as_ref()),
+        };
+        let facts = Facts::from([(String::new(), text)]);
+        add(
+            Part::Policy(name.clone()),
+            setting(facts, &policy.mod_policy),
+        );
+    }
+
+    for name in group.groups.keys() {
+        add_group(root, &[path, &[name.as_str()]].concat(), all);
+    }
+}
+
+pub(super) fn tls_key(consenter: &Consenter) -> String {
+    let certificate = &consenter.server_tls_cert;
+    key_fingerprint(certificate).unwrap_or_else(|| digest(certificate))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::channel::Hosts;
+    use crate::channel::testing::group;
+    use fabkube_model::network::sample::raft_two_orgs;
+
+    #[test]
+    fn adding_a_member_needs_a_majority_of_administrators() {
+        let all = settings(&group(&raft_two_orgs(), Hosts::AsWritten));
+        let guard = &all[&SettingKey::new(&["Application"], Part::Group)].guard;
+        assert!(guard.holds(&|principal| principal.msp_id.starts_with("Org")));
+        assert!(!guard.holds(&|principal| principal.msp_id == "Org1MSP"));
+    }
+}

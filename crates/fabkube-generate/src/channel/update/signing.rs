@@ -1,0 +1,271 @@
+//! Signs config updates and wraps them in envelopes (fabric `internal/peer/channel/create.go`,
+//! `sanityCheckAndSignConfigTx`). `crypto` provides the keys.
+
+use super::checks::named_msp_ids;
+use crate::channel::config::block::{Stamp, now, payload, transaction};
+use crate::channel::config::orgs::{msp_of, sections};
+use crate::channel::config::update_file::{self, Wrapping};
+use crate::channel::file::file_bytes;
+use crate::channel::inspect::inspection::Inspection;
+use crate::crypto::{Certificate, SigningIdentity};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids};
+use fabkube_model::guard;
+use fabric_proto::common::{Envelope, SignatureHeader};
+use fabric_proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
+use fabric_proto::msp::SerializedIdentity;
+use prost::Message;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// A config update to sign.
+#[derive(Clone, Debug)]
+pub struct Signable {
+    pub channel: String,
+    place: Place,
+    update: ConfigUpdateEnvelope,
+    wrapping: Wrapping,
+}
+
+impl Signable {
+    /// Reads an update with its signatures: a `ConfigUpdate`, a `ConfigUpdateEnvelope` or an
+    /// `Envelope`.
+    pub fn read(path: &Path, problems: &mut Problems) -> Result<Self, Stop> {
+        Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
+    }
+
+    /// Like [`Signable::read`], without a file. `place` names the source in messages.
+    pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
+        let Some(found) = update_file::read(bytes) else {
+            let problem = Problem::new(Code::FK0434, "this is not a config update").at(&place);
+            problems.push(problem.help(
+                "create one with `fabkube channel update -o update.pb`, or use a binary file from \
+                 configtxlator or `peer`",
+            ));
+            return Err(Stop::Reported);
+        };
+        if guard::holds_key(bytes) {
+            let problem = Problem::new(Code::FK0913, "this update contains a private key");
+            problems.push(
+                problem
+                    .at(&place)
+                    .help("do not pass it on, and tell the sender to replace the key"),
+            );
+            return Err(Stop::Reported);
+        }
+        Ok(Self {
+            channel: found.channel,
+            place,
+            update: found.update,
+            wrapping: found.wrapping,
+        })
+    }
+
+    /// The MSP IDs of the signers, in order.
+    pub fn signers(&self) -> Vec<String> {
+        let creators = self.update.signatures.iter().filter_map(creator);
+        let mut signers: Vec<String> = creators.map(|identity| identity.mspid).collect();
+        signers.dedup();
+        signers
+    }
+
+    /// The update itself. [`Signable::from_bytes`] has checked that it can be decoded.
+    pub(super) fn config_update(&self) -> ConfigUpdate {
+        ConfigUpdate::decode(self.update.config_update.as_slice()).unwrap_or_default()
+    }
+
+    /// The encoded `ConfigUpdate` and its signatures.
+    pub fn content(&self) -> &ConfigUpdateEnvelope {
+        &self.update
+    }
+
+    /// Where it was read.
+    pub fn place(&self) -> &Place {
+        &self.place
+    }
+
+    /// `trade-1a2b3c4d.pb`, which is the same for all copies of an update.
+    pub fn file_name(&self) -> String {
+        let digest = Sha256::digest(&self.update.config_update);
+        format!("{}-{}.pb", self.channel, hex::encode(&digest[..4]))
+    }
+
+    /// The SHA-256 of exactly what is signed, for comparing it with other companies.
+    pub fn fingerprint(&self) -> String {
+        update_file::fingerprint(&self.update)
+    }
+
+    /// Everything that a signature covers, for people. Warns of MSP IDs in it that look like each
+    /// other, or like `known` ones.
+    pub fn summary(&self, known: &[String], problems: &mut Problems) -> Result<String, Stop> {
+        let ids = named_msp_ids(&self.config_update().write_set.unwrap_or_default());
+        let alike = alike_msp_ids(
+            ids.iter().map(String::as_str),
+            known.iter().map(String::as_str),
+        );
+        problems.extend(alike.into_iter().map(|found| found.at(&self.place)));
+
+        let (bytes, message) = (self.update.encode_to_vec(), "common.ConfigUpdateEnvelope");
+        let place = self.place.clone();
+        Ok(Inspection::from_bytes(&bytes, place, Some(message), None, problems)?.summary())
+    }
+
+    /// Takes the signatures of another copy. Returns false if that is another update.
+    pub fn merge(&mut self, other: &Self) -> bool {
+        let is_same = self.update.config_update == other.update.config_update;
+        for signature in other.update.signatures.iter().filter(|_| is_same) {
+            if !self.update.signatures.contains(signature) {
+                self.update.signatures.push(signature.clone());
+            }
+        }
+        is_same
+    }
+
+    /// The MSP IDs of the signers whose signatures are right, and whom `accepts` accepts.
+    pub(super) fn valid_signers(
+        &self,
+        accepts: impl Fn(&str, &Certificate) -> bool,
+    ) -> BTreeSet<String> {
+        let signatures = self.update.signatures.iter();
+        signatures
+            .filter_map(|signature| valid_signer(&self.update.config_update, signature, &accepts))
+            .collect()
+    }
+
+    /// Whether an identity has already signed.
+    pub fn is_signed_by(&self, identity: &SigningIdentity) -> bool {
+        let is_its = |known: SerializedIdentity| {
+            known.mspid == identity.msp_id()
+                && Certificate::parse(&known.id_bytes)
+                    .is_ok_and(|certificate| certificate.is_same_as(identity.certificate()))
+        };
+        self.update
+            .signatures
+            .iter()
+            .filter_map(creator)
+            .any(is_its)
+    }
+
+    /// Refuses to give NodeOUs to an org whose administrator has no role yet. Its nodes have none
+    /// either, and would stop.
+    pub fn check_roles(
+        &self,
+        identities: &[SigningIdentity],
+        problems: &mut Problems,
+    ) -> Result<(), Stop> {
+        let group = self.config_update().write_set.unwrap_or_default();
+        let sections = sections(&group);
+        let sections = sections.iter().filter_map(|section| group.at(section));
+        for org in sections.flat_map(|section| section.groups.values()) {
+            let Some(mut msp) = msp_of(org) else {
+                continue;
+            };
+            let mut own = identities.iter().rev();
+            let Some(admin) = own.find(|identity| identity.msp_id() == msp.name) else {
+                continue;
+            };
+            let (common_name, units) =
+                (&admin.certificate().common_name, &admin.certificate().units);
+            let has_node_ous = msp.fabric_node_ous.is_some();
+            let mut known = msp.units_mut();
+            if has_node_ous
+                && !known.any(|unit| units.contains(&unit.organizational_unit_identifier))
+            {
+                let message = format!(
+                    "the update requires roles in certificates, but `{common_name}` has none"
+                );
+                problems.push(Problem::new(Code::FK0335, message).at(&self.place).help(
+                    "first deploy the renewed certificates: `fabkube render --populate | kubectl \
+                     apply -f -`",
+                ));
+            }
+        }
+        problems.stop_on_errors()
+    }
+
+    /// Adds the signature of an identity. Signing twice is an error: it counts once, and usually
+    /// the wrong folder was named.
+    pub fn sign(
+        &mut self,
+        identity: &SigningIdentity,
+        problems: &mut Problems,
+    ) -> Result<(), Stop> {
+        if self.is_signed_by(identity) {
+            let name = &identity.certificate().common_name;
+            let message = format!(
+                "`{name}` of `{}` has already signed this update",
+                identity.msp_id()
+            );
+            problems.push(Problem::new(Code::FK0435, message).at(&self.place).help(
+                "sign with another identity: `--msp-dir DIR --msp-id ID`; orderers count each \
+                 identity only once",
+            ));
+            return Err(Stop::Reported);
+        }
+        self.add_signature(identity)
+    }
+
+    /// Like [`Signable::sign`], even if the file claims that this identity has signed.
+    pub fn add_signature(&mut self, identity: &SigningIdentity) -> Result<(), Stop> {
+        let signature = ConfigSignature::new(&self.update.config_update, identity);
+        let signature = signature.map_err(|error| Stop::Internal(error.to_string()))?;
+        self.update.signatures.push(signature);
+        Ok(())
+    }
+
+    /// The encoded `ConfigUpdate`, without signatures.
+    pub fn into_update(self) -> Vec<u8> {
+        self.update.config_update
+    }
+
+    /// The update with its signatures in an unsigned envelope. Its sender signs it.
+    pub fn to_envelope(&self) -> Vec<u8> {
+        transaction(&self.channel, &self.update, Some(now()))
+    }
+
+    /// The content of the file, in its original format or as an envelope. The identity signs the
+    /// envelope as its sender.
+    pub fn into_bytes(
+        self,
+        wrapping: Wrapping,
+        identity: &SigningIdentity,
+    ) -> Result<Vec<u8>, Stop> {
+        if (self.wrapping, wrapping) == (Wrapping::Signatures, Wrapping::Signatures) {
+            return Ok(self.update.encode_to_vec());
+        }
+        let header = signature_header(identity)?;
+        let payload = payload(&self.channel, &header, &self.update, Some(now()));
+        let signature = identity.sign(&payload)?;
+        Ok(Envelope { payload, signature }.encode_to_vec())
+    }
+}
+
+/// The MSP ID of a signer, if the signature of the update is right and `accepts` accepts the
+/// signer.
+pub(super) fn valid_signer(
+    update: &[u8],
+    signature: &ConfigSignature,
+    accepts: impl Fn(&str, &Certificate) -> bool,
+) -> Option<String> {
+    let signer = creator(signature)?;
+    let certificate = Certificate::parse(&signer.id_bytes).ok()?;
+    let message = [signature.signature_header.as_slice(), update].concat();
+    (accepts(&signer.mspid, &certificate) && certificate.has_signed(&message, &signature.signature))
+        .then_some(signer.mspid)
+}
+
+fn signature_header(identity: &SigningIdentity) -> Result<SignatureHeader, Stop> {
+    let creator = SerializedIdentity {
+        mspid: identity.msp_id().to_owned(),
+        id_bytes: identity.id_bytes(),
+    };
+    Ok(SignatureHeader {
+        creator: creator.encode_to_vec(),
+        nonce: Stamp::now()?.nonce.to_vec(),
+    })
+}
+
+fn creator(signature: &ConfigSignature) -> Option<SerializedIdentity> {
+    let header = SignatureHeader::decode(signature.signature_header.as_slice()).ok()?;
+    SerializedIdentity::decode(header.creator.as_slice()).ok()
+}

@@ -1,0 +1,395 @@
+//! Config updates of all but Raft application channels: system channels, channels created through
+//! them, Kafka, BFT, and Idemix orgs.
+
+use super::{at, printed, running, updates_of, written};
+use crate::channel::config::policy;
+use crate::channel::testing::{
+    application, codes, edit_consenters, fixture_of, group, group_of, orderer, public_in,
+};
+use crate::channel::*;
+use fabkube_model::diag::{Code, Place};
+use fabkube_model::network::sample::{channel_of, raft_two_orgs};
+use fabkube_model::network::{
+    Beginning, CertificateSource, Consensus, Consortium, MspSource, Network,
+};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::policies::Policy;
+use fabric_proto::smartbft::{Consenter, Orderers};
+use prost::Message;
+use std::path::PathBuf;
+
+const RAFT: &str = "raft-two-orgs";
+const BFT: &str = "bft-four-orgs";
+
+fn encoded(network: &Network, fixture: &str) -> ConfigGroup {
+    group_of(
+        network,
+        &public_in(network, &fixture_of(fixture)),
+        Hosts::AsWritten,
+    )
+}
+
+/// The lines and bytes of the update that leads to the files, empty if there is none, and the
+/// reported problems.
+fn update(network: Network, fixture: &str, current: &Current) -> (Vec<String>, Vec<u8>, Vec<Code>) {
+    let public = public_in(&network, &fixture_of(fixture));
+    let (updates, problems) = updates_of(network, &public, current);
+    assert!(!problems.has_errors(), "{problems:?}");
+    let mut updates = updates.unwrap();
+    assert!(updates.len() < 2);
+    let (lines, bytes) = updates
+        .pop()
+        .map(|update| (printed(&update), update.bytes))
+        .unwrap_or_default();
+    (lines, bytes, codes(&problems))
+}
+
+fn refusals(network: Network, fixture: &str, current: &Current) -> Vec<Code> {
+    let public = public_in(&network, &fixture_of(fixture));
+    let (updates, problems) = updates_of(network, &public, current);
+    assert!(updates.is_err());
+    codes(&problems)
+}
+
+#[test]
+fn channel_created_by_transaction_only_updates_its_profile_sections() {
+    // The orderers of the system channel created this from the transaction: it has their own
+    // Orderer section and root values.
+    let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
+    known.policies.remove("Readers");
+    known.values.remove("Capabilities");
+    let current = running(known);
+    let network = || channel_of(RAFT, "mychannel", "mychannel");
+    assert_eq!(update(network(), RAFT, &current), (vec![], vec![], vec![]));
+    let mut changed = network();
+    application(&mut changed).orgs.pop();
+    let (lines, bytes, codes) = update(changed, RAFT, &current);
+    assert_eq!(
+        (lines, codes),
+        (
+            vec!["- /Channel/Application/Org2MSP".to_owned()],
+            vec![Code::FK0433]
+        )
+    );
+    let mut with_orderers = raft_two_orgs();
+    with_orderers.channels[0].begins_with = Beginning::Transaction;
+    orderer(&mut with_orderers).batch_size.max_message_count += 1;
+    let mut without_orgs = with_orderers.clone();
+    orderer(&mut without_orgs).orgs.clear();
+    assert!(update(without_orgs, RAFT, &current).0.is_empty());
+    let (lines, ..) = update(with_orderers, RAFT, &current);
+    assert_eq!(
+        lines,
+        ["  /Channel/Orderer BatchSize MaxMessageCount 500 → 501"]
+    );
+    let written = written(&bytes);
+    assert_eq!(
+        (
+            written
+                .groups
+                .keys()
+                .map(String::as_str)
+                .collect::<Vec<_>>(),
+            written.values.len()
+        ),
+        (vec!["Application"], 0)
+    );
+}
+
+#[test]
+fn consortium_orgs_are_added_and_removed() {
+    let network = || channel_of(RAFT, "ordering", "SystemChannelGenesis");
+    let known = encoded(&network(), RAFT);
+    assert_eq!(
+        update(network(), RAFT, &running(known.clone())).0,
+        Vec::<String>::new()
+    );
+    // A consortium is added, and an org leaves the existing one.
+    let mut changed = network();
+    let consortiums = changed.channels[0].config.consortiums.as_mut().unwrap();
+    let org2 = consortiums[0].orgs.pop().unwrap();
+    consortiums.push(Consortium {
+        name: "Other".into(),
+        orgs: vec![org2],
+    });
+    let (lines, _, codes) = update(changed, RAFT, &running(known.clone()));
+    for line in [
+        "+ /Channel/Consortiums/Other",
+        "+ /Channel/Consortiums/Other/Org2MSP",
+        "- /Channel/Consortiums/SampleConsortium/Org2MSP",
+    ] {
+        assert!(lines.iter().any(|known| known == line), "{lines:?}");
+    }
+    assert_eq!(codes, [Code::FK0433]);
+    // An external org stays unchanged, under its name in the channel.
+    let mut renamed = known.clone();
+    let consortium = at(&mut renamed, &["Consortiums", "SampleConsortium"]);
+    let org1 = consortium.groups.remove("Org1MSP").unwrap();
+    consortium.groups.insert("First".into(), org1);
+    let mut foreign = network();
+    let orgs = &mut foreign.channels[0].config.consortiums.as_mut().unwrap()[0].orgs;
+    orgs[0].foreign = Some(Place::default());
+    orgs[0].policies.clear();
+    assert_eq!(
+        update(foreign, RAFT, &running(renamed)),
+        (vec![], vec![], vec![Code::FK0432])
+    );
+}
+
+#[test]
+fn consortiums_cannot_be_added_or_removed_or_change_their_msps() {
+    let system = || channel_of(RAFT, "ordering", "SystemChannelGenesis");
+    let known = encoded(&system(), RAFT);
+    let mut without = system();
+    without.channels[0].config.consortiums = None;
+    assert_eq!(
+        refusals(without, RAFT, &running(known.clone())),
+        [Code::FK0431]
+    );
+    let mut other = known.clone();
+    other.groups.remove("Consortiums");
+    assert_eq!(refusals(system(), RAFT, &running(other)), [Code::FK0431]);
+    let mut exchanged = known;
+    let consortium = at(&mut exchanged, &["Consortiums", "SampleConsortium"]);
+    let org2 = consortium.groups.remove("Org2MSP").unwrap();
+    consortium.groups.insert("Org1MSP".into(), org2);
+    assert_eq!(
+        refusals(system(), RAFT, &running(exchanged)),
+        [Code::FK0431]
+    );
+}
+
+#[test]
+fn kafka_brokers_are_added_and_removed() {
+    let network = |brokers: &[&str]| {
+        let mut network = raft_two_orgs();
+        let brokers = brokers
+            .iter()
+            .map(|&broker| fabkube_model::yaml::Spanned::nowhere(broker.to_owned()))
+            .collect();
+        orderer(&mut network).consensus = Consensus::Kafka { brokers };
+        network
+    };
+    let current = running(encoded(&network(&["kafka0:9092", "kafka1:9092"]), RAFT));
+    let (lines, _, _) = update(network(&["kafka1:9092", "kafka2:9092"]), RAFT, &current);
+    assert_eq!(
+        lines,
+        [
+            "- /Channel/Orderer KafkaBrokers kafka0:9092",
+            "+ /Channel/Orderer KafkaBrokers kafka2:9092"
+        ]
+    );
+    assert_eq!(
+        update(network(&["kafka0:9092", "kafka1:9092"]), RAFT, &current).0,
+        Vec::<String>::new()
+    );
+}
+
+#[test]
+fn an_idemix_org_changes_its_keys_or_stays_unchanged() {
+    let dir = tempfile::tempdir().unwrap();
+    let network = || {
+        let mut network = raft_two_orgs();
+        application(&mut network).orgs[1].msp = MspSource::Idemix(dir.path().to_owned());
+        network
+    };
+    let write = |name: &str, key: &str| {
+        fabkube_model::fs::testing::make_dir(&dir.path().join("msp")).unwrap();
+        fabkube_model::fs::testing::write(&dir.path().join("msp").join(name), key.as_bytes())
+            .unwrap();
+    };
+    write("IssuerPublicKey", "issuer");
+    write("RevocationPublicKey", "revocation");
+    let mut known = encoded(&network(), RAFT);
+    // An org is identified by its MSP ID, for every type of MSP.
+    let orgs = &mut at(&mut known, &["Application"]).groups;
+    let org2 = orgs.remove("Org2MSP").unwrap();
+    orgs.insert("Second".into(), org2);
+    let current = running(known);
+    assert_eq!(update(network(), RAFT, &current), (vec![], vec![], vec![]));
+    write("IssuerPublicKey", "another");
+    let (lines, _, _) = update(network(), RAFT, &current);
+    let [line] = lines.as_slice() else {
+        panic!("{lines:?}")
+    };
+    assert!(
+        line.starts_with("  /Channel/Application/Second MSP IssuerPublicKey sha256:"),
+        "{line}"
+    );
+    let mut elsewhere = network();
+    application(&mut elsewhere).orgs[1].msp = MspSource::Idemix("nowhere".into());
+    assert_eq!(
+        update(elsewhere, RAFT, &current),
+        (vec![], vec![], vec![Code::FK0432])
+    );
+}
+
+fn bft() -> Network {
+    channel_of(BFT, "trade", "trade")
+}
+
+/// The BlockValidation policy after an update, the policy that its consenters need, and these
+/// consenters.
+fn block_validation(bytes: &[u8], known: &ConfigGroup) -> (Option<Policy>, Policy, Vec<Consenter>) {
+    let written = written(bytes).groups.remove("Orderer").unwrap();
+    let known = &known.groups["Orderer"];
+    let value = written
+        .values
+        .get("Orderers")
+        .filter(|value| !value.value.is_empty())
+        .unwrap_or(&known.values["Orderers"]);
+    let mapping = Orderers::decode(value.value.as_slice())
+        .unwrap()
+        .consenter_mapping;
+    let policy = written
+        .policies
+        .get("BlockValidation")
+        .and_then(|policy| policy.policy.clone());
+    (
+        policy.or_else(|| known.policies["BlockValidation"].policy.clone()),
+        policy::bft_block_validation(&mapping),
+        mapping,
+    )
+}
+
+#[test]
+fn bft_consenters_keep_their_certificates_and_order() {
+    let mut known = encoded(&bft(), BFT);
+    assert_eq!(
+        update(bft(), BFT, &running(known.clone())),
+        (vec![], vec![], vec![])
+    );
+    edit_consenters(&mut known, |consenters| {
+        consenters.reverse();
+        consenters[0].identity.splice(0..0, *b"# older\n");
+        consenters[1].client_tls_cert.splice(0..0, *b"# older\n");
+    });
+    assert_eq!(
+        update(bft(), BFT, &running(known.clone())),
+        (vec![], vec![], vec![])
+    );
+    // Other changes do not affect them.
+    let mut changed = bft();
+    orderer(&mut changed).batch_timeout = "7s".into();
+    let (lines, bytes, _) = update(changed, BFT, &running(known.clone()));
+    assert_eq!(lines, ["  /Channel/Orderer BatchTimeout 2s → 7s"]);
+    let (is, wanted, mapping) = block_validation(&bytes, &known);
+    assert_eq!((is, mapping.len()), (Some(wanted), 4));
+}
+
+#[test]
+fn adding_a_bft_consenter_updates_the_validation_policy() {
+    let files = encoded(&bft(), BFT);
+    let mut known = files.clone();
+    edit_consenters(&mut known, |consenters| {
+        consenters.remove(1);
+        consenters[0].identity.splice(0..0, *b"# older\n");
+        consenters[2].port = 9999;
+    });
+    let (lines, bytes, _) = update(bft(), BFT, &running(known.clone()));
+    let of_consenters: Vec<&String> = lines
+        .iter()
+        .filter(|line| line.contains(" consenter "))
+        .collect();
+    let [comes, moves] = of_consenters[..] else {
+        panic!("{lines:?}")
+    };
+    let text = "+ /Channel/Orderer Orderers consenter 2 orderer.beta.example.org:7050, \
+                BetaOrdererMSP, identity orderer.beta.example.org (expires ";
+    assert!(comes.starts_with(text), "{comes}");
+    assert!(
+        moves.starts_with(
+            "  /Channel/Orderer Orderers consenter 4 orderer.delta.example.org:9999, \
+             DeltaOrdererMSP, "
+        ),
+        "{moves}"
+    );
+    let (is, wanted, mapping) = block_validation(&bytes, &known);
+    assert_eq!(is, Some(wanted));
+    let ids: Vec<u32> = mapping.iter().map(|consenter| consenter.id).collect();
+    assert_eq!(
+        (ids, mapping[0].identity.starts_with(b"# older")),
+        (vec![1, 3, 4, 2], true)
+    );
+}
+
+/// A channel stops if too many of its consenters do not run yet.
+#[test]
+fn bft_consenters_are_added_and_removed_one_at_a_time() {
+    let files = encoded(&bft(), BFT);
+    let mut known = files.clone();
+    edit_consenters(&mut known, |consenters| {
+        consenters.drain(1..3);
+        consenters[0].id = 9;
+    });
+    let public = public_in(&bft(), &fixture_of(BFT));
+    let (updates, problems) = updates_of(bft(), &public, &running(known.clone()));
+    assert!(!problems.has_errors(), "{problems:?}");
+    let mut sizes = Vec::new();
+    for update in updates.unwrap() {
+        let (is, wanted, mapping) = block_validation(&update.bytes, &known);
+        assert_eq!(is, Some(wanted));
+        sizes.push(mapping.len());
+    }
+    assert_eq!(sizes, [3, 4, 5, 4]);
+}
+
+#[test]
+fn a_policy_that_bft_orderers_refuse_is_corrected() {
+    let mut known = encoded(&bft(), BFT);
+    // With the same keys as the consenters, but other bytes.
+    let mut other = known.clone();
+    edit_consenters(&mut other, |consenters| {
+        consenters[0]
+            .identity
+            .splice(0..0, *b"# older\n")
+            .for_each(drop)
+    });
+    let policies = at(&mut other, &["Orderer"]).policies.clone();
+    at(&mut known, &["Orderer"]).policies = policies;
+    let (lines, bytes, _) = update(bft(), BFT, &running(known.clone()));
+    assert!(
+        matches!(&lines[..], [line] if line.starts_with("  /Channel/Orderer policy BlockValidation ")),
+        "{lines:?}"
+    );
+    let (is, wanted, _) = block_validation(&bytes, &known);
+    assert_eq!(is, Some(wanted));
+}
+
+#[test]
+fn bft_consenters_without_local_certificates_stay_unchanged() {
+    let known = encoded(&bft(), BFT);
+    let mut network = bft();
+    let Consensus::Bft { consenters, .. } = &mut orderer(&mut network).consensus else {
+        panic!()
+    };
+    consenters[1].identity = CertificateSource::File(PathBuf::from("nowhere.crt"));
+    consenters[2].consenter.server_tls_cert = CertificateSource::File(PathBuf::from("nowhere.crt"));
+    assert_eq!(
+        update(network, BFT, &running(known)),
+        (vec![], vec![], vec![Code::FK0432; 2])
+    );
+}
+
+#[test]
+fn bft_option_changes_are_named() {
+    let known = encoded(&bft(), BFT);
+    let mut network = bft();
+    let Consensus::Bft { options, .. } = &mut orderer(&mut network).consensus else {
+        panic!()
+    };
+    options.request_batch_max_count = 7;
+    options.sync_on_start = !options.sync_on_start;
+    let (lines, _, _) = update(network, BFT, &running(known));
+    let [count, sync] = lines.as_slice() else {
+        panic!("{lines:?}")
+    };
+    assert_eq!(
+        count,
+        "  /Channel/Orderer ConsensusType RequestBatchMaxCount 100 → 7"
+    );
+    assert!(
+        sync.starts_with("  /Channel/Orderer ConsensusType SyncOnStart "),
+        "{sync}"
+    );
+}

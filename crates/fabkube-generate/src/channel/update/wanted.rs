@@ -1,0 +1,441 @@
+//! A channel's configuration from the files, before it is compared with the running channel. The
+//! comparison runs where the running channel is available: on the machine with the files, or in a
+//! pod that only has this configuration as a file. It contains no secrets.
+
+use super::current::{Current, Target};
+use super::foreign::{Elsewhere, key_in};
+use super::normalize;
+use crate::channel::config::consensus::{consenters, of_channel, replace_consenters};
+use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
+use crate::channel::config::trial::{Known, Places};
+use crate::channel::encode::groups;
+use crate::channel::encode::input::Encoding;
+use crate::channel::encode::known::known;
+use crate::crypto::{Certificate, MspFolder, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::{Beginning, Channel, Network, Node, Role};
+use fabric_proto::configtx::ConfigGroup;
+use prost::Message;
+
+/// The first field of the file. A change of the format needs a new number.
+const KIND: &str = "fabkube channel 1";
+
+/// A channel as the files define it.
+#[derive(Clone, Debug)]
+pub struct Wanted {
+    content: Content,
+    places: Places,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct Content {
+    #[prost(string, tag = "1")]
+    kind: String,
+    #[prost(string, tag = "2")]
+    channel: String,
+    #[prost(message, required, tag = "3")]
+    group: ConfigGroup,
+    #[prost(message, required, tag = "4")]
+    elsewhere: Elsewhere,
+    /// Only the sections in the files change, because a system channel defined the rest.
+    #[prost(bool, tag = "5")]
+    keeps_root: bool,
+    /// [`Extent::Orgs`].
+    #[prost(bool, tag = "6")]
+    is_only_orgs: bool,
+    /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates
+    /// themselves.
+    #[prost(string, repeated, tag = "7")]
+    own: Vec<String>,
+    /// The TLS keys of consenters that replace the channel's entry, whichever org's CA has issued
+    /// that.
+    #[prost(bytes = "vec", repeated, tag = "8")]
+    consenter_keys: Vec<Vec<u8>>,
+    #[prost(message, required, tag = "9")]
+    known: Known,
+}
+
+/// Which part of a channel to change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// Everything that the files define.
+    Everything,
+    /// Only which orgs are members. Orgs that stay do not change.
+    Orgs,
+}
+
+/// What [`without_foreign`] removed from each channel of a network, in their order.
+#[derive(Clone, Debug)]
+pub struct Foreign(Vec<Elsewhere>);
+
+/// Removes orgs and consenters that are defined elsewhere. If the running channel is known, removes
+/// only those that it has.
+pub fn without_foreign(
+    network: &mut Network,
+    current: Option<&Current>,
+    problems: &mut Problems,
+) -> Result<Foreign, Stop> {
+    let taken = network
+        .channels
+        .iter_mut()
+        .map(|channel| Elsewhere::take(channel, current, problems));
+    Ok(Foreign(taken.collect::<Result<_, _>>()?))
+}
+
+/// The configuration of each channel of a network, in their order.
+pub fn wanted(
+    encoding: Encoding<'_>,
+    extent: Extent,
+    foreign: Foreign,
+    problems: &mut Problems,
+) -> Result<Vec<Wanted>, Stop> {
+    let mut all = Vec::new();
+    for (channel, elsewhere) in encoding.network.channels.iter().zip(foreign.0) {
+        all.push(Wanted::new(channel, encoding, extent, elsewhere, problems)?);
+    }
+    problems.stop_on_errors()?;
+    Ok(all)
+}
+
+impl Target {
+    /// The same, to be tried with the identities and chaincodes in the files, if there are any.
+    pub fn for_users_of(self, files: Option<&Wanted>) -> Self {
+        let known = files.map(Wanted::known).cloned().unwrap_or_default();
+        Self { known, ..self }
+    }
+}
+
+impl Wanted {
+    fn new(
+        channel: &Channel,
+        encoding: Encoding<'_>,
+        extent: Extent,
+        elsewhere: Elsewhere,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let mut group = groups::new_channel_group(channel, encoding, problems)?;
+        let keeps_root = channel.begins_with == Beginning::Transaction;
+        // Profiles for Fabric 1 may contain an Orderer section that nothing uses.
+        if keeps_root && channel.config.orderer_orgs().is_empty() {
+            group.groups.remove("Orderer");
+        }
+        let orderers = encoding
+            .network
+            .nodes()
+            .filter(|node| node.role == Role::Orderer);
+        let key = |node: &Node| key_of(&encoding.public.node(node.id).tls.certificate.pem);
+        let content = Content {
+            kind: KIND.to_owned(),
+            channel: channel.name.clone(),
+            group,
+            elsewhere,
+            keeps_root,
+            is_only_orgs: extent == Extent::Orgs,
+            own: encoding
+                .network
+                .orgs
+                .iter()
+                .map(|org| org.msp_id.clone())
+                .collect::<Vec<_>>(),
+            consenter_keys: orderers.map(key).collect(),
+            known: known(channel, encoding),
+        };
+        Ok(Self {
+            content,
+            places: Places::of(channel),
+        })
+    }
+
+    /// Reads the output of [`Wanted::to_bytes`]. `None` for any other content.
+    pub fn read(bytes: &[u8], place: &Place) -> Option<Self> {
+        let content = Content::decode(bytes)
+            .ok()
+            .filter(|content| content.kind == KIND)?;
+        Some(Self {
+            content,
+            places: Places::only(place),
+        })
+    }
+
+    /// For the bundle of agents.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.content.encode_to_vec()
+    }
+
+    pub fn channel(&self) -> &str {
+        &self.content.channel
+    }
+
+    /// The group `/Channel`.
+    pub(super) fn group(&self) -> &ConfigGroup {
+        &self.content.group
+    }
+
+    pub(super) fn known(&self) -> &Known {
+        &self.content.known
+    }
+
+    /// Gives a channel that the system channel creates the parts that it gets from there: the
+    /// settings of `/Channel`, and the Orderer section unless its profile has one (fabric
+    /// `orderer/common/msgprocessor/systemchannel.go`, NewChannelConfig).
+    pub fn inherit(&mut self, system: &Self) {
+        let (own, from) = (&mut self.content, &system.content);
+        if !std::mem::take(&mut own.keeps_root) {
+            return;
+        }
+        own.group.values.clone_from(&from.group.values);
+        own.group.policies.clone_from(&from.group.policies);
+        if let (None, Some(orderer)) = (own.group.at(&["Orderer"]), from.group.at(&["Orderer"])) {
+            own.group
+                .groups
+                .insert("Orderer".to_owned(), orderer.clone());
+            own.elsewhere.add_orderers(&from.elsewhere);
+        }
+    }
+
+    /// Uses the files for other companies' consenters that get a new key in `proposed`. An older
+    /// certificate does not count: with an old export, a proposal that brings back a leaked key
+    /// would match the files.
+    pub(super) fn with_new_keys(mut self, current: &ConfigGroup, proposed: &ConfigGroup) -> Self {
+        let start = |pem: &[u8]| {
+            Certificate::parse(pem)
+                .ok()
+                .map(|certificate| certificate.not_before)
+        };
+        let known = consenters(current);
+        for new in consenters(proposed) {
+            let key = key_of(&new.server_tls_cert);
+            let old = known
+                .iter()
+                .find(|consenter| (&consenter.host, consenter.port) == (&new.host, new.port));
+            let old = old.map(|consenter| &consenter.server_tls_cert);
+            if old
+                .is_some_and(|old| key_of(old) != key && start(old) <= start(&new.server_tls_cert))
+            {
+                self.content.consenter_keys.push(key);
+            }
+        }
+        self
+    }
+
+    /// The configuration that the running channel should get. Unchanged parts keep the channel's
+    /// encoding.
+    pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
+        let Self { content, places } = self;
+        let Content {
+            kind: _,
+            channel,
+            mut group,
+            elsewhere,
+            keeps_root,
+            is_only_orgs,
+            own,
+            consenter_keys,
+            known,
+        } = content;
+        use_names_of_channel(&current.group, &mut group);
+        for unknown in elsewhere.put_back(&current.group, &mut group) {
+            let message = format!(
+                "the update cannot add {unknown} to channel `{channel}`: your files do not \
+                 contain its certificates"
+            );
+            problems.push(Problem::new(Code::FK0409, message).at(&places.channel).help(
+                "correct their path in configtx.yaml, or import the organization's file with \
+                 `fabkube import FILE`, and remove `SkipAsForeign` if it is set",
+            ));
+        }
+        problems.stop_on_errors()?;
+        keep_anchor_peers(&current.group, &mut group);
+        if keeps_root {
+            let sections = std::mem::replace(&mut group, current.group.clone()).groups;
+            group.groups.extend(sections);
+        }
+        keep_other_companies(&current.group, &mut group, &own, &consenter_keys);
+        normalize::normalize(&current.group, &mut group, &own);
+        let target = Target {
+            group,
+            places,
+            known,
+        };
+        Ok(if is_only_orgs {
+            target.with_only_orgs(current)
+        } else {
+            target
+        })
+    }
+}
+
+/// Other companies update their organizations and consenters themselves, and their exports may be
+/// old.
+fn keep_other_companies(
+    current: &ConfigGroup,
+    fresh: &mut ConfigGroup,
+    own: &[String],
+    consenter_keys: &[Vec<u8>],
+) {
+    let mut others = Vec::new();
+    for path in sections(current) {
+        let Some((known, section)) = current.at(&path).zip(fresh.at_mut(&path)) else {
+            continue;
+        };
+        for (name, org) in &mut section.groups {
+            if let Some(known) = known.groups.get(name)
+                && msp_id_of(org)
+                    .is_some_and(|id| !own.contains(&id) && msp_id_of(known) == Some(id))
+            {
+                org.clone_from(known);
+                others.extend(msp_of(known).filter(|_| path == ["Orderer"]));
+            }
+        }
+    }
+
+    let consensus = |group| of_channel(group).map(|consensus| consensus.r#type);
+    if others.is_empty() || consensus(current) != consensus(fresh) {
+        return;
+    }
+    let others: Vec<_> = others.iter().map(MspFolder::of_channel).collect();
+    let mut list = consenters(fresh);
+    for known in consenters(current) {
+        let certificate = Certificate::parse(&known.server_tls_cert);
+        if certificate.is_ok_and(|certificate| {
+            others
+                .iter()
+                .any(|msp| msp.has_issued(&certificate, Usage::Tls))
+        }) && let Some(same) = list
+            .iter_mut()
+            .find(|consenter| (&consenter.host, consenter.port) == (&known.host, known.port))
+            // Another company can add any TLS CA to its MSP.
+            && !consenter_keys.contains(&key_of(&same.server_tls_cert))
+        {
+            *same = known;
+        }
+    }
+    if !list.is_empty() {
+        replace_consenters(fresh, list);
+    }
+}
+
+/// Orgs without anchor peers in the files keep those that `fabkube apply` has given them.
+fn keep_anchor_peers(current: &ConfigGroup, fresh: &mut ConfigGroup) {
+    let orgs = fresh.at_mut(&["Application"]).into_iter();
+    for (name, org) in orgs.flat_map(|application| &mut application.groups) {
+        let known = current.at(&["Application", name]);
+        if let Some(known) = known.and_then(|group| group.values.get("AnchorPeers")) {
+            org.values
+                .entry("AnchorPeers".to_owned())
+                .or_insert_with(|| known.clone());
+        }
+    }
+}
+
+/// Gives orgs the names that the channel uses for their MSP IDs.
+pub(in crate::channel) fn use_names_of_channel(current: &ConfigGroup, fresh: &mut ConfigGroup) {
+    for section in sections(fresh) {
+        let Some(group) = fresh.at_mut(&section) else {
+            continue;
+        };
+        let names: Vec<String> = group.groups.keys().cloned().collect();
+        for name in &names {
+            let id = group
+                .groups
+                .get(name)
+                .and_then(msp_id_of)
+                .unwrap_or_default();
+            if let Some(key) =
+                key_in(current, &section, &id, name).filter(|key| !names.contains(key))
+                && let Some(org) = group.groups.remove(name)
+            {
+                group.groups.insert(key, org);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::channel::testing::{application, codes, group, public};
+    use crate::channel::update::tests::{change, printed, running};
+    use crate::channel::{Form, Hosts};
+    use fabkube_model::network::MspSource;
+    use fabkube_model::network::sample::raft_two_orgs;
+
+    /// The update that a pod computes from the file, without the other files and keys.
+    fn lines(
+        mut network: Network,
+        extent: Extent,
+        current: &Current,
+    ) -> Result<Vec<String>, Vec<Code>> {
+        let mut problems = Problems::new();
+        let material = public(&network);
+        let foreign = without_foreign(&mut network, None, &mut problems).unwrap();
+        let encoding = Encoding {
+            network: &network,
+            public: &material,
+            hosts: Hosts::AsWritten,
+        };
+        let bytes = wanted(encoding, extent, foreign, &mut problems).unwrap()[0].to_bytes();
+        let place = Place::option("mychannel.wanted");
+        let updates = Wanted::read(&bytes, &place)
+            .unwrap()
+            .target(current, &mut problems)
+            .and_then(|target| current.updates_to(target, Form::Bare, &mut problems));
+        let updates = updates.map_err(|_| codes(&problems))?;
+        Ok(updates
+            .into_iter()
+            .flat_map(|update| printed(&update))
+            .collect())
+    }
+
+    #[test]
+    fn an_update_changes_only_the_chosen_part() {
+        let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
+        let applications = known.groups.get_mut("Application").unwrap();
+        let org2 = applications.groups.remove("Org2MSP").unwrap();
+        change(
+            &mut known,
+            "HashingAlgorithm",
+            |algorithm: &mut fabric_proto::configuration::HashingAlgorithm| {
+                algorithm.name = "SHA512".to_owned();
+            },
+        );
+        let orgs = lines(raft_two_orgs(), Extent::Orgs, &running(known.clone())).unwrap();
+        assert!(
+            orgs.iter()
+                .all(|line| line.starts_with("+ /Channel/Application/Org2MSP"))
+                && !orgs.is_empty(),
+            "{orgs:?}"
+        );
+        let all = lines(raft_two_orgs(), Extent::Everything, &running(known.clone())).unwrap();
+        assert_eq!(all.len(), orgs.len() + 1, "{all:?}");
+        let applications = known.groups.get_mut("Application").unwrap();
+        applications.groups.extend([
+            ("Org2MSP".to_owned(), org2.clone()),
+            ("Org9MSP".to_owned(), org2),
+        ]);
+        let orgs = lines(raft_two_orgs(), Extent::Orgs, &running(known)).unwrap();
+        assert_eq!(orgs, ["- /Channel/Application/Org9MSP"]);
+    }
+
+    #[test]
+    fn external_definitions_must_be_in_the_channel() {
+        let mut network = raft_two_orgs();
+        let orgs = &mut application(&mut network).orgs;
+        orgs[1].msp = MspSource::Folder("nowhere".into());
+        let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
+        assert_eq!(
+            lines(network.clone(), Extent::Everything, &running(known.clone())),
+            Ok(Vec::new())
+        );
+        known
+            .groups
+            .get_mut("Application")
+            .unwrap()
+            .groups
+            .remove("Org2MSP");
+        assert_eq!(
+            lines(network, Extent::Everything, &running(known)),
+            Err(vec![Code::FK0432, Code::FK0409])
+        );
+    }
+}

@@ -1,0 +1,21 @@
+//! CoreDNS rules that resolve the hosts of a network to the Services of its nodes.
+
+use super::hosts::Hosts;
+use fabkube_model::network::Network;
+
+/// The lines for a Corefile, between two comments with the network's name; none if no host needs a
+/// rule. `rewrite name exact` restores the requested name in the answer (CoreDNS,
+/// `plugin/rewrite/README.md`), so names in certificates still match.
+pub fn rewrites(network: &Network, Hosts { rules, .. }: &Hosts) -> Vec<String> {
+    if rules.is_empty() {
+        return Vec::new();
+    }
+    let name = &network.name;
+    let lines = rules
+        .iter()
+        .map(|(host, service)| format!("rewrite name exact {host} {service}"));
+    std::iter::once(format!("# fabkube: hosts of the network {name}"))
+        .chain(lines)
+        .chain([format!("# fabkube: end of the hosts of the network {name}")])
+        .collect()
+}

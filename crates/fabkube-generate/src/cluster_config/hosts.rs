@@ -1,0 +1,116 @@
+//! Finds the hosts of a network that the cluster's DNS must resolve to Services, and those that it
+//! leaves to external DNS.
+
+use fabkube_model::network::{Consensus, Exposure, HostPort, Network, addresses};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+/// Whether hosts in `expose` resolve to Services inside the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outside {
+    /// External DNS resolves them: connections leave the cluster and come back.
+    Left,
+    Led,
+}
+
+/// The hosts by which nodes are dialled, in lower case and without a final dot.
+#[derive(Clone, Debug, Default)]
+pub struct Hosts {
+    /// The Service of each host.
+    pub rules: BTreeMap<String, String>,
+    /// The hosts in `expose` that are left to external DNS.
+    pub declared: BTreeSet<String>,
+    /// The hosts of several nodes with different ports, which no single Service has.
+    pub shared: BTreeSet<String>,
+    /// The hosts of external nodes.
+    pub elsewhere: BTreeSet<String>,
+}
+
+impl Hosts {
+    /// All hosts of a network.
+    pub fn new(network: &Network, outside: Outside) -> Self {
+        let rules = network
+            .hosts_to_resolve()
+            .into_iter()
+            .map(|(host, node)| (addresses::plain(host), network.service_fqdn(node)));
+        let mut hosts = Self {
+            rules: rules.collect(),
+            elsewhere: elsewhere(network),
+            ..Self::default()
+        };
+        for (host, services) in declared(network) {
+            let is_known = hosts.rules.contains_key(&host)
+                || services.iter().any(|names| names.contains(&host));
+            match services.as_slice() {
+                _ if is_known => {}
+                [[.., fqdn]] if outside == Outside::Led => {
+                    hosts.rules.insert(host, fqdn.clone());
+                }
+                [_] => drop(hosts.declared.insert(host)),
+                _ => drop(hosts.shared.insert(host)),
+            }
+        }
+        hosts
+    }
+}
+
+/// The Services behind every host in `expose`, except IP addresses: each with its names in the
+/// cluster's DNS, the longest one last.
+fn declared(network: &Network) -> BTreeMap<String, Vec<[String; 4]>> {
+    let nodes = network
+        .nodes()
+        .map(|node| (node.exposure.as_ref(), &node.name, &node.namespace));
+    let gateways = network.orgs.iter().filter_map(|org| {
+        Some((
+            org.exposure.as_ref(),
+            &org.service.as_ref()?.name,
+            &org.namespace,
+        ))
+    });
+    let mut hosts: BTreeMap<String, Vec<[String; 4]>> = BTreeMap::new();
+    for (exposure, service, namespace) in nodes.chain(gateways) {
+        let Some(host) = exposure
+            .and_then(|Exposure { host, .. }| host.as_deref())
+            .filter(|host| is_name(host))
+        else {
+            continue;
+        };
+        let names = addresses::service_names(service, namespace, &network.cluster_domain);
+        hosts.entry(addresses::plain(host)).or_default().push(names);
+    }
+    hosts
+}
+
+/// The hosts in channels that do not belong to a node of the network, except those in `hostAliases`
+/// of pods.
+fn elsewhere(network: &Network) -> BTreeSet<String> {
+    let configs = || network.channels.iter().map(|channel| &channel.config);
+    let nodes = configs()
+        .flat_map(|config| config.addresses())
+        .filter(|address| address.node.is_none());
+    let nodes = nodes.map(|address| address.deployed().host.clone());
+    let brokers = configs()
+        .filter_map(|config| config.orderer.as_ref())
+        .flat_map(|orderer| match &orderer.consensus {
+            Consensus::Kafka { brokers } if network.kafka.is_none() => brokers.as_slice(),
+            Consensus::Solo
+            | Consensus::Kafka { .. }
+            | Consensus::Raft { .. }
+            | Consensus::Bft { .. } => &[],
+        });
+    let brokers = brokers.filter_map(|broker| Some(broker.parse::<HostPort>().ok()?.host));
+    let aliases = network
+        .nodes()
+        .flat_map(|node| &node.pod.host_aliases)
+        .flat_map(|alias| &alias.hostnames);
+    let aliases: BTreeSet<String> = aliases.map(|name| addresses::plain(name)).collect();
+    let all = nodes
+        .chain(brokers)
+        .filter(|host| is_name(host))
+        .map(|host| addresses::plain(&host));
+    all.filter(|host| !aliases.contains(host)).collect()
+}
+
+fn is_name(host: &str) -> bool {
+    host.parse::<IpAddr>().is_err()
+}

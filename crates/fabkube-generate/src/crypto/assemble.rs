@@ -1,0 +1,150 @@
+//! Builds the material of a network from files that have been checked.
+
+use super::certificate::Certificate;
+use super::found::{FoundMember, FoundOrg, FoundPair, Pair};
+use super::key::PrivateKey;
+use super::material::{
+    FabricCaKeys, IdentityPublic, Material, OrgKeys, OrgPublic, PairKeys, PublicMaterial, TlsPublic,
+};
+use super::plan::Usage;
+use super::revocations::Revocations;
+use super::secret::Secret;
+use super::{Request, backup_key, stages};
+use fabkube_model::diag::Stop;
+use fabkube_model::network::Org;
+use rayon::prelude::*;
+
+pub(super) fn assemble(
+    request: &Request<'_>,
+    mut found: Vec<FoundOrg>,
+    mut made: Vec<String>,
+) -> Result<Material, Stop> {
+    stages::rewind(request, &mut found)?;
+    let orgs = request.network.orgs.par_iter().zip(found);
+    let orgs: Vec<_> = orgs.map(|(org, found)| of_org(org, found)).collect();
+    let (orgs, keys) = orgs.into_iter().collect::<Result<_, Stop>>()?;
+    let schedule = request.network.agents.backups.schedule.as_ref();
+    let backup = schedule.map(|_| backup_key::secret(request, &mut made));
+    Ok(Material {
+        public: PublicMaterial { orgs },
+        keys,
+        backup: backup.transpose()?.flatten(),
+        made,
+    })
+}
+
+fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
+    let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
+    // In the order of [`Member::all`].
+    let mut members = found.members.into_iter();
+    let mut identities = |count| -> Result<(Vec<_>, Vec<_>), Stop> {
+        members.by_ref().take(count).map(member).collect()
+    };
+    let (mut nodes, mut node_keys) = identities(org.nodes.len())?;
+    let (users, user_keys) = identities(org.users.len())?;
+    let mut servers = members.map(|server| tls_pair(server.tls, server.tls_ca));
+    let fabric_ca = org
+        .fabric_ca
+        .as_ref()
+        .and_then(|_| servers.next())
+        .transpose()?;
+    let (chaincodes, chaincode_keys) = servers.collect::<Result<(_, _), Stop>>()?;
+    for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
+        if node.hsm {
+            keys.identity = None;
+        }
+    }
+    // Nodes check their own administrators, such as who installs chaincode, only against their own
+    // MSP.
+    for node in &mut nodes {
+        node.msp
+            .crls
+            .retain(|own| found.msp.crls.iter().all(|list| list.bytes != own.bytes));
+        node.msp.crls.extend_from_slice(&found.msp.crls);
+    }
+    let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
+    let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
+    let (mut fabric_ca, tls) = fabric_ca.unzip();
+    let former = found.former.iter().filter(|ca| ca.usage == Usage::Tls);
+    let successors = former.filter_map(|former| former.successor.as_ref());
+    let chain: String = successors.map(Certificate::block).collect();
+    for server in nodes
+        .iter_mut()
+        .map(|node| &mut node.tls)
+        .chain(&mut fabric_ca)
+    {
+        server.chain.clone_from(&chain);
+    }
+    let names = org.nodes.iter().map(|node| &node.common_name);
+    let revoked = names.filter(|name| !found.revoked.of_holder(name).is_empty());
+    let public = OrgPublic {
+        revocations: Revocations::of(&found.msp),
+        revoked_nodes: revoked.cloned().collect(),
+        msp: found.msp,
+        ca,
+        tlsca,
+        nodes,
+        users,
+        authorities,
+        former: found.former,
+        fabric_ca,
+        chaincodes,
+    };
+    let fabric_ca = tls.map(|tls| FabricCaKeys {
+        ca: ca_key,
+        tlsca: tlsca_key,
+        tls,
+    });
+    let keys = OrgKeys {
+        nodes: node_keys,
+        users: user_keys,
+        fabric_ca,
+        chaincodes: chaincode_keys,
+    };
+    Ok((public, keys))
+}
+
+fn member(found: FoundMember) -> Result<(IdentityPublic, PairKeys), Stop> {
+    let (certificate, identity) = certificate_and_key(found.identity, "identity key")?;
+    let (public, tls) = tls_pair(found.tls, found.tls_ca)?;
+    Ok((
+        IdentityPublic {
+            msp: found.msp,
+            certificate,
+            tls: public,
+        },
+        PairKeys {
+            identity: Some(identity),
+            tls,
+        },
+    ))
+}
+
+fn tls_pair(found: FoundPair, ca: Option<Vec<u8>>) -> Result<(TlsPublic, Secret), Stop> {
+    let (certificate, key) = certificate_and_key(found, "tls key")?;
+    Ok((
+        TlsPublic {
+            certificate,
+            chain: String::new(),
+            ca: ca.unwrap_or_default(),
+        },
+        key,
+    ))
+}
+
+/// The certificate and the secret of a pair.
+fn certificate_and_key(found: FoundPair, purpose: &str) -> Result<(Certificate, Secret), Stop> {
+    let (certificate, key) = match found.pair {
+        Pair::Whole(certificate, key) => (certificate, Some(key)),
+        Pair::Certificate(certificate) => (certificate, None),
+        Pair::Missing | Pair::Key(_) | Pair::Broken => {
+            return Err(Stop::Internal(format!(
+                "`{}` is missing although it was checked",
+                found.path.display()
+            )));
+        }
+    };
+    let value = key.map(PrivateKey::into_pem);
+    let secret = Secret::new(&certificate.key_fingerprint, purpose, value);
+    Ok((certificate, secret))
+}

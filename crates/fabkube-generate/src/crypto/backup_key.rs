@@ -1,0 +1,367 @@
+//! The project's key for backups: an age identity that encrypts them, and an HMAC key that is
+//! derived from it, because age does not say who wrote a file.
+//!
+//! A pull request can replace `backup.pub`, the sealed identity, and even the identity itself,
+//! because git overwrites ignored files. So `backup.pub` has a *proof* for each administrator: a
+//! value that only its private key can derive from the public key. fabkube uses an identity only if
+//! all administrators whose keys are here have a proof for it.
+
+use super::encryption::{self, Identities, Recipient, Unopened};
+use super::key::PrivateKey;
+use super::msp::files_with_keys;
+use super::plan::Member;
+use super::{Request, Secret, found, layout};
+use age::secrecy::ExposeSecret;
+use age::x25519;
+use fabkube_model::diag::{Code, Place, Problem, Stop};
+use fabkube_model::fs::{Mode, SecretBytes};
+use fabkube_model::network::{Network, Org};
+use fabkube_model::store::{Generate, Keys, Store};
+use hkdf::Hkdf;
+use ring::hmac;
+use sha2::Sha256;
+use std::collections::BTreeSet;
+use std::io::{self, Read};
+use std::path::Path;
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+const HEADER: &str =
+    "# The public key for backups. The proofs tie it to the keys of your administrators.\n";
+
+const PROOF: &str = "# proof: ";
+
+/// Encrypts and authenticates backups. It cannot be printed.
+#[derive(Clone)]
+pub struct BackupKey {
+    recipient: Recipient,
+    hmac: hmac::Key,
+    /// Empty in the CronJob, which cannot read backups.
+    identity: Arc<Identities>,
+}
+
+/// What the CronJob gets of a [`BackupKey`].
+#[derive(Debug)]
+pub struct BackupSecret {
+    /// `age1…`.
+    pub recipient: String,
+    /// In hex.
+    pub hmac_key: Secret,
+}
+
+impl BackupKey {
+    /// A new key that is stored nowhere.
+    pub fn random() -> Self {
+        Self::of(x25519::Identity::generate())
+    }
+
+    /// From the values of a [`BackupSecret`]; `None` if they are invalid.
+    pub fn for_writing(recipient: &[u8], hmac_key: &[u8]) -> Option<Self> {
+        Some(Self {
+            recipient: str::from_utf8(recipient).ok()?.parse().ok()?,
+            hmac: hmac::Key::new(
+                hmac::HMAC_SHA256,
+                Some(hmac_key).filter(|key| !key.is_empty())?,
+            ),
+            identity: Arc::default(),
+        })
+    }
+
+    fn of(identity: x25519::Identity) -> Self {
+        Self {
+            recipient: Recipient::Age(identity.to_public()),
+            hmac: hmac::Key::new(hmac::HMAC_SHA256, hmac_key(&identity).as_bytes()),
+            identity: Arc::new(identity.into()),
+        }
+    }
+
+    /// `age1…`.
+    pub fn recipient(&self) -> String {
+        self.recipient.to_string()
+    }
+
+    /// Appends the encrypted form of `plain` to `output`.
+    pub fn encrypt(&self, plain: &[u8], output: Vec<u8>) -> io::Result<Vec<u8>> {
+        encryption::encrypt(std::slice::from_ref(&self.recipient), plain, output)
+    }
+
+    /// The content of an encrypted file. Anybody can have encrypted it.
+    pub fn decrypt<'f>(&self, file: &'f [u8]) -> Result<impl Read + use<'f>, Unopened> {
+        self.identity.reader(file)
+    }
+
+    /// The HMAC-SHA256 of a message, in hex.
+    pub fn tag(&self, message: &[u8]) -> String {
+        hex::encode(hmac::sign(&self.hmac, message))
+    }
+
+    /// Checks a result of [`Self::tag`], in constant time.
+    pub fn has_tagged(&self, message: &[u8], tag: &str) -> bool {
+        hex::decode(tag).is_ok_and(|tag| hmac::verify(&self.hmac, message, &tag).is_ok())
+    }
+}
+
+fn hmac_key(identity: &x25519::Identity) -> Zeroizing<String> {
+    let (text, mut key) = (identity.to_string(), Zeroizing::new([0; 32]));
+    // This fails only for far longer outputs.
+    let _ = Hkdf::<Sha256>::new(None, text.expose_secret().as_bytes())
+        .expand(b"fabkube backup index", key.as_mut_slice());
+    Zeroizing::new(hex::encode(key.as_slice()))
+}
+
+fn parse_identity(file: &[u8]) -> Option<x25519::Identity> {
+    let mut lines = encryption::lines(str::from_utf8(file).ok()?);
+    lines.next()?.parse().ok()
+}
+
+/// The public key of the identity in a file.
+pub(super) fn recipient_of(file: &[u8]) -> Option<String> {
+    Some(parse_identity(file)?.to_public().to_string())
+}
+
+/// `backup.pub`, which age can read as a file of recipients.
+pub(super) struct PublicFile {
+    pub recipient: String,
+    proofs: BTreeSet<String>,
+}
+
+impl PublicFile {
+    fn new(recipient: String) -> Self {
+        Self {
+            recipient,
+            proofs: BTreeSet::new(),
+        }
+    }
+
+    /// `None` if it is missing, or has no public key.
+    pub fn read(store: &Store) -> Result<Option<Self>, Stop> {
+        let bytes = store.read(layout::BACKUP_PUBLIC.as_ref())?;
+        let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+        let key = encryption::lines(&text).find_map(|line| line.parse::<x25519::Recipient>().ok());
+        let proofs = text.lines().filter_map(|line| line.strip_prefix(PROOF));
+        Ok(key.map(|key| Self {
+            recipient: key.to_string(),
+            proofs: proofs.map(|proof| proof.trim().to_owned()).collect(),
+        }))
+    }
+
+    /// The proofs of the keys that are here of an org's administrator.
+    fn proofs_of(&self, org: &Org, store: &Store) -> Result<BTreeSet<String>, Stop> {
+        let Some(admin) = org.admin() else {
+            return Ok(BTreeSet::new());
+        };
+        let files = files_with_keys(store, &layout::keystore(org, Member::User(admin)))?;
+        let keys = files
+            .iter()
+            .filter_map(|file| PrivateKey::parse(file.bytes.expose()));
+        let purpose = format!("backup key {}", self.recipient);
+        Ok(keys.filter_map(|key| key.proof(&purpose)).collect())
+    }
+
+    /// Whether an administrator's key is here, and every key in their folders has a proof. A pull
+    /// request can add keys with proofs, so one of them must also fit the certificate.
+    fn is_proven(&self, network: &Network, store: &Store) -> Result<bool, Stop> {
+        let mut has_any = false;
+        for org in &network.orgs {
+            let proofs = self.proofs_of(org, store)?;
+            let Some(admin) = org.admin().filter(|_| !proofs.is_empty()) else {
+                continue;
+            };
+            let admin = found::read_member(org, Member::User(admin), store)?.found;
+            if admin.identity.key().is_none() || !proofs.is_subset(&self.proofs) {
+                return Ok(false);
+            }
+            has_any = true;
+        }
+        Ok(has_any)
+    }
+
+    /// Fails unless it is proven.
+    pub fn check(&self, network: &Network, store: &Store) -> Result<(), Stop> {
+        match self.is_proven(network, store)? {
+            true => Ok(()),
+            false => Err(untrusted(store)),
+        }
+    }
+
+    /// Writes it, with proofs of the administrators whose keys are here.
+    fn prove(mut self, network: &Network, store: &Store) -> Result<(), Stop> {
+        for org in &network.orgs {
+            let proofs = self.proofs_of(org, store)?;
+            self.proofs.extend(proofs);
+        }
+        if self.proofs.is_empty() {
+            let message = "the key for backups needs the private key of an administrator";
+            let help = "in a clone, run `fabkube crypto unseal` first; for a new network, run \
+                        `fabkube crypto generate`";
+            return Err(Problem::new(Code::FK0307, message).help(help).into());
+        }
+        let proofs = self.proofs.iter().map(|proof| format!("{PROOF}{proof}\n"));
+        let text = format!("{HEADER}{}{}\n", proofs.collect::<String>(), self.recipient);
+        store.replace(layout::BACKUP_PUBLIC.as_ref(), text.as_bytes())?;
+        Ok(store.keep()?)
+    }
+}
+
+fn refusal(store: &Store, file: &str, message: &str, help: &str) -> Stop {
+    let place = Place::file(&store.path(file.as_ref()));
+    let problem = Problem::new(Code::FK0377, message).at(&place);
+    problem.help(help).into()
+}
+
+fn untrusted(store: &Store) -> Stop {
+    refusal(
+        store,
+        layout::BACKUP_PUBLIC,
+        "the keys of your administrators do not confirm the key for backups",
+        "if their keys are missing, run `fabkube crypto unseal`. Otherwise, somebody may have \
+         replaced `backup.pub` or `backup.key`: restore both. If you have replaced an \
+         administrator's key by hand, or in a run that was interrupted, run `fabkube backup trust \
+         KEY` with the last line of an older commit of `backup.pub`",
+    )
+}
+
+/// The project's identity; `None` if it has never had one. Fails if it is missing or not proven.
+fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
+    let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
+    match (file, PublicFile::read(store)?) {
+        (None, None) => Ok(None),
+        (None, Some(_)) => Err(refusal(
+            store,
+            layout::BACKUP_KEY,
+            "the key for backups was not found",
+            "run `fabkube crypto unseal`, or copy it from the machine that has it; if it is lost, \
+             so are your backups: delete `backup.pub` to get a new one",
+        )),
+        (Some(file), Some(public))
+            if recipient_of(file.expose()).as_ref() == Some(&public.recipient) =>
+        {
+            public.check(network, store)?;
+            Ok(parse_identity(file.expose()))
+        }
+        (Some(_), _) => Err(untrusted(store)),
+    }
+}
+
+/// The project's key; `None` if it has never had one. Fails if it is missing or not proven.
+pub fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
+    Ok(read(network, store)?.map(BackupKey::of))
+}
+
+/// Generates the key of a project that has none.
+pub fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
+    generate(network, store).map(BackupKey::of)
+}
+
+fn generate(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> {
+    let identity = x25519::Identity::generate();
+    let recipient = identity.to_public().to_string();
+    let text = identity.to_string();
+    let parts = [
+        "# public key: ",
+        &recipient,
+        "\n",
+        text.expose_secret(),
+        "\n",
+    ];
+    let file = SecretBytes::new(parts.concat().into_bytes());
+
+    // After a kill between the two, the message says how to get a new key.
+    PublicFile::new(recipient).prove(network, store)?;
+    layout::ignore_keys(store)?;
+    store.add(layout::BACKUP_KEY.as_ref(), file.expose(), Mode::Secret)?;
+    store.keep()?;
+    Ok(identity)
+}
+
+/// The Secret for scheduled backups. Without private keys, it has only the public key, and is
+/// `None` if there is none yet. A new key is added to `made`.
+pub(super) fn secret(
+    request: &Request<'_>,
+    made: &mut Vec<String>,
+) -> Result<Option<BackupSecret>, Stop> {
+    let Request {
+        network,
+        store,
+        policy,
+        ..
+    } = *request;
+    let secret = |recipient: String, hmac_key| BackupSecret {
+        hmac_key: Secret::new(&recipient, "backup index", hmac_key),
+        recipient,
+    };
+    if policy.keys != Keys::Needed && !store.has(layout::BACKUP_KEY.as_ref())? {
+        let (public, new) = (PublicFile::read(store)?, PublicFile::new(String::new()));
+        let mut can_generate = false;
+        for org in network.orgs.iter().filter(|_| policy.generate.writes()) {
+            can_generate |= !new.proofs_of(org, store)?.is_empty();
+        }
+        if public.is_some() || !can_generate {
+            return Ok(public.map(|public| secret(public.recipient, None)));
+        }
+    }
+
+    let identity = match (read(network, store)?, policy.generate) {
+        (Some(identity), _) => identity,
+        (None, Generate::Never) => {
+            let place = Place::file(&store.path(Path::new(layout::BACKUP_KEY)));
+            let message = "the key for backups is missing, and this command does not generate it";
+            let help = "on the machine with the network's keys, run `fabkube crypto generate`";
+            let problem = Problem::new(Code::FK0301, message).at(&place);
+            return Err(problem.help(help).into());
+        }
+        (None, how) => {
+            made.push(layout::BACKUP_KEY.to_owned());
+            match how.writes() {
+                true => generate(network, store)?,
+                false => x25519::Identity::generate(),
+            }
+        }
+    };
+    let recipient = identity.to_public().to_string();
+    Ok(Some(secret(recipient, Some(hmac_key(&identity)))))
+}
+
+/// Runs something that may give administrators new keys. These confirm the key for backups if the
+/// old ones did.
+pub fn keeping_proofs<T>(
+    network: &Network,
+    store: &Store,
+    change: impl FnOnce() -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let proven = match PublicFile::read(store)? {
+        Some(public) if public.is_proven(network, store)? => Some(public),
+        _ => None,
+    };
+    let changed = change()?;
+    if let Some(public) = proven {
+        public.prove(network, store)?;
+    }
+    Ok(changed)
+}
+
+/// Lets the administrators confirm `backup.key`, if it belongs to this public key.
+pub fn trust_backup_key(network: &Network, store: &Store, key: &Recipient) -> Result<(), Stop> {
+    let (file, recipient) = (
+        store.read_secret(layout::BACKUP_KEY.as_ref())?,
+        key.to_string(),
+    );
+    let public = PublicFile::read(store)?.filter(|public| public.recipient == recipient);
+    // Without the file, `unseal` can restore it afterwards.
+    let is_it = match file {
+        Some(file) => recipient_of(file.expose()).as_ref() == Some(&recipient),
+        None => public.is_some(),
+    };
+    if !is_it {
+        return Err(refusal(
+            store,
+            layout::BACKUP_KEY,
+            "the key for backups does not belong to this public key",
+            "restore `backup.pub` and `sealed` from git, delete `backup.key`, and run `fabkube \
+             crypto unseal`",
+        ));
+    }
+    public
+        .unwrap_or(PublicFile::new(recipient))
+        .prove(network, store)
+}

@@ -1,0 +1,396 @@
+//! Reads the `crypto-config` folder, including the file names and formats of other tools. Does not
+//! check the content.
+
+mod issued;
+mod pair;
+
+pub(super) use issued::Issued;
+pub(super) use pair::{FoundPair, Pair, decryption_help};
+
+use super::certificate::{self, Certificate};
+use super::former::{self, FormerCa};
+use super::layout;
+use super::msp::{self, MspFolder, PemFile, SecretFile};
+use super::plan::{Member, Usage};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::network::{Network, Org};
+use fabkube_model::store::{HasKeys, Store};
+use pair::{CertificateFile, KeyFile, Parts, read_file};
+use rayon::prelude::*;
+use std::path::{Path, PathBuf};
+
+/// An org's part of the store.
+#[derive(Debug)]
+pub(super) struct FoundOrg {
+    pub ca: FoundAuthority,
+    pub tlsca: FoundAuthority,
+    pub msp: MspFolder,
+    /// The revoked certificates in its folder.
+    pub revoked: Issued,
+    /// The CAs that were replaced, the newest first.
+    pub former: Vec<FormerCa>,
+    /// In the order of [`Member::all`].
+    pub members: Vec<FoundMember>,
+}
+
+/// A CA of an org.
+#[derive(Debug)]
+pub(super) struct FoundAuthority {
+    pub pair: FoundPair,
+    /// The other certificates in its folder, such as the root of a company CA.
+    pub above: Vec<PemFile>,
+}
+
+/// A member's part of the store.
+#[derive(Debug)]
+pub(super) struct FoundMember {
+    pub msp: MspFolder,
+    pub identity: FoundPair,
+    pub tls: FoundPair,
+    /// `tls/ca.crt`.
+    pub tls_ca: Option<Vec<u8>>,
+}
+
+/// What was read, with its own list of problems: orgs and members are read in parallel.
+pub(super) struct Read<T> {
+    pub found: T,
+    problems: Problems,
+}
+
+impl<T> Read<T> {
+    /// Returns what was read, and adds its problems to the others.
+    fn report(self, problems: &mut Problems) -> T {
+        problems.append(self.problems);
+        self.found
+    }
+}
+
+impl FoundOrg {
+    pub fn authority(&self, authority: Usage) -> &FoundPair {
+        &self.with_above(authority).pair
+    }
+
+    pub fn with_above(&self, authority: Usage) -> &FoundAuthority {
+        match authority {
+            Usage::Identity => &self.ca,
+            Usage::Tls => &self.tlsca,
+        }
+    }
+
+    /// All signing CAs or all TLS CAs of the org: the one that issues, the others in its folder,
+    /// and those in the org's MSP.
+    pub fn authorities(&self, authority: Usage) -> Vec<Certificate> {
+        let FoundAuthority { pair, above } = self.with_above(authority);
+        let above = above.iter().filter_map(|file| file.certificate().ok());
+        pair.certificate()
+            .into_iter()
+            .chain(above)
+            .chain(self.msp.issuers(authority))
+            .cloned()
+            .collect()
+    }
+
+    /// The MSP folders of the org and of its members, with their paths.
+    pub fn msps<'f>(&'f self, org: &'f Org) -> impl Iterator<Item = (PathBuf, &'f MspFolder)> {
+        let of_members = Member::all(org)
+            .zip(&self.members)
+            .map(|(member, found)| (layout::member_msp(org, member), &found.msp));
+        std::iter::once((layout::org_msp(org), &self.msp)).chain(of_members)
+    }
+
+    /// Whether any private key of the org is here.
+    pub fn has_keys(&self) -> HasKeys {
+        let of_members = self
+            .members
+            .iter()
+            .flat_map(|member| [&member.identity, &member.tls]);
+        let any = [&self.ca.pair, &self.tlsca.pair]
+            .into_iter()
+            .chain(of_members)
+            .any(|pair| pair.key().is_some());
+        if any { HasKeys::Some } else { HasKeys::None }
+    }
+
+    /// Whether the org's MSP contains the CA that issues, or no CA at all.
+    pub fn msp_knows_issuer(&self, authority: Usage) -> bool {
+        let issuer = self.authority(authority).fingerprint();
+        let mut known = self.msp.issuers(authority).peekable();
+        known.peek().is_none()
+            || known.any(|certificate| Some(&certificate.key_fingerprint) == issuer.as_ref())
+    }
+}
+
+impl FoundMember {
+    fn nothing(org: &Org, member: Member<'_>) -> Self {
+        let missing =
+            |usage| FoundPair::new(layout::certificate(org, member, usage), Pair::Missing);
+        Self {
+            msp: MspFolder::default(),
+            identity: missing(Usage::Identity),
+            tls: missing(Usage::Tls),
+            tls_ca: None,
+        }
+    }
+
+    pub fn pair(&self, usage: Usage) -> &FoundPair {
+        match usage {
+            Usage::Identity => &self.identity,
+            Usage::Tls => &self.tls,
+        }
+    }
+}
+
+/// Reads what the store has of a network.
+pub(super) fn read(
+    network: &Network,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<Vec<FoundOrg>, Stop> {
+    let orgs: Vec<Read<FoundOrg>> = network
+        .orgs
+        .par_iter()
+        .with_max_len(1)
+        .map(|org| read_org(org, store))
+        .collect::<Result<_, Stop>>()?;
+    Ok(orgs.into_iter().map(|org| org.report(problems)).collect())
+}
+
+fn read_org(org: &Org, store: &Store) -> Result<Read<FoundOrg>, Stop> {
+    let Read {
+        mut found,
+        mut problems,
+    } = read_authorities(org, store)?;
+    // Do not look for thousands of folders of a new org.
+    if !store.has(&org.dir())? {
+        found.members = Member::all(org)
+            .map(|member| FoundMember::nothing(org, member))
+            .collect();
+        return Ok(Read { found, problems });
+    }
+    let members: Vec<_> = Member::all(org).collect();
+    let members: Vec<Read<FoundMember>> = members
+        .into_par_iter()
+        .map(|member| read_member(org, member, store))
+        .collect::<Result<_, Stop>>()?;
+    found.members = members
+        .into_iter()
+        .map(|member| member.report(&mut problems))
+        .collect();
+    Ok(Read { found, problems })
+}
+
+/// An org without its members.
+pub(super) fn read_authorities(org: &Org, store: &Store) -> Result<Read<FoundOrg>, Stop> {
+    let mut reader = Reader {
+        store,
+        problems: Problems::new(),
+    };
+    let msp = reader.msp(&layout::org_msp(org))?;
+    let mut found = FoundOrg {
+        ca: reader.authority(org, Usage::Identity, &msp)?,
+        tlsca: reader.authority(org, Usage::Tls, &msp)?,
+        revoked: Issued::revoked(store, org, &msp)?,
+        msp,
+        former: Vec::new(),
+        members: Vec::new(),
+    };
+    let mut former = former::kept_authorities(store, org)?;
+    let is_current = |key: &String, usage| {
+        let current = found.authorities(usage);
+        current.iter().any(|ca| ca.key_fingerprint == *key)
+    };
+    former.retain(|former| {
+        !Usage::BOTH
+            .iter()
+            .any(|&usage| is_current(former.key(), usage))
+    });
+    for former in &mut former {
+        // The key of a TLS CA must not be enough to bring in an identity CA.
+        let other = Usage::BOTH.into_iter().find(|&usage| usage != former.usage);
+        let is_other = |key: &String| other.is_some_and(|usage| is_current(key, usage));
+        let successor = former.successor.take();
+        former.successor = successor.filter(|successor| !is_other(&successor.key_fingerprint));
+    }
+    found.former = former;
+    Ok(Read {
+        found,
+        problems: reader.problems,
+    })
+}
+
+/// Reads the files of one member.
+pub(super) fn read_member(
+    org: &Org,
+    member: Member<'_>,
+    store: &Store,
+) -> Result<Read<FoundMember>, Stop> {
+    let mut reader = Reader {
+        store,
+        problems: Problems::new(),
+    };
+    let found = match store.has(&layout::member_dir(org, member))? {
+        true => reader.member(org, member)?,
+        false => FoundMember::nothing(org, member),
+    };
+    Ok(Read {
+        found,
+        problems: reader.problems,
+    })
+}
+
+struct Reader<'a> {
+    store: &'a Store,
+    problems: Problems,
+}
+
+impl Reader<'_> {
+    fn report(&mut self, code: Code, path: &Path, message: String, help: &str) {
+        let place = Place::file(&self.store.path(path));
+        self.problems
+            .push(Problem::new(code, message).at(&place).help(help));
+    }
+
+    fn keys(&self, dir: &Path) -> Result<Vec<KeyFile>, Stop> {
+        let files = msp::files_with_keys(self.store, dir)?;
+        Ok(files
+            .iter()
+            .map(|SecretFile { name, bytes }| KeyFile::read(dir.join(name), bytes))
+            .collect())
+    }
+
+    fn msp(&mut self, dir: &Path) -> Result<MspFolder, Stop> {
+        let msp = MspFolder::read(self.store, dir, &mut self.problems)?;
+        for (folder, file) in msp.certificates() {
+            if let Err(reason) = file.certificate() {
+                self.unreadable(&dir.join(folder).join(&file.name), reason);
+            }
+        }
+        Ok(msp)
+    }
+
+    fn unreadable(&mut self, path: &Path, reason: &str) {
+        let message = format!("the certificate cannot be read: {reason}");
+        self.report(
+            Code::FK0306,
+            path,
+            message,
+            "restore the file from a backup",
+        );
+    }
+
+    /// A file that others may see, if it exists.
+    fn public(&mut self, path: &Path) -> Result<Option<Vec<u8>>, Stop> {
+        let bytes = self.store.read(path)?;
+        if let Some(bytes) = &bytes {
+            msp::check_public(self.store, path, bytes, &mut self.problems);
+        }
+        Ok(bytes)
+    }
+
+    /// The certificate may be only in the org's MSP, because the key of a Fabric CA stays on its
+    /// server.
+    fn authority(
+        &mut self,
+        org: &Org,
+        authority: Usage,
+        msp: &MspFolder,
+    ) -> Result<FoundAuthority, Stop> {
+        let [(folder, roots_of_msp), _] = msp.authorities(authority);
+        let expected = layout::authority_certificate(org, authority);
+        let dir = layout::authority_dir(org, authority);
+        let (mut certificates, mut above, mut keys) =
+            (Vec::<CertificateFile>::new(), Vec::new(), Vec::new());
+        for SecretFile { name, bytes } in msp::files_with_keys(self.store, &dir)? {
+            let path = dir.join(name);
+            if path == expected || certificate::is_meant_as_certificate(bytes.expose()) {
+                msp::check_public(self.store, &path, bytes.expose(), &mut self.problems);
+                above.extend(msp::split(&path, bytes.expose()));
+                // The MSP usually contains the same file, which is parsed already.
+                let in_msp = roots_of_msp
+                    .iter()
+                    .find(|file| file.bytes == bytes.expose());
+                certificates.push((
+                    path,
+                    in_msp.map_or_else(|| Certificate::parse(bytes.expose()), read_file),
+                ));
+            } else {
+                keys.push(KeyFile::read(path, &bytes));
+            }
+        }
+        // The certificate with the expected name counts, unless only another one has its key here.
+        certificates.sort_by_key(|(path, _)| path != &expected);
+        let roots = layout::org_msp(org).join(folder);
+        certificates.extend(
+            roots_of_msp
+                .iter()
+                .map(|file| (roots.join(&file.name), read_file(file))),
+        );
+        let fits = |key: &KeyFile, (_, read): &CertificateFile| {
+            read.as_ref().is_ok_and(|certificate| key.fits(certificate))
+        };
+        let index = certificates
+            .iter()
+            .position(|(path, read)| path == &expected && read.is_err())
+            .or_else(|| {
+                certificates
+                    .iter()
+                    .position(|file| keys.iter().any(|key| fits(key, file)))
+            })
+            .unwrap_or(0);
+        let chosen = (!certificates.is_empty()).then(|| certificates.swap_remove(index));
+        // A folder may hold several CAs, each with its key.
+        keys.retain(|key| {
+            chosen.iter().any(|chosen| fits(key, chosen))
+                || !certificates.iter().any(|other| fits(key, other))
+        });
+        let pair = Parts {
+            certificate: chosen,
+            keys,
+            expected,
+            key: dir.join(layout::KEY),
+        }
+        .pair(self);
+        Ok(FoundAuthority { pair, above })
+    }
+
+    fn member(&mut self, org: &Org, member: Member<'_>) -> Result<FoundMember, Stop> {
+        let dir = layout::member_msp(org, member);
+        let msp = self.msp(&dir)?;
+        let signcert = msp.signcerts.first();
+        let signcert =
+            signcert.map(|file| (dir.join("signcerts").join(&file.name), read_file(file)));
+        let identity = Parts {
+            certificate: signcert,
+            keys: self.keys(&layout::keystore(org, member))?,
+            expected: layout::certificate(org, member, Usage::Identity),
+            key: layout::key(org, member, Usage::Identity),
+        };
+        let (expected, key) = (
+            layout::certificate(org, member, Usage::Tls),
+            layout::key(org, member, Usage::Tls),
+        );
+        let certificate = self
+            .public(&expected)?
+            .map(|bytes| (expected.clone(), Certificate::parse(&bytes)));
+        let key_file = match self.store.read_secret(&key) {
+            Err(error) if error.is_denied() => None,
+            read => read?.map(|bytes| KeyFile::read(key.clone(), &bytes)),
+        };
+        let tls = Parts {
+            certificate,
+            keys: key_file.into_iter().collect(),
+            expected,
+            key,
+        };
+        let tls_ca = self.public(&layout::tls_ca(org, member))?;
+        if let Some(Err(reason)) = tls_ca.as_deref().map(Certificate::parse) {
+            self.unreadable(&layout::tls_ca(org, member), &reason);
+        }
+        Ok(FoundMember {
+            msp,
+            identity: identity.pair(self),
+            tls: tls.pair(self),
+            tls_ca,
+        })
+    }
+}

@@ -1,0 +1,127 @@
+//! Generates what a member lacks: a whole new folder, or the missing files of an existing one.
+
+use super::{File, Maker, NewMember, NewPair, NewPairs, Sources};
+use crate::crypto::found::{self, FoundMember, FoundPair, Pair};
+use crate::crypto::layout;
+use crate::crypto::missing::{Content, PublicFile};
+use crate::crypto::msp::MspFolder;
+use crate::crypto::plan::Usage;
+use fabkube_model::diag::Stop;
+use fabkube_model::fs::Mode;
+use fabkube_model::store::Added;
+
+impl Maker<'_> {
+    /// Writes the folder of a member, or what it lacks. Returns its public part if the whole folder
+    /// is new.
+    pub(super) fn member(
+        &self,
+        made: &NewPairs<'_>,
+        sources: Sources<'_>,
+    ) -> Result<Option<NewMember>, Stop> {
+        let member = self.members[made.missing.index];
+        let dir = layout::member_dir(self.org, member);
+        let mut files = Vec::new();
+        for NewPair {
+            usage,
+            key,
+            certificate,
+        } in &made.pairs
+        {
+            // The key first.
+            files.extend(key.as_ref().map(|key| File {
+                path: layout::key(self.org, member, *usage),
+                bytes: key.pem().as_bytes(),
+                mode: Mode::Secret,
+            }));
+            files.push(File {
+                path: layout::certificate(self.org, member, *usage),
+                bytes: &certificate.pem,
+                mode: Mode::Public,
+            });
+        }
+        files.extend(self.public_files(&made.missing.files, sources)?);
+        let added = self.add(&dir, &files)?;
+        if !made.pairs.is_empty() {
+            self.progress.step();
+        }
+        let public = || files.iter().filter(|file| file.mode == Mode::Public);
+        Ok((added == Added::Folder).then(|| NewMember {
+            msp: MspFolder::among(
+                public().filter_map(|file| Some((file.path.strip_prefix(&dir).ok()?, file.bytes))),
+            ),
+            tls_ca: public()
+                .find(|file| file.path == layout::tls_ca(self.org, member))
+                .map(|file| file.bytes.to_vec()),
+        }))
+    }
+
+    /// The completed member with its index.
+    pub(super) fn found(
+        &self,
+        mut made: NewPairs<'_>,
+        new: Option<NewMember>,
+    ) -> Result<(usize, FoundMember), Stop> {
+        let index = made.missing.index;
+        let member = self.members[index];
+        let mut whole = |usage: Usage| {
+            let pair = made.pairs.iter_mut().find(|pair| pair.usage == usage)?;
+            let pair = Pair::Whole(pair.certificate.clone(), pair.key.take()?);
+            let path = layout::certificate(self.org, member, usage);
+            Some(FoundPair::new(path, pair))
+        };
+        let (identity, tls) = (whole(Usage::Identity), whole(Usage::Tls));
+        match (new, identity, tls) {
+            (Some(NewMember { msp, tls_ca }), Some(identity), Some(tls)) => Ok((
+                index,
+                FoundMember {
+                    msp,
+                    identity,
+                    tls,
+                    tls_ca,
+                },
+            )),
+            _ => found::read_member(self.org, member, self.store).map(|read| (index, read.found)),
+        }
+    }
+
+    pub(super) fn public_files<'f>(
+        &'f self,
+        files: &'f [PublicFile],
+        sources: Sources<'f>,
+    ) -> Result<Vec<File<'f>>, Stop> {
+        files
+            .iter()
+            .map(|file| {
+                Ok(File {
+                    path: file.path.clone(),
+                    bytes: self.content(&file.content, sources)?,
+                    mode: Mode::Public,
+                })
+            })
+            .collect()
+    }
+
+    pub(super) fn content<'c>(
+        &'c self,
+        content: &'c Content,
+        sources: Sources<'c>,
+    ) -> Result<&'c [u8], Stop> {
+        let bytes = match content {
+            Content::Bytes(bytes) => Some(bytes.as_slice()),
+            Content::Authority(authority) => {
+                Some(sources.authorities.get(*authority).pem.as_slice())
+            }
+            Content::Member(index) => match self.found.members[*index].identity.certificate() {
+                Some(certificate) => Some(certificate.pem.as_slice()),
+                None => sources
+                    .made
+                    .iter()
+                    .find(|made| made.missing.index == *index)
+                    .and_then(NewPairs::identity),
+            },
+        };
+        bytes.ok_or_else(|| {
+            Stop::Internal("a certificate that has to be copied was not generated".to_owned())
+        })
+    }
+}

@@ -1,0 +1,330 @@
+//! Generates what is missing, for all orgs in parallel: first the CAs, then the folders of members,
+//! each as a whole or not at all. In an existing folder, a key is written before its certificate,
+//! so that the next run can complete what a killed run left.
+
+mod member;
+
+use super::Request;
+use super::certificate::Certificate;
+use super::found::{self, FoundMember, FoundOrg};
+use super::issue::{self, Issuer};
+use super::key::PrivateKey;
+use super::layout;
+use super::missing::{Missing, MissingOfMember};
+use super::msp::MspFolder;
+use super::plan::{Member, Profile, Usage};
+use super::signer;
+use fabkube_model::diag::{Progress, Stop};
+use fabkube_model::fs::{Mode, NewFile};
+use fabkube_model::lock;
+use fabkube_model::network::Org;
+use fabkube_model::store::{Added, Store};
+use rayon::prelude::*;
+use std::path::{Path, PathBuf};
+use time::OffsetDateTime;
+
+/// The complete material, and the folders in which something was generated.
+pub(super) struct Completed {
+    pub found: Vec<FoundOrg>,
+    pub made: Vec<String>,
+}
+
+/// Generates everything that is missing.
+pub(super) fn generate(
+    request: &Request<'_>,
+    found: Vec<FoundOrg>,
+    missing: &[Missing],
+    progress: &dyn Progress,
+) -> Result<Completed, Stop> {
+    let (now, orgs) = (issue::now(), &request.network.orgs);
+    let made: Vec<String> = orgs
+        .iter()
+        .zip(missing)
+        .flat_map(|(org, missing)| made(org, missing))
+        .collect();
+    layout::ignore_keys(request.store)?;
+    progress.begin("generating keys", made.len());
+    let work: Vec<_> = orgs.iter().zip(found).zip(missing).collect();
+    let complete = |((org, found), missing): ((_, FoundOrg), &Missing)| {
+        if missing.is_empty() {
+            return Ok(found);
+        }
+        let members = Member::all(org).collect();
+        let complete = Maker {
+            store: request.store,
+            progress,
+            now,
+            org,
+            found: &found,
+            missing,
+            members,
+        }
+        .run()?;
+        Ok(complete.into(found))
+    };
+    let found: Vec<FoundOrg> = work
+        .into_par_iter()
+        .map(complete)
+        .collect::<Result<_, Stop>>()?;
+    progress.end();
+    Ok(Completed { found, made })
+}
+
+/// The folders that get keys.
+pub(super) fn made(org: &Org, missing: &Missing) -> Vec<String> {
+    let members: Vec<Member<'_>> = Member::all(org).collect();
+    let authorities = missing
+        .authorities
+        .iter()
+        .map(|authority| layout::authority_dir(org, *authority));
+    let with_pairs = missing
+        .members
+        .iter()
+        .filter(|missing| !missing.pairs.is_empty());
+    let dirs = with_pairs.map(|missing| layout::member_dir(org, members[missing.index]));
+    authorities.chain(dirs).map(|dir| lock::key(&dir)).collect()
+}
+
+/// Generates what one org lacks.
+struct Maker<'a> {
+    store: &'a Store,
+    progress: &'a dyn Progress,
+    now: OffsetDateTime,
+    org: &'a Org,
+    found: &'a FoundOrg,
+    missing: &'a Missing,
+    members: Vec<Member<'a>>,
+}
+
+/// The CAs of an org, ready to issue.
+struct Authorities {
+    signing: Ready,
+    tls: Ready,
+}
+
+struct Ready {
+    /// The file of its certificate.
+    pem: Vec<u8>,
+    /// `None` if its key is not here or not needed.
+    issuer: Option<Issuer>,
+}
+
+impl Authorities {
+    fn get(&self, authority: Usage) -> &Ready {
+        match authority {
+            Usage::Identity => &self.signing,
+            Usage::Tls => &self.tls,
+        }
+    }
+}
+
+/// A new pair that is not written yet.
+struct NewPair {
+    usage: Usage,
+    /// `None` if the key existed before.
+    key: Option<PrivateKey>,
+    certificate: Certificate,
+}
+
+/// A file to write.
+struct File<'f> {
+    path: PathBuf,
+    bytes: &'f [u8],
+    mode: Mode,
+}
+
+/// The new pairs of a member.
+struct NewPairs<'a> {
+    missing: &'a MissingOfMember,
+    pairs: Vec<NewPair>,
+}
+
+/// The new certificates that are copied into other public files.
+#[derive(Clone, Copy)]
+struct Sources<'a> {
+    authorities: &'a Authorities,
+    made: &'a [NewPairs<'a>],
+}
+
+/// The public part of a new folder.
+struct NewMember {
+    msp: MspFolder,
+    tls_ca: Option<Vec<u8>>,
+}
+
+impl NewPairs<'_> {
+    fn identity(&self) -> Option<&[u8]> {
+        self.pairs
+            .iter()
+            .find(|pair| pair.usage == Usage::Identity)
+            .map(|pair| pair.certificate.pem.as_slice())
+    }
+}
+
+/// The completed parts of an org: its CAs, and the members that lacked something, by index.
+struct Complete {
+    authorities: FoundOrg,
+    members: Vec<(usize, FoundMember)>,
+}
+
+impl Complete {
+    /// Adds it to what existed before.
+    fn into(self, before: FoundOrg) -> FoundOrg {
+        let mut after = FoundOrg {
+            members: before.members,
+            ..self.authorities
+        };
+        self.members
+            .into_iter()
+            .for_each(|(index, member)| after.members[index] = member);
+        after
+    }
+}
+
+impl Maker<'_> {
+    fn run(&self) -> Result<Complete, Stop> {
+        let authorities = Authorities {
+            signing: self.authority(Usage::Identity)?,
+            tls: self.authority(Usage::Tls)?,
+        };
+        let made: Vec<NewPairs<'_>> = self
+            .missing
+            .members
+            .par_iter()
+            .map(|missing| self.pairs(missing, &authorities))
+            .collect::<Result<_, _>>()?;
+        let dir = layout::org_msp(self.org);
+        let sources = Sources {
+            authorities: &authorities,
+            made: &made,
+        };
+        let files = self.public_files(&self.missing.files, sources)?;
+        self.add(&dir, &files)?;
+        // Members contain copies of each other's certificates, so all are written before any is
+        // moved.
+        let folders = made
+            .par_iter()
+            .map(|member| self.member(member, sources))
+            .collect::<Result<Vec<_>, _>>()?;
+        let members: Vec<_> = made
+            .into_par_iter()
+            .zip(folders)
+            .map(|(made, folder)| self.found(made, folder))
+            .collect::<Result<_, _>>()?;
+        let authorities = found::read_authorities(self.org, self.store)?.found;
+        Ok(Complete {
+            authorities,
+            members,
+        })
+    }
+
+    /// The CA that the org has, or a new one.
+    fn authority(&self, authority: Usage) -> Result<Ready, Stop> {
+        let found = self.found.authority(authority);
+        if let Some(certificate) = found.certificate() {
+            let mut members = self.missing.members.iter();
+            let is_needed = members.any(|member| member.pairs.contains(&authority));
+            let issuer = found
+                .key()
+                .filter(|_| is_needed)
+                .map(|key| Issuer::open(certificate, key))
+                .transpose()
+                .map_err(Stop::Internal)?;
+            return Ok(Ready {
+                pem: certificate.pem.clone(),
+                issuer,
+            });
+        }
+        let new;
+        let key = match found.key() {
+            Some(key) => key,
+            None => {
+                new = signer::new_key(self.org.ca.key_algorithm)?;
+                &new
+            }
+        };
+        let profile = Profile::of_authority(self.org, authority);
+        let pem = issue::authority(&profile, key, self.now)?;
+        let dir = layout::authority_dir(self.org, authority);
+        let mut files = Vec::new();
+        if found.key().is_none() {
+            files.push(File {
+                path: dir.join(layout::KEY),
+                bytes: key.pem().as_bytes(),
+                mode: Mode::Secret,
+            });
+        }
+        files.push(File {
+            path: layout::authority_certificate(self.org, authority),
+            bytes: pem.as_bytes(),
+            mode: Mode::Public,
+        });
+        self.add(&dir, &files)?;
+        self.progress.step();
+        let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
+        let issuer = Issuer::open(&certificate, key).map_err(Stop::Internal)?;
+        Ok(Ready {
+            pem: pem.into_bytes(),
+            issuer: Some(issuer),
+        })
+    }
+
+    fn pairs<'l>(
+        &'l self,
+        missing: &'l MissingOfMember,
+        authorities: &Authorities,
+    ) -> Result<NewPairs<'l>, Stop> {
+        let member = self.members[missing.index];
+        let pair = |usage: &Usage| {
+            let found = self.found.members[missing.index].pair(*usage).key();
+            let new = match found {
+                Some(_) => None,
+                None => Some(signer::new_key(member.key_algorithm())?),
+            };
+            let key = found.or(new.as_ref());
+            let public = key.and_then(PrivateKey::public).ok_or_else(|| {
+                Stop::Internal("a certificate was planned for a key that cannot sign".to_owned())
+            })?;
+            let issuer = authorities.get(*usage).issuer.as_ref();
+            let issuer = issuer.ok_or_else(|| {
+                Stop::Internal("a certificate was planned without an issuer".to_owned())
+            })?;
+            let pem = issuer.issue(
+                &Profile::of_member(self.org, member, *usage),
+                public,
+                self.now,
+            )?;
+            let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
+            certificate.signature.mark_valid(&issuer.certificate);
+            Ok(NewPair {
+                usage: *usage,
+                key: new,
+                certificate,
+            })
+        };
+        Ok(NewPairs {
+            missing,
+            pairs: missing
+                .pairs
+                .iter()
+                .map(pair)
+                .collect::<Result<_, Stop>>()?,
+        })
+    }
+
+    /// Writes files that are all in this folder.
+    fn add(&self, dir: &Path, files: &[File<'_>]) -> Result<Added, Stop> {
+        if files.is_empty() {
+            return Ok(Added::Files);
+        }
+        let files: Vec<NewFile<'_>> = files
+            .iter()
+            .map(|file| NewFile {
+                path: file.path.strip_prefix(dir).unwrap_or(&file.path),
+                bytes: file.bytes,
+                mode: file.mode,
+            })
+            .collect();
+        Ok(self.store.add_all(dir, &files)?)
+    }
+}

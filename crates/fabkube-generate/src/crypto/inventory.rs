@@ -1,0 +1,124 @@
+//! Lists the certificates that a network needs, for `crypto list` and `crypto verify`.
+
+use super::certificate::Certificate;
+use super::found::{self, FoundOrg, FoundPair};
+use super::plan::{Member, Usage};
+use super::revocations::Revocations;
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::network::{Network, Org};
+use fabkube_model::store::Store;
+use std::path::PathBuf;
+
+/// A certificate that the network needs, even if it does not exist.
+#[derive(Debug)]
+pub struct Entry {
+    /// Its org's `Domain`.
+    pub org: String,
+    pub role: EntryRole,
+    pub usage: Usage,
+    /// The holder's common name in the user's files. The certificate itself may contain another
+    /// name.
+    pub name: String,
+    /// Its path, even if it does not exist.
+    pub path: PathBuf,
+    pub certificate: Option<Certificate>,
+    pub has_key: bool,
+    /// Whether its holder's identity is revoked.
+    pub is_revoked: bool,
+}
+
+/// Who holds a certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EntryRole {
+    Ca,
+    Orderer,
+    Peer,
+    Admin,
+    Client,
+    /// The server that runs an org's CAs.
+    FabricCa,
+    /// The server of a chaincode.
+    Chaincode,
+}
+
+impl EntryRole {
+    /// The name of the OU for this role, if there is one.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            EntryRole::Ca => "ca",
+            EntryRole::Orderer => "orderer",
+            EntryRole::Peer => "peer",
+            EntryRole::Admin => "admin",
+            EntryRole::Client => "client",
+            EntryRole::FabricCa => "fabric-ca",
+            EntryRole::Chaincode => "chaincode",
+        }
+    }
+}
+
+/// Every certificate of the network, in the order of the user's files: for each org the CAs, the
+/// nodes, the users. Generates nothing, and needs no private keys.
+pub fn list(network: &Network, store: &Store, problems: &mut Problems) -> Result<Vec<Entry>, Stop> {
+    let found = found::read(network, store, problems)?;
+    Ok(network
+        .orgs
+        .iter()
+        .zip(&found)
+        .flat_map(|(org, found)| entries(org, found, store))
+        .collect())
+}
+
+/// The certificates of one org.
+pub(super) fn entries(org: &Org, found: &FoundOrg, store: &Store) -> Vec<Entry> {
+    let entry = |role: EntryRole, usage: Usage, name: String, pair: &FoundPair| Entry {
+        org: org.domain.clone(),
+        role,
+        usage,
+        name,
+        path: store.path(&pair.path),
+        certificate: pair.certificate().cloned(),
+        has_key: pair.key().is_some(),
+        is_revoked: false,
+    };
+    let revocations = Revocations::of(&found.msp);
+    let authorities = Usage::BOTH.map(|usage| {
+        entry(
+            EntryRole::Ca,
+            usage,
+            usage.ca_name(org),
+            found.authority(usage),
+        )
+    });
+    let members = Member::all(org)
+        .zip(&found.members)
+        .flat_map(|(member, found)| {
+            let is_revoked = found
+                .identity
+                .certificate()
+                .is_some_and(|certificate| revocations.has(certificate));
+            member.pairs().iter().map(move |&usage| Entry {
+                is_revoked,
+                ..entry(
+                    role(member),
+                    usage,
+                    member.common_name().to_owned(),
+                    found.pair(usage),
+                )
+            })
+        });
+    authorities.into_iter().chain(members).collect()
+}
+
+fn role(member: Member<'_>) -> EntryRole {
+    use fabkube_model::network::Role;
+    match member {
+        Member::Node(node) => match node.role {
+            Role::Orderer => EntryRole::Orderer,
+            Role::Peer => EntryRole::Peer,
+        },
+        Member::User(user) if user.administers() => EntryRole::Admin,
+        Member::User(_) => EntryRole::Client,
+        Member::FabricCa(_) => EntryRole::FabricCa,
+        Member::Chaincode(_) => EntryRole::Chaincode,
+    }
+}

@@ -1,0 +1,194 @@
+//! The paths in cryptogen's folder layout. No other module defines them.
+
+use super::plan::{Member, Usage};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::network::{Node, Org, Role, User};
+use fabkube_model::store::Store;
+use std::path::{Path, PathBuf};
+
+/// The folder of the ordering orgs.
+pub(super) const ORDERER_ORGS: &str = "ordererOrganizations";
+
+/// The folders of an org that contain its members' folders.
+pub(super) const MEMBER_SECTIONS: [&str; 5] = [ORDERERS, "peers", USERS, FABRIC_CA, CHAINCODES];
+
+/// The folder of an org's orderers.
+pub(super) const ORDERERS: &str = "orderers";
+
+/// The folder of its users.
+pub(super) const USERS: &str = "users";
+
+/// The folder for the TLS pair of an org's Fabric CA. cryptogen does not have it, and other tools
+/// ignore it.
+const FABRIC_CA: &str = "fabric-ca";
+/// The same for the TLS pairs of its chaincode servers.
+const CHAINCODES: &str = "chaincodes";
+
+/// The file name of a generated private key, as in cryptogen 2.x.
+pub(super) const KEY: &str = "priv_sk";
+
+/// A `.gitignore` for the files that [`KEY`] and [`key`] name, for keys from cfssl, and for the
+/// unfinished files of a killed run.
+const GITIGNORE: &str =
+    "# Private keys. Commit the other files.\n*_sk\n*.key\n*-key.pem\n.fabkube-*\n";
+
+/// The age identity for backups, and its public key.
+pub(super) const BACKUP_KEY: &str = "backup.key";
+pub(super) const BACKUP_PUBLIC: &str = "backup.pub";
+
+/// The folder of encrypted keys.
+pub(super) const SEALED: &str = "sealed";
+
+/// The prefix of folders with old certificates and keys.
+pub(super) const RENEWED: &str = "renewed";
+
+/// Adds [`GITIGNORE`], unless the store has such a file. Call it before the first key is written.
+pub(super) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
+    let path = Path::new(".gitignore");
+    match store.has(path)? {
+        true => Ok(()),
+        false => store.add(path, GITIGNORE.as_bytes(), Mode::Public),
+    }
+}
+
+/// Whether this is the name of a folder with old certificates.
+pub(super) fn is_kept(name: &str) -> bool {
+    name.strip_prefix(RENEWED)
+        .is_some_and(|rest| rest.starts_with('-'))
+}
+
+/// Whether whoever deploys may have the key at this path: it belongs to a member, or to backups.
+pub(super) fn is_deployed(key: &Path) -> bool {
+    let section = key.iter().nth(2).and_then(|section| section.to_str());
+    key == Path::new(BACKUP_KEY) || section.is_some_and(|name| MEMBER_SECTIONS.contains(&name))
+}
+
+/// The folders that can contain the certificate of the key at this path, the most likely first.
+pub(super) fn certificate_dirs(key: &Path) -> [PathBuf; 2] {
+    let dir = key.parent().unwrap_or(key);
+    let other = match dir.file_name().and_then(|name| name.to_str()) {
+        Some("ca") => "msp/cacerts",
+        Some("tlsca") => "msp/tlscacerts",
+        _ => "signcerts",
+    };
+    [dir.to_owned(), dir.with_file_name(other)]
+}
+
+/// The name of a CA's folder.
+pub(super) fn authority_folder(authority: Usage) -> &'static str {
+    match authority {
+        Usage::Identity => "ca",
+        Usage::Tls => "tlsca",
+    }
+}
+
+/// `ca` and `tlsca`.
+pub(super) fn authority_dir(org: &Org, authority: Usage) -> PathBuf {
+    org.dir().join(authority_folder(authority))
+}
+
+/// The file of [`super::FormerCa::successor`] in a folder `renewed-…`.
+pub(super) fn successor(kept: &Path, authority: Usage) -> PathBuf {
+    kept.join(format!("{}-successor.pem", authority_folder(authority)))
+}
+
+/// `<name>-cert.pem`.
+pub(super) fn certificate_name(common_name: &str) -> String {
+    format!("{common_name}-cert.pem")
+}
+
+/// The certificate of an authority.
+pub(super) fn authority_certificate(org: &Org, authority: Usage) -> PathBuf {
+    authority_dir(org, authority).join(certificate_name(&authority.ca_name(org)))
+}
+
+/// The verifying MSP of an org.
+pub(super) fn org_msp(org: &Org) -> PathBuf {
+    org.dir().join("msp")
+}
+
+/// The folder of a member.
+pub(super) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
+    let section = match member {
+        Member::Node(node) => match node.role {
+            Role::Orderer => ORDERERS,
+            Role::Peer => "peers",
+        },
+        Member::User(_) => USERS,
+        Member::FabricCa(_) => FABRIC_CA,
+        Member::Chaincode(_) => CHAINCODES,
+    };
+    let mut dir = org.dir();
+    dir.extend([section, member.common_name()]);
+    dir
+}
+
+/// The folder of a user, below the store.
+pub fn user_dir(org: &Org, user: &User) -> PathBuf {
+    member_dir(org, Member::User(user))
+}
+
+/// The MSP folder of the administrator in an org's folder, whose name is its domain.
+pub(super) fn admin_msp(org: &Path) -> PathBuf {
+    let admin = format!("Admin@{}", org.file_name().unwrap_or_default().display());
+    org.join(USERS).join(admin).join("msp")
+}
+
+/// The file with a node's TLS root, below the store.
+pub fn tls_root(org: &Org, node: &Node) -> PathBuf {
+    tls_ca(org, Member::Node(node))
+}
+
+/// The MSP of a member.
+pub(super) fn member_msp(org: &Org, member: Member<'_>) -> PathBuf {
+    member_dir(org, member).join("msp")
+}
+
+/// The path of a pair's certificate if fabkube generates it.
+pub(super) fn certificate(org: &Org, member: Member<'_>, usage: Usage) -> PathBuf {
+    match usage {
+        Usage::Identity => member_msp(org, member)
+            .join("signcerts")
+            .join(certificate_name(member.common_name())),
+        Usage::Tls => tls(org, member, "crt"),
+    }
+}
+
+/// The path of a pair's private key if fabkube generates it.
+pub(super) fn key(org: &Org, member: Member<'_>, usage: Usage) -> PathBuf {
+    match usage {
+        Usage::Identity => keystore(org, member).join(KEY),
+        Usage::Tls => tls(org, member, "key"),
+    }
+}
+
+/// The folder of a member's signing keys.
+pub(super) fn keystore(org: &Org, member: Member<'_>) -> PathBuf {
+    member_msp(org, member).join("keystore")
+}
+
+fn tls(org: &Org, member: Member<'_>, extension: &str) -> PathBuf {
+    let stem = match member {
+        Member::Node(_) | Member::FabricCa(_) | Member::Chaincode(_) => "server",
+        Member::User(_) => "client",
+    };
+    member_dir(org, member)
+        .join("tls")
+        .join(format!("{stem}.{extension}"))
+}
+
+/// The TLS CA's certificate next to a member's TLS pair.
+pub(super) fn tls_ca(org: &Org, member: Member<'_>) -> PathBuf {
+    member_dir(org, member).join("tls").join("ca.crt")
+}
+
+/// The certificates of an orderer that may not be in the network: the TLS certificate, and the
+/// folder of the signing certificate.
+pub(super) fn certificates_of_orderer(dir: &Path) -> [PathBuf; 2] {
+    [dir.join("tls/server.crt"), dir.join("msp/signcerts")]
+}
+
+/// Whether a name can be a single folder or file name.
+pub(super) fn is_plain(name: &str) -> bool {
+    !name.is_empty() && name != "." && name != ".." && !name.contains(['/', '\\', '\0'])
+}

@@ -1,0 +1,268 @@
+//! A network's certificates and private keys: reads and checks them in cryptogen's layout,
+//! generates missing ones, and renews and revokes existing ones. Never deletes any without keeping
+//! a copy.
+
+mod armor;
+mod assemble;
+mod backup_key;
+mod bundle;
+mod certificate;
+mod chains;
+mod check;
+mod der;
+mod encryption;
+mod former;
+mod found;
+mod generate;
+mod inventory;
+mod issue;
+mod key;
+mod missing;
+mod layout;
+mod material;
+mod msp;
+mod ou_config;
+mod plan;
+mod recorded;
+mod reissue;
+mod renew;
+mod revocations;
+mod sealed;
+mod secret;
+mod shape;
+mod signature;
+mod signer;
+mod signing_identity;
+mod stages;
+#[cfg(test)]
+pub(crate) mod tests;
+mod trace;
+mod trust;
+mod unignored;
+mod unnamed;
+mod verify;
+mod wallet;
+
+pub use backup_key::{
+    BackupKey, BackupSecret, backup_key, generate_backup_key, keeping_proofs, trust_backup_key,
+};
+pub use certificate::{Certificate, KeyKind, key_fingerprint};
+pub use check::check_of_others;
+pub use encryption::{Identities, Recipient};
+pub use former::{FormerCa, FormerKeys, former_keys};
+pub use inventory::{Entry, EntryRole, list};
+pub use key::password;
+pub use layout::{tls_root, user_dir};
+pub use material::{
+    FabricCaKeys, HeldCertificate, IdentityPublic, Material, OrgPublic, PairKeys, PublicMaterial,
+    TlsPublic,
+};
+pub use msp::{MspFolder, PemFile, only_certificates};
+pub use ou_config::{NodeOus, OuConfig, OuIdentifier};
+pub use plan::Usage;
+pub use reissue::OldNames;
+pub use renew::{
+    Choice, Holder, NewAuthorities, NewAuthority, NewKeys, Renewed, Revoked, later, newer, renew,
+    retire_admincerts, revoke, take_renewed,
+};
+pub use revocations::Revocations;
+pub use sealed::{Audience, Sealed, Unsealed, seal, unseal, warn_of_unsealed};
+pub use secret::Secret;
+pub use signing_identity::{
+    SigningIdentity, administrators, former_administrators, removed_administrators,
+};
+pub use stages::stage_in_cluster;
+pub use trace::{issued, names_hosts_alone};
+pub use trust::{ChannelMsp, Trusted};
+pub use unignored::warn_of_unignored;
+pub use unnamed::note_unnamed;
+pub use verify::{Row, Subject, Verified, verify};
+pub use wallet::{Credentials, Wallet, wallets};
+
+use check::Check;
+use found::FoundOrg;
+use generate::Completed;
+use missing::Missing;
+
+use fabkube_model::diag::{Place, Problems, Progress, Stop};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::{Network, OrgId};
+use fabkube_model::store::{Generate, Keys, Policy, Store};
+use rayon::prelude::*;
+
+/// The input of [`check()`].
+#[derive(Clone, Copy)]
+pub struct Request<'a> {
+    pub network: &'a Network,
+    /// `crypto-config/`.
+    pub store: &'a Store,
+    pub lock: &'a Lock,
+    pub pinned: &'a [Pinned],
+    pub rooted: &'a [Rooted],
+    pub policy: Policy,
+    pub names: Names,
+}
+
+impl<'a> Request<'a> {
+    /// For commands that generate no keys, and need no private ones.
+    pub fn new(network: &'a Network, store: &'a Store, lock: &'a Lock) -> Self {
+        Self {
+            network,
+            store,
+            lock,
+            pinned: &[],
+            rooted: &[],
+            policy: Policy {
+                generate: Generate::Never,
+                keys: Keys::NotNeeded,
+            },
+            names: Names::Checked,
+        }
+    }
+}
+
+/// Whether to check that existing certificates contain the names by which nodes will be dialled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Names {
+    Checked,
+    /// For commands that deploy nothing: they generate only keys, or blocks with the user's hosts.
+    Unchecked,
+}
+
+/// The public key of a consenter of this network, as a stored block names it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pinned {
+    /// As in `fabkube.lock`.
+    pub fingerprint: String,
+    pub key: PinnedKey,
+    /// The consenter's address: `orderer0.example.com:7050`.
+    pub holder: String,
+    pub place: Place,
+}
+
+/// The key by which a channel identifies a consenter: Raft uses its TLS key, BFT also its signing
+/// key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PinnedKey {
+    Tls,
+    Signing,
+}
+
+impl PinnedKey {
+    /// The folder of a node that contains it.
+    fn folder(self) -> &'static str {
+        match self {
+            PinnedKey::Tls => "tls",
+            PinnedKey::Signing => "msp",
+        }
+    }
+
+    fn as_str(self) -> &'static str {
+        match self {
+            PinnedKey::Tls => "TLS key",
+            PinnedKey::Signing => "signing key",
+        }
+    }
+}
+
+/// An org whose CAs are in a stored block. The channel would not accept new ones.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rooted {
+    pub org: OrgId,
+    pub channel: String,
+    pub place: Place,
+}
+
+/// The checked material, and what is missing.
+pub struct Checked<'a> {
+    request: Request<'a>,
+    found: Vec<FoundOrg>,
+    missing: Vec<Missing>,
+}
+
+/// Checks the existing material, and whether everything missing can be generated. Writes nothing.
+pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Checked<'a>, Stop> {
+    let Request { network, store, .. } = *request;
+    let found = found::read(network, store, problems)?;
+    let without_ca = recorded::check(request, &found, problems)?;
+    let missing = missing_of(network, &found);
+    let orgs = network
+        .orgs
+        .par_iter()
+        .zip(&found)
+        .zip(&missing)
+        .enumerate();
+    let of_orgs = orgs.filter(|(index, _)| !without_ca.contains(index)).map(
+        |(_, ((org, found), missing))| {
+            let mut problems = Problems::new();
+            match request.policy.generate {
+                Generate::Never => missing.report(request, org, &mut problems),
+                Generate::Missing | Generate::InMemory => {
+                    missing.check(request, org, found, &mut problems)
+                }
+            }
+            Check::new(request, org, found, missing).run(&mut problems);
+            problems
+        },
+    );
+    for of_org in of_orgs.collect::<Vec<Problems>>() {
+        problems.append(of_org);
+    }
+    problems.stop_on_errors()?;
+    let checked = Checked {
+        request: *request,
+        found,
+        missing,
+    };
+    if checked.lacks_keys() {
+        store.try_adding()?;
+        for (org, missing) in network.orgs.iter().zip(&checked.missing) {
+            for dir in generate::made(org, missing)
+                .iter()
+                .filter(|_| store.generate().writes())
+            {
+                store.dir().writable(dir.as_ref())?;
+            }
+        }
+    }
+    Ok(checked)
+}
+
+impl Checked<'_> {
+    /// Whether anything is missing.
+    pub fn lacks_keys(&self) -> bool {
+        !self.missing.iter().all(Missing::is_empty)
+    }
+
+    /// Generates what is missing. The new material is not checked.
+    pub fn generate(self, progress: &dyn Progress) -> Result<Material, Stop> {
+        let request = &self.request;
+        let Request { network, store, .. } = *request;
+        if !self.lacks_keys() {
+            return assemble::assemble(request, self.found, Vec::new());
+        }
+        let generate = || {
+            keeping_proofs(network, store, || {
+                generate::generate(request, self.found, &self.missing, progress)
+            })
+        };
+        let assemble = |Completed { found, made }| {
+            if !missing_of(network, &found).iter().all(Missing::is_empty) {
+                return Err(Stop::Internal(
+                    "the generated keys are not in the store".to_owned(),
+                ));
+            }
+            assemble::assemble(request, found, made)
+        };
+        store.keeping(generate, assemble)
+    }
+}
+
+fn missing_of(network: &Network, found: &[FoundOrg]) -> Vec<Missing> {
+    network
+        .orgs
+        .par_iter()
+        .zip(found)
+        .map(|(org, found)| Missing::of(org, found))
+        .collect()
+}

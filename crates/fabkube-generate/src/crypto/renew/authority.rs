@@ -1,0 +1,195 @@
+//! Renews a CA's own certificate, and finds all files that contain it.
+
+use super::replace::{Replacement, is_of_same_line};
+use super::{Choice, Holder, Renewal};
+use crate::crypto::bundle;
+use crate::crypto::certificate::Certificate;
+use crate::crypto::found::{FoundAuthority, FoundOrg, Pair};
+use crate::crypto::layout;
+use crate::crypto::plan::{Member, Profile, Usage};
+use crate::crypto::reissue;
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::network::Org;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+/// Whether a CA has this name. The certificate of a company's CA has a name of its own.
+pub(super) fn is_called(name: &str, org: &Org, found: &FoundOrg, authority: Usage) -> bool {
+    let own = found.authority(authority).certificate();
+    authority.ca_name(org) == name || own.is_some_and(|own| own.common_name == name)
+}
+
+impl Renewal<'_> {
+    /// The new certificates of an org's CAs, in the order of [`Usage::BOTH`].
+    pub(super) fn authorities(
+        &self,
+        org: &Org,
+        found: &FoundOrg,
+        problems: &mut Problems,
+    ) -> [Option<Certificate>; 2] {
+        Usage::BOTH.map(|authority| {
+            let Choice { authorities, .. } = self.choice;
+            let name = authority.ca_name(org);
+            let is_it = |name: &String| is_called(name, org, found, authority);
+            let chosen = authorities.iter().any(is_it);
+            if !chosen {
+                self.check_end(&name, org, found, authority, problems);
+                return None;
+            }
+            let pair = found.authority(authority);
+            let place = Place::file(&self.request.store.path(&pair.path));
+            let renewed = match &pair.pair {
+                Pair::Whole(old, key) => {
+                    reissue::authority(old, key, &Profile::of_authority(org, authority), self.now)
+                        .map(|new| (old, new))
+                }
+                Pair::Missing | Pair::Key(_) => Err("its certificate was not found".to_owned()),
+                Pair::Certificate(_) | Pair::Broken => {
+                    Err("its private key was not found".to_owned())
+                }
+            };
+            match renewed {
+                Ok((old, new)) => {
+                    problems.push(self.of_channels(old, authority).at(&place));
+                    Some(new)
+                }
+                Err(reason) => {
+                    let problem = Problem::new(
+                        Code::FK0308,
+                        format!("the CA `{name}` cannot be renewed here: {reason}"),
+                    );
+                    problems.push(problem.at(&place).help(
+                        "run this command on the machine that has the CA's key; if it is an \
+                         intermediate CA, have its parent CA reissue the certificate for the same \
+                         key, with the same subject and start date, and replace all copies of the \
+                         old one in the `crypto-config` folder",
+                    ));
+                    None
+                }
+            }
+        })
+    }
+
+    /// Reports a CA that expires within the requested time.
+    fn check_end(
+        &self,
+        name: &str,
+        org: &Org,
+        found: &FoundOrg,
+        authority: Usage,
+        problems: &mut Problems,
+    ) {
+        let pair = found.authority(authority);
+        let (Some(certificate), Some(span)) = (pair.certificate(), self.choice.expiring) else {
+            return;
+        };
+        if certificate.not_after - self.now > span {
+            return;
+        }
+        let message = format!(
+            "the CA `{}` of `{}` expires on {}",
+            name,
+            org.domain,
+            certificate.not_after.date()
+        );
+        problems.push(
+            Problem::new(Code::FK0345, message)
+                .at(&Place::file(&self.request.store.path(&pair.path)))
+                .help(format!(
+                    "renew it with `fabkube crypto renew --ca {name}`, then update the channels \
+                     (`fabkube explain keys`)"
+                )),
+        );
+    }
+
+    /// Explains how to update the channels.
+    fn of_channels(&self, old: &Certificate, authority: Usage) -> Problem {
+        let has_ended = old.not_after <= self.now;
+        let message = format!(
+            "channels still contain the old certificate of the CA `{}`, which {} on {}",
+            old.common_name,
+            if has_ended { "expired" } else { "expires" },
+            old.not_after.date()
+        );
+        let until = match (has_ended, authority) {
+            (false, _) => "before that day",
+            (true, Usage::Identity) => "now, because channels reject new identities until then",
+            (true, Usage::Tls) => "now, because nodes of other orgs refuse connections until then",
+        };
+        Problem::new(Code::FK0360, message).help(format!(
+            "add the new certificate with `fabkube apply` {until}"
+        ))
+    }
+
+    /// The replacement of a CA's old certificate in every file of its org.
+    pub(super) fn replace_authority(
+        &self,
+        org: &Org,
+        found: &FoundOrg,
+        authority: Usage,
+        new: &Certificate,
+    ) -> Option<Replacement> {
+        let pair = found.authority(authority);
+        let old = pair.certificate()?.clone();
+        let is_meant = |other: &Certificate| is_of_same_line(&old, other);
+        let holders = files(org, found)
+            .into_iter()
+            .filter(|(_, bytes)| bundle::holds(bytes, is_meant));
+        let copies: BTreeSet<PathBuf> = holders
+            .map(|(path, _)| path)
+            .filter(|path| path != &pair.path)
+            .collect();
+        Some(Replacement {
+            dir: org.dir(),
+            name: authority.ca_name(org),
+            path: pair.path.clone(),
+            copies: copies.into_iter().collect(),
+            admincerts: Vec::new(),
+            holder: Holder::Authority(org.kind),
+            new: new.clone(),
+            old,
+        })
+    }
+}
+
+/// The files of an org that can contain a CA's certificate, including chains after TLS
+/// certificates.
+pub(super) fn files<'f>(org: &'f Org, found: &'f FoundOrg) -> Vec<(PathBuf, &'f [u8])> {
+    let mut files: Vec<(PathBuf, &[u8])> = Vec::new();
+    for authority in Usage::BOTH {
+        let dir = layout::authority_dir(org, authority);
+        let FoundAuthority { pair, above } = found.with_above(authority);
+        files.extend(
+            above
+                .iter()
+                .map(|file| (dir.join(&file.name), file.bytes.as_slice())),
+        );
+        files.extend(
+            pair.certificate()
+                .map(|certificate| (pair.path.clone(), certificate.pem.as_slice())),
+        );
+    }
+    for (dir, msp) in found.msps(org) {
+        let of_chains = msp.signcerts.iter().map(|file| ("signcerts", file));
+        let certificates = msp.certificates().chain(of_chains);
+        files.extend(
+            certificates
+                .map(|(folder, file)| (dir.join(folder).join(&file.name), file.bytes.as_slice())),
+        );
+    }
+    for (member, found) in Member::all(org).zip(&found.members) {
+        files.extend(
+            found
+                .tls_ca
+                .iter()
+                .map(|bytes| (layout::tls_ca(org, member), bytes.as_slice())),
+        );
+        files.extend(
+            found
+                .tls
+                .certificate()
+                .map(|certificate| (found.tls.path.clone(), certificate.pem.as_slice())),
+        );
+    }
+    files
+}

@@ -1,0 +1,377 @@
+//! Replaces CAs, and the keys of everything that they have issued. The files then have the final
+//! state, and the old one is in folders `renewed-…`. [`crate::crypto::stages`] leads from one to
+//! the other.
+//!
+//! The old state is copied first. Everything else is written from that copy while the lock file
+//! has [`Replacing::unfinished`], so the next run can repeat it after an interruption.
+
+use super::authority::{files, is_called};
+use super::checks::unknown_authority;
+use super::pairs::{Holder, NewPair, below};
+use super::replace::keep_in;
+use super::revoke::open;
+use crate::crypto::former::{self, FormerCa};
+use crate::crypto::found::{self, FoundOrg, Pair};
+use crate::crypto::issue::{self, Issuer};
+use crate::crypto::msp::files_with_keys;
+use crate::crypto::plan::{Member, Profile, Usage};
+use crate::crypto::reissue::{self, OldNames};
+use crate::crypto::{Certificate, Request, bundle, layout, recorded, sealed, signer, stages};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::Mode;
+use fabkube_model::guard;
+use fabkube_model::lock::{self, Lock, Replacing, Stage};
+use fabkube_model::network::{Network, Org, OrgKind};
+use fabkube_model::store::Store;
+use std::path::{Path, PathBuf};
+
+/// The CAs to replace.
+#[derive(Clone, Copy, Debug)]
+pub struct NewAuthorities<'a> {
+    /// Their common names.
+    pub names: &'a [String],
+    pub old_names: OldNames,
+}
+
+/// A CA that was replaced.
+#[derive(Debug)]
+pub struct NewAuthority {
+    pub name: String,
+    /// The number of nodes and users with a new certificate from it.
+    pub members: usize,
+}
+
+/// One org with CAs to replace.
+struct Succession<'a> {
+    network: &'a Network,
+    store: &'a Store,
+    org: &'a Org,
+    found: &'a FoundOrg,
+    usages: Vec<Usage>,
+}
+
+impl NewAuthorities<'_> {
+    /// Checks everything before it writes the first file. `save` writes the lock file.
+    pub fn replace(
+        self,
+        request: &Request<'_>,
+        problems: &mut Problems,
+        save: impl Fn(&Lock) -> Result<(), Stop>,
+    ) -> Result<Vec<NewAuthority>, Stop> {
+        let Request { network, store, .. } = *request;
+        let found = found::read(network, store, problems)?;
+        recorded::check(request, &found, problems)?;
+        // It asks for this command.
+        problems.retain(|problem| problem.code != Code::FK0378);
+        let orgs = || network.orgs.iter().zip(&found);
+        for name in self.names {
+            let has_it = |(org, found)| {
+                let mut usages = Usage::BOTH.into_iter();
+                usages.any(|usage| is_called(name, org, found, usage))
+            };
+            problems.extend((!orgs().any(has_it)).then(|| unknown_authority(name)));
+        }
+
+        let (mut begun, mut interrupted) = (Vec::new(), Vec::new());
+        for (org, found) in orgs() {
+            let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
+            let is_named = |usage: &Usage| {
+                let mut names = self.names.iter();
+                names.any(|name| is_called(name, org, found, *usage))
+            };
+            let succession = Succession {
+                network,
+                store,
+                org,
+                found,
+                usages: Usage::BOTH.into_iter().filter(is_named).collect(),
+            };
+            if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
+                interrupted.push(succession);
+            } else if !succession.usages.is_empty() {
+                succession.check(request, replacing, problems);
+                begun.push(succession);
+            }
+        }
+        problems.stop_on_errors()?;
+
+        let mut lock = request.lock.clone();
+        for succession in &begun {
+            succession.keep(&mut lock)?;
+        }
+        store.keep()?;
+        save(&lock)?;
+
+        let mut new = Vec::new();
+        for succession in interrupted.iter().chain(&begun) {
+            new.extend(succession.issue(self.old_names, &mut lock)?);
+        }
+        store.keep()?;
+        save(&lock)?;
+        Ok(new)
+    }
+}
+
+impl<'a> Succession<'a> {
+    fn holders(&self) -> impl Iterator<Item = Holder<'a>> {
+        let (org, found) = (self.org, self.found);
+        let members = Member::all(org).zip(&found.members);
+        members.map(move |(member, found)| Holder { org, member, found })
+    }
+
+    /// The pairs of a member that change with the CAs for these usages.
+    fn pairs(&self, holder: Holder<'_>, usages: &[Usage]) -> Vec<Usage> {
+        let changes = |usage: &Usage| {
+            usages.contains(usage)
+                || *usage == Usage::Tls && stages::changes_both_keys(self.network, holder.member)
+        };
+        let all = holder.member.pairs().iter().rev().copied().filter(changes);
+        all.filter(|usage| holder.found.pair(*usage).certificate().is_some())
+            .collect()
+    }
+
+    fn check(&self, request: &Request<'_>, replacing: Option<&Replacing>, problems: &mut Problems) {
+        let Self { org, found, .. } = *self;
+        for &usage in &self.usages {
+            let pair = found.authority(usage);
+            let refusal = |reason: &str, help: &str| {
+                let message = format!("`{}` cannot be replaced: {reason}", usage.ca_name(org));
+                let place = Place::file(&self.store.path(&pair.path));
+                Problem::new(Code::FK0374, message).at(&place).help(help)
+            };
+            let is_pending = |replacing: &Replacing| {
+                let mut former = found.former.iter().filter(|former| former.usage == usage);
+                replacing.stage == Stage::Switch
+                    || former.any(|former| replacing.former.contains(former.key()))
+            };
+            if replacing.is_some_and(is_pending) {
+                let help = "finish that with `fabkube apply` first";
+                problems.push(refusal("an earlier replacement is not finished", help));
+            } else if !pair.certificate().is_some_and(|ca| ca.is_issued_by(ca)) {
+                let help = "if your company's CA has issued it, let that revoke it; a CA that \
+                            does not exist yet comes from `fabkube crypto generate`";
+                problems.push(refusal("it is not a root CA", help));
+            } else if (usage == Usage::Tls && org.kind == OrgKind::Orderer)
+                || sealed::is_used(self.store)
+            {
+                // See [`FormerCa::successor`]. With sealed keys, a missing one is not lost: it is
+                // withheld from this user, who must not get a CA in this way either.
+                problems.extend(open(request, org, found, usage).err());
+            }
+        }
+
+        for holder in self.holders().filter(|holder| holder.member.is_essential()) {
+            let (member, pairs) = (holder.member, self.pairs(holder, &self.usages));
+            let lacks_key = |usage: &&Usage| {
+                member.generated().contains(usage)
+                    && !matches!(holder.found.pair(**usage).pair, Pair::Whole(..))
+            };
+            if let Some(&usage) = pairs.iter().find(lacks_key) {
+                let message = format!(
+                    "`{}` needs its old private key until channels trust the new CA",
+                    member.common_name()
+                );
+                let place = Place::file(&self.store.path(&holder.found.pair(usage).path));
+                let help = "restore it with `fabkube crypto unseal`, or from the cluster \
+                            (`fabkube explain keys`)";
+                problems.push(Problem::new(Code::FK0307, message).at(&place).help(help));
+            }
+            if pairs.contains(&Usage::Tls) {
+                problems.extend(holder.refuse_new_key(self.network));
+                if !self.usages.contains(&Usage::Tls) {
+                    problems.extend(open(request, org, found, Usage::Tls).err());
+                }
+            }
+        }
+    }
+
+    /// Copies the old state, and notes in the lock file that it is being replaced.
+    fn keep(&self, lock: &mut Lock) -> Result<(), Stop> {
+        let Self {
+            store, org, found, ..
+        } = *self;
+        let replacing = lock.replacing.entry(lock::key(&org.dir())).or_default();
+        for &usage in &self.usages {
+            let Some(old) = found.authority(usage).certificate() else {
+                continue;
+            };
+            replacing.former.insert(old.key_fingerprint.clone());
+            replacing.unfinished.insert(old.key_fingerprint.clone());
+
+            let dir = layout::authority_dir(org, usage);
+            let folder = Path::new(layout::authority_folder(usage));
+            let own = files_with_keys(store, &dir)?;
+            let (keys, others): (Vec<_>, Vec<_>) = own
+                .iter()
+                .partition(|file| guard::holds_key(file.bytes.expose()));
+            let mut public: Vec<(PathBuf, &[u8])> = others
+                .iter()
+                .map(|file| (folder.join(&file.name), file.bytes.expose()))
+                .collect();
+            if !found.authority(usage).path.starts_with(&dir) {
+                public.push((folder.join("certificate.pem"), &old.pem));
+            }
+            if usage == Usage::Identity {
+                let listed = below("msp/admincerts", &found.msp.admincerts);
+                let files = listed.chain(below("msp/crls", &found.msp.crls));
+                public.extend(files.map(|(path, bytes)| (path, bytes.as_slice())));
+            }
+
+            let kept = keep_in(store, &org.dir(), &public, issue::now().date())?;
+            for key in keys {
+                let path = kept.join(folder).join(&key.name);
+                if !store.has(&path)? {
+                    store.add(&path, key.bytes.expose(), Mode::Secret)?;
+                }
+            }
+        }
+        for holder in self.holders() {
+            let pairs = self.pairs(holder, &self.usages);
+            if !pairs.is_empty() {
+                holder.keep(store, &pairs)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the new state.
+    fn issue(&self, old_names: OldNames, lock: &mut Lock) -> Result<Vec<NewAuthority>, Stop> {
+        let Self {
+            store, org, found, ..
+        } = *self;
+        let key = lock::key(&org.dir());
+        let replacing = lock.replacing.entry(key.clone()).or_default();
+        let unfinished = std::mem::take(&mut replacing.unfinished);
+        let mut former = former::kept_authorities(store, org)?;
+        former.retain(|former| unfinished.contains(former.key()));
+        let usages: Vec<_> = former.iter().map(|former| former.usage).collect();
+
+        let mut issuers = Vec::new();
+        for former in &former {
+            let issuer = self.new_authority(former)?;
+            let known = lock.orgs.entry(key.clone()).or_default();
+            let pinned = match former.usage {
+                Usage::Identity => &mut known.ca,
+                Usage::Tls => &mut known.tlsca,
+            };
+            pinned.clone_from(&issuer.certificate.key_fingerprint);
+            issuers.push((former.usage, issuer));
+        }
+        if let Pair::Whole(certificate, key) = &found.tlsca.pair.pair
+            && !usages.contains(&Usage::Tls)
+        {
+            issuers.extend(Issuer::open(certificate, key).map(|issuer| (Usage::Tls, issuer)));
+        }
+        let issuer = |usage: Usage| {
+            let issuer = issuers.iter().find(|(other, _)| *other == usage);
+            let missing = || Stop::Internal(format!("`{}` cannot issue", usage.ca_name(org)));
+            issuer.map(|(_, issuer)| issuer).ok_or_else(missing)
+        };
+
+        let mut issued = Vec::new();
+        for holder in self.holders() {
+            let new_pair = |usage| holder.new_pair(usage, issuer(usage)?, old_names);
+            let pairs = self.pairs(holder, &usages).into_iter().map(new_pair);
+            let pairs: Vec<NewPair> = pairs.collect::<Result<_, _>>()?;
+            holder.write(store, &pairs)?;
+            holder.remember(&pairs, lock);
+            issued.extend(pairs.into_iter().map(|pair| (holder, pair)));
+        }
+        if let Some(former) = former.iter().find(|former| former.usage == Usage::Identity) {
+            let identities = issued.iter().filter(|(_, pair)| pair.usage == former.usage);
+            let identities = identities.map(|(holder, pair)| (*holder, &pair.certificate));
+            self.replace_lists(former, issuer(former.usage)?, identities.collect())?;
+        }
+
+        let new = |usage: Usage| NewAuthority {
+            name: usage.ca_name(org),
+            members: issued.iter().filter(|(_, new)| new.usage == usage).count(),
+        };
+        Ok(usages.into_iter().map(new).collect())
+    }
+
+    /// Writes a CA with the name of the old one, because that is part of each client's ID in
+    /// chaincodes (fabric-chaincode-go `pkg/cid/cid.go`, GetID).
+    fn new_authority(&self, former: &FormerCa) -> Result<Issuer, Stop> {
+        let Self {
+            store, org, found, ..
+        } = *self;
+        let (usage, old, now) = (former.usage, &former.certificate, issue::now());
+        let profile = Profile::of_authority(org, usage);
+        let key = signer::new_key(org.ca.key_algorithm)?;
+        let new = reissue::namesake(old, &profile, &key, now)?;
+        let issuer = Issuer::open(&new, &key).map_err(Stop::Internal)?;
+
+        if let Some(predecessor) = former.open(store)? {
+            let successor = predecessor.certify_namesake(&profile, &issuer, now)?;
+            store.replace(&layout::successor(&former.dir, usage), &successor.pem)?;
+        }
+        // The old certificate, or the one with which a killed run has replaced it.
+        let is_meant = |other: &Certificate| other.is_ca && other.subject == old.subject;
+        let dir = layout::authority_dir(org, usage);
+        for (path, bytes) in files(org, found) {
+            if bundle::holds(bytes, is_meant) && !path.starts_with(&dir) {
+                let current = store.read(&path)?.unwrap_or_default();
+                store.replace(&path, &bundle::with_replaced(&current, is_meant, &new.pem))?;
+            }
+        }
+        for file in files_with_keys(store, &dir)? {
+            store.remove(&dir.join(file.name))?;
+        }
+        store.add(&dir.join(layout::KEY), key.pem().as_bytes(), Mode::Secret)?;
+        store.replace(&layout::authority_certificate(org, usage), &new.pem)?;
+        Ok(issuer)
+    }
+
+    /// Replaces the administrators and the revocation lists of the old identity CA in all MSPs.
+    fn replace_lists(
+        &self,
+        former: &FormerCa,
+        issuer: &Issuer,
+        identities: Vec<(Holder<'_>, &Certificate)>,
+    ) -> Result<(), Stop> {
+        let Self {
+            store, org, found, ..
+        } = *self;
+        // Revoked users have a new certificate like all others, so that they are still known as
+        // revoked.
+        let (old, mut revoked) = (former.revocations(), Vec::new());
+        for (holder, new) in &identities {
+            let kept = former::kept_by(store, org, holder.member, former)?;
+            let kept = kept.as_ref().and_then(|kept| kept.pair.certificate());
+            if kept.is_some_and(|kept| old.has(kept)) && !holder.member.is_essential() {
+                revoked.push(*new);
+            }
+        }
+
+        let list = layout::org_msp(org).join("crls/revoked-before.pem");
+        store.remove(&list)?;
+        for (dir, msp) in found.msps(org) {
+            for file in msp.crls.iter().filter(|file| former.has_signed(file)) {
+                store.remove(&dir.join("crls").join(&file.name))?;
+            }
+            let mut listed = Vec::new();
+            for file in &msp.admincerts {
+                let certificate = file.certificate().ok();
+                let Some(old) = certificate.filter(|old| old.issuer == former.certificate.subject)
+                else {
+                    continue;
+                };
+                let mut new = identities.iter().map(|(_, new)| *new);
+                let new = new.find(|new| new.common_name == old.common_name);
+                let path = dir.join("admincerts").join(&file.name);
+                match new.filter(|new| !listed.contains(new)) {
+                    Some(new) => {
+                        store.replace(&path, &new.pem)?;
+                        listed.push(new);
+                    }
+                    None => store.remove(&path)?,
+                }
+            }
+        }
+        if !revoked.is_empty() {
+            store.replace(&list, issuer.revoke(&revoked, issue::now())?.as_bytes())?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,202 @@
+//! Replaces the keys of nodes and users, and revokes the old ones. After an interruption, the old
+//! certificate is still in place and revoked, so checks ask for the same command again.
+
+use super::checks::unknown;
+use super::pairs::{Holder, NewPair};
+use super::revoke::{Revocation, Revoked, open};
+use crate::crypto::found::{self, FoundOrg, Issued};
+use crate::crypto::issue::Issuer;
+use crate::crypto::plan::{Member, Usage};
+use crate::crypto::reissue::OldNames;
+use crate::crypto::{Request, recorded};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::lock::Lock;
+use fabkube_model::network::Org;
+use fabkube_model::store::Store;
+
+/// Who gets new keys.
+#[derive(Clone, Copy, Debug)]
+pub struct NewKeys<'a> {
+    /// Nodes and users.
+    pub names: &'a [String],
+    /// Orgs, for all their nodes and their `Admin`.
+    pub orgs: &'a [String],
+    pub old_names: OldNames,
+}
+
+/// The new keys of one member, which are not written yet.
+struct Replacement<'a> {
+    holder: Holder<'a>,
+    /// The signing key is the last.
+    pairs: Vec<NewPair>,
+    revocation: Revocation<'a>,
+}
+
+impl NewKeys<'_> {
+    /// Checks and issues everything before it writes the first file. `save` gets the new lock file
+    /// before that.
+    pub fn replace(
+        self,
+        request: &Request<'_>,
+        problems: &mut Problems,
+        save: impl FnOnce(&Lock) -> Result<(), Stop>,
+    ) -> Result<Vec<Revoked>, Stop> {
+        let Request { network, store, .. } = *request;
+        let found = found::read(network, store, problems)?;
+        recorded::check(request, &found, problems)?;
+        // These ask for this command.
+        problems.retain(|problem| problem.code != Code::FK0304);
+        for name in self.names {
+            if !network
+                .orgs
+                .iter()
+                .flat_map(Member::all)
+                .any(|member| member.is_called(name))
+            {
+                problems.push(unknown(name).at(&Place::option(&format!("--node {name}"))));
+            }
+        }
+        let orgs = self
+            .orgs
+            .iter()
+            .filter_map(|name| Some(network.select_org(name, problems).ok()?.id));
+        let orgs: Vec<_> = orgs.collect();
+        problems.stop_on_errors()?;
+
+        let mut all = Vec::new();
+        for (org, found) in network.orgs.iter().zip(&found) {
+            let is_chosen = |member: Member<'_>| {
+                self.names.iter().any(|name| member.is_called(name))
+                    || orgs.contains(&org.id) && member.is_essential()
+            };
+            let chosen: Vec<_> = Member::all(org)
+                .zip(&found.members)
+                .filter(|(member, _)| is_chosen(*member))
+                .collect();
+            if chosen.is_empty() {
+                continue;
+            }
+            if orgs.contains(&org.id) {
+                problems.extend(keys_of_fabric_ca(org));
+            }
+            let issuers = Usage::BOTH.map(|usage| {
+                open(request, org, found, usage).map_err(|problem| problems.push(problem))
+            });
+            let [Ok(signing), Ok(tls)] = issuers else {
+                continue;
+            };
+            let issuing = Issuing {
+                org,
+                found,
+                issued: Issued::read(store, org)?,
+                signing,
+                tls,
+                old_names: self.old_names,
+            };
+            for (member, found) in chosen {
+                let holder = Holder { org, member, found };
+                problems.extend(in_hsm(member).or_else(|| holder.refuse_new_key(network)));
+                all.extend(issuing.replacement(holder, problems)?);
+            }
+        }
+        problems.stop_on_errors()?;
+
+        let mut lock = request.lock.clone();
+        for replacement in &all {
+            replacement.holder.remember(&replacement.pairs, &mut lock);
+        }
+        save(&lock)?;
+        let revoked = all
+            .iter()
+            .map(|replacement| replacement.write(store))
+            .collect();
+        store.keep()?;
+        revoked
+    }
+}
+
+/// Whoever has read the Secrets of an org with a Fabric CA can issue identities.
+fn keys_of_fabric_ca(org: &Org) -> Option<Problem> {
+    let secret = &org.fabric_ca.as_ref()?.secrets.keys;
+    let message = format!("the keys of the CAs of `{}` are not replaced", org.domain);
+    let help = format!(
+        "if the Secret `{secret}` has leaked too, replace its CAs (`fabkube explain leak`)"
+    );
+    Some(
+        Problem::new(Code::FK0372, message)
+            .at(&org.place)
+            .help(help),
+    )
+}
+
+fn in_hsm(member: Member<'_>) -> Option<Problem> {
+    let Member::Node(node) = member else {
+        return None;
+    };
+    let message = format!("the key of `{}` is in an HSM", node.common_name);
+    let help = "generate a new key there (`fabkube explain keys`), and revoke the old certificate \
+                with `fabkube crypto revoke FILE`";
+    let problem = Problem::new(Code::FK0374, message).at(&node.place);
+    node.hsm.then(|| problem.help(help))
+}
+
+/// An org whose CAs are open.
+struct Issuing<'a> {
+    org: &'a Org,
+    found: &'a FoundOrg,
+    issued: Issued,
+    signing: Issuer,
+    tls: Issuer,
+    old_names: OldNames,
+}
+
+impl<'a> Issuing<'a> {
+    fn replacement(
+        &self,
+        holder: Holder<'a>,
+        problems: &mut Problems,
+    ) -> Result<Option<Replacement<'a>>, Stop> {
+        let (member, name) = (holder.member, holder.member.common_name());
+        let old = self.issued.with_same_keys(self.issued.of_holder(name));
+        if old.is_empty() && member.pairs().contains(&Usage::Identity) {
+            let message = format!("no old certificate of `{name}` was found, so none is revoked");
+            let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
+                        crypto revoke FILE`";
+            problems.push(
+                Problem::new(Code::FK0372, message)
+                    .at(&self.org.place)
+                    .help(help),
+            );
+        }
+        let revocation = Revocation::new(self.org, self.found, name, old, &self.signing);
+        let Ok(revocation) = revocation.map_err(|problem| problems.push(problem)) else {
+            return Ok(None);
+        };
+        let pairs = member.pairs().iter().rev().map(|&usage| {
+            let issuer = match usage {
+                Usage::Identity => &self.signing,
+                Usage::Tls => &self.tls,
+            };
+            holder.new_pair(usage, issuer, self.old_names)
+        });
+        Ok(Some(Replacement {
+            holder,
+            pairs: pairs.collect::<Result<_, _>>()?,
+            revocation,
+        }))
+    }
+}
+
+impl Replacement<'_> {
+    fn write(&self, store: &Store) -> Result<Revoked, Stop> {
+        let usages: Vec<_> = self.pairs.iter().map(|pair| pair.usage).collect();
+        self.holder.keep(store, &usages)?;
+        store.keep()?;
+        let identity = self.pairs.iter().find(|pair| pair.usage == Usage::Identity);
+        let successor = identity.map(|pair| &pair.certificate);
+        let revoked = self.revocation.write(store, successor)?;
+        store.keep()?;
+        self.holder.write(store, &self.pairs)?;
+        Ok(revoked)
+    }
+}

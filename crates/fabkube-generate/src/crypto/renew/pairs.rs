@@ -1,0 +1,172 @@
+//! New keys of one member, with their certificates.
+
+use super::replace::keep_in;
+use crate::crypto::certificate::Certificate;
+use crate::crypto::found::FoundMember;
+use crate::crypto::issue::{self, Issuer};
+use crate::crypto::key::PrivateKey;
+use crate::crypto::msp::PemFile;
+use crate::crypto::plan::{Member, Profile, Usage};
+use crate::crypto::reissue::{OldNames, with_key_of};
+use crate::crypto::{layout, signer};
+use fabkube_model::diag::{Code, Problem, Stop};
+use fabkube_model::fs::Mode;
+use fabkube_model::lock::{self, Lock};
+use fabkube_model::network::{Network, Org, Role};
+use fabkube_model::store::Store;
+use std::path::{Path, PathBuf};
+
+/// A member, and its files before the change.
+#[derive(Clone, Copy)]
+pub(super) struct Holder<'a> {
+    pub org: &'a Org,
+    pub member: Member<'a>,
+    pub found: &'a FoundMember,
+}
+
+/// A pair that is not written yet.
+pub(super) struct NewPair {
+    pub usage: Usage,
+    /// `None` if the key is in an HSM, and stays.
+    key: Option<PrivateKey>,
+    pub certificate: Certificate,
+}
+
+/// Files by their paths in a folder `renewed-…`.
+pub(super) fn below<'f>(
+    folder: &'f str,
+    files: &'f [PemFile],
+) -> impl Iterator<Item = (PathBuf, &'f Vec<u8>)> {
+    let path = move |file: &PemFile| Path::new(folder).join(&file.name);
+    files.iter().map(move |file| (path(file), &file.bytes))
+}
+
+impl Holder<'_> {
+    /// Why a consenter cannot get a new key: it cannot vote while its key changes.
+    pub fn refuse_new_key(self, network: &Network) -> Option<Problem> {
+        let Member::Node(node) = self.member else {
+            return None;
+        };
+        let channel = network.channels.iter().find(|channel| {
+            let consenters = channel.config.consenters();
+            consenters.len() < 3
+                && consenters
+                    .iter()
+                    .any(|consenter| consenter.node() == Some(node.id))
+        })?;
+        let message = format!(
+            "`{}` has too few consenters to replace the key of `{}`",
+            channel.name, node.common_name
+        );
+        let help = "add orderers until it has three (`fabkube explain growth`), and run this \
+                    command again";
+        Some(
+            Problem::new(Code::FK0374, message)
+                .at(&channel.place)
+                .help(help),
+        )
+    }
+
+    /// Generates a key, and issues its certificate.
+    pub fn new_pair(
+        self,
+        usage: Usage,
+        issuer: &Issuer,
+        old_names: OldNames,
+    ) -> Result<NewPair, Stop> {
+        let Self { org, member, found } = self;
+        let (profile, now) = (Profile::of_member(org, member, usage), issue::now());
+        let old = found.pair(usage).certificate();
+        if let Some(old) = old.filter(|_| !member.generated().contains(&usage)) {
+            return Ok(NewPair {
+                usage,
+                key: None,
+                certificate: issuer.reissue(old, &profile, None, old_names, now)?,
+            });
+        }
+
+        let key = signer::new_key(member.key_algorithm())?;
+        let public = key
+            .public()
+            .ok_or_else(|| Stop::Internal("a new key cannot sign".to_owned()))?;
+        let mut certificate = Certificate::parse(issuer.issue(&profile, public, now)?.as_bytes())
+            .map_err(Stop::Internal)?;
+        // Chaincodes know a client by its subject, and partners dial a node by its old names. But
+        // the files define named users.
+        let old = old.filter(|_| member.named().is_none());
+        if let Some(old) = old.and_then(|old| with_key_of(old, &certificate)) {
+            certificate = issuer.reissue(&old, &profile, None, old_names, now)?;
+        }
+        Ok(NewPair {
+            usage,
+            key: Some(key),
+            certificate,
+        })
+    }
+
+    /// Puts the new keys of orderers and of the administrator into the lock file.
+    pub fn remember(self, pairs: &[NewPair], lock: &mut Lock) {
+        let known = lock.orgs.entry(lock::key(&self.org.dir())).or_default();
+        for pair in pairs {
+            let new = &pair.certificate.key_fingerprint;
+            match (self.member, pair.usage) {
+                (Member::Node(node), usage) if node.role == Role::Orderer => {
+                    let keys = match usage {
+                        Usage::Identity => &mut known.signers,
+                        Usage::Tls => &mut known.consenters,
+                    };
+                    let recorded = keys
+                        .get_mut(&node.common_name)
+                        .map(|key| std::mem::replace(key, new.clone()));
+                    known
+                        .replaced
+                        .extend(recorded.or(self.found.pair(usage).fingerprint()));
+                }
+                (Member::User(user), Usage::Identity) if user.admin => known.admin.clone_from(new),
+                _ => {}
+            }
+        }
+    }
+
+    /// Copies the old certificates and keys. Without NodeOUs, only the old key of an administrator
+    /// can announce the new one.
+    pub fn keep(self, store: &Store, usages: &[Usage]) -> Result<(), Stop> {
+        let dir = layout::member_dir(self.org, self.member);
+        let within = |path: PathBuf| path.strip_prefix(&dir).map_or(path.clone(), PathBuf::from);
+        let pairs = || usages.iter().map(|&usage| (usage, self.found.pair(usage)));
+        let certificates = pairs()
+            .filter_map(|(_, pair)| Some((within(pair.path.clone()), &pair.certificate()?.pem)));
+        let listed = below("msp/admincerts", &self.found.msp.admincerts);
+        let files: Vec<_> = certificates.chain(listed).collect();
+        if files.is_empty() {
+            return Ok(());
+        }
+        let kept = keep_in(store, &dir, &files, issue::now().date())?;
+        for (usage, pair) in pairs() {
+            let path = kept.join(within(layout::key(self.org, self.member, usage)));
+            if let Some(key) = pair.key().filter(|_| pair.certificate().is_some())
+                && !store.has(&path)?
+            {
+                store.add(&path, key.pem().as_bytes(), Mode::Secret)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the old pairs, which must have been kept.
+    pub fn write(self, store: &Store, pairs: &[NewPair]) -> Result<(), Stop> {
+        for pair in pairs {
+            if let Some(key) = &pair.key {
+                let path = layout::key(self.org, self.member, pair.usage);
+                // Applications take the first file in `keystore`, whatever its name.
+                match pair.usage {
+                    Usage::Identity => store.remove(&layout::keystore(self.org, self.member))?,
+                    Usage::Tls => store.remove(&path)?,
+                }
+                store.add(&path, key.pem().as_bytes(), Mode::Secret)?;
+            }
+            store.replace(&self.found.pair(pair.usage).path, &pair.certificate.pem)?;
+        }
+        Ok(())
+    }
+}

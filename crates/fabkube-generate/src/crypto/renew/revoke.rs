@@ -1,0 +1,270 @@
+//! Revokes keys. Each revocation is a list of its own, so that those of several people and of a
+//! Fabric CA add up without conflicts.
+
+use super::checks::unknown;
+use super::issuer;
+use crate::crypto::certificate::Certificate;
+use crate::crypto::found::{self, FoundOrg, Issued};
+use crate::crypto::issue::{self, Issuer};
+use crate::crypto::missing::Obstacle;
+use crate::crypto::plan::{Member, Usage};
+use crate::crypto::revocations::Revocations;
+use crate::crypto::{Request, layout};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::network::Org;
+use fabkube_model::store::{Store, dated};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The result for one holder.
+#[derive(Debug)]
+pub struct Revoked {
+    /// Its common name.
+    pub holder: String,
+    /// The number of certificates that were not revoked before.
+    pub certificates: usize,
+    /// The new revocation list, if there are any.
+    pub list: Option<PathBuf>,
+}
+
+/// A revocation that is not written yet.
+pub(super) struct Revocation<'a> {
+    org: &'a Org,
+    found: &'a FoundOrg,
+    holder: String,
+    pub certificates: Vec<Certificate>,
+    /// The number of those that are new, and their list as PEM.
+    list: Option<(usize, String)>,
+}
+
+impl<'a> Revocation<'a> {
+    pub fn new(
+        org: &'a Org,
+        found: &'a FoundOrg,
+        holder: &str,
+        certificates: Vec<Certificate>,
+        issuer: &Issuer,
+    ) -> Result<Self, Problem> {
+        let known = Revocations::of(&found.msp);
+        let new: Vec<_> = certificates
+            .iter()
+            .filter(|certificate| {
+                !known.has(certificate) && found.msp.has_issued(certificate, Usage::Identity)
+            })
+            .collect();
+        let refusal = |reason: &str| {
+            Problem::new(
+                Code::FK0374,
+                format!("`{holder}` cannot be revoked here: {reason}"),
+            )
+            .at(&org.place)
+        };
+        if new
+            .iter()
+            .any(|certificate| !certificate.is_issued_by(&issuer.certificate))
+        {
+            return Err(refusal("another CA has issued it").help(
+                "let that CA revoke it, and copy its revocation list into the organization's \
+                 `msp/crls`",
+            ));
+        }
+        let list = (!new.is_empty()).then(|| issuer.revoke(&new, issue::now()));
+        let list = list
+            .transpose()
+            .map_err(|error| refusal(&error.to_string()))?;
+        Ok(Self {
+            list: list.map(|list| (new.len(), list)),
+            org,
+            found,
+            holder: holder.to_owned(),
+            certificates,
+        })
+    }
+
+    /// Writes the list, and takes the certificates out of `admincerts`, where `successor` replaces
+    /// them.
+    pub fn write(&self, store: &Store, successor: Option<&Certificate>) -> Result<Revoked, Stop> {
+        let mut revoked = Revoked {
+            holder: self.holder.clone(),
+            certificates: 0,
+            list: None,
+        };
+        if let Some((number, list)) = &self.list {
+            let path = self.free_path(store)?;
+            store.add(&path, list.as_bytes(), Mode::Public)?;
+            (revoked.certificates, revoked.list) = (*number, Some(store.path(&path)));
+        }
+
+        let is_revoked = |listed: &Certificate| {
+            self.certificates
+                .iter()
+                .any(|revoked| revoked.is_same_as(listed))
+        };
+        for (dir, msp) in self.found.msps(self.org) {
+            let mut successor = successor;
+            // Users list themselves, as in cryptogen, and their folders need one entry.
+            let is_of_user = dir
+                .parent()
+                .and_then(Path::parent)
+                .is_some_and(|folder| folder.ends_with(layout::USERS));
+            let is_kept = is_of_user && successor.is_none();
+            for file in msp
+                .admincerts
+                .iter()
+                .filter(|file| !is_kept && file.certificate().is_ok_and(is_revoked))
+            {
+                let path = dir.join("admincerts").join(&file.name);
+                match successor.take() {
+                    Some(new) => store.replace(&path, &new.pem)?,
+                    None => store.remove(&path)?,
+                }
+            }
+        }
+        Ok(revoked)
+    }
+
+    fn free_path(&self, store: &Store) -> Result<PathBuf, Stop> {
+        // The name in a certificate can be any text.
+        let is_usual =
+            |character: char| character.is_ascii_alphanumeric() || "@-_.".contains(character);
+        let name = self.holder.replace(|character| !is_usual(character), "_");
+        let (stem, today) = (
+            format!("{}-revoked", name.trim_start_matches('.')),
+            issue::now().date(),
+        );
+        let mut number = 1;
+        loop {
+            let path =
+                layout::org_msp(self.org).join(format!("crls/{}.pem", dated(&stem, today, number)));
+            if !store.has(&path)? {
+                return Ok(path);
+            }
+            number += 1;
+        }
+    }
+}
+
+/// Opens a CA that has to act for `holder`.
+pub(super) fn open(
+    request: &Request<'_>,
+    org: &Org,
+    found: &FoundOrg,
+    usage: Usage,
+) -> Result<Issuer, Problem> {
+    let remedy = "run this command where the CA's key is, or is unsealed (`fabkube explain leak`)";
+    issuer(org, found, usage, None, remedy).map_err(|Obstacle { reason, help }| {
+        let place = Place::file(&request.store.path(&found.authority(usage).path));
+        Problem::new(
+            Code::FK0308,
+            format!("`{}` cannot sign: {reason}", usage.ca_name(org)),
+        )
+        .at(&place)
+        .help(help)
+    })
+}
+
+/// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or
+/// the path of a certificate. Checks everything before it writes the first file.
+pub fn revoke(
+    request: &Request<'_>,
+    names: &[String],
+    problems: &mut Problems,
+) -> Result<Vec<Revoked>, Stop> {
+    let Request { network, store, .. } = *request;
+    let found = found::read(network, store, problems)?;
+    let mut orgs = Vec::new();
+    for (org, found) in network.orgs.iter().zip(&found) {
+        orgs.push((org, found, Issued::read(store, org)?));
+    }
+
+    let mut revocations = Vec::new();
+    for name in names.iter().collect::<BTreeSet<_>>() {
+        let file = fs::named::read(Path::new(name)).ok().flatten();
+        let given = file.and_then(|bytes| Certificate::parse(&bytes).ok());
+        let mut is_known = false;
+        for (org, found, issued) in &orgs {
+            let member = Member::all(org).find(|member| member.is_called(name));
+            let holder = given.as_ref().map_or(
+                member.map_or(name.as_str(), Member::common_name),
+                |certificate| &certificate.common_name,
+            );
+            let certificates = match &given {
+                Some(given) => found
+                    .msp
+                    .has_issued(given, Usage::Identity)
+                    .then(|| given.clone())
+                    .into_iter()
+                    .collect::<Vec<_>>(),
+                None => issued.of_holder(holder),
+            };
+            if certificates.is_empty() {
+                continue;
+            }
+            is_known = true;
+            let certificates = issued.with_same_keys(certificates);
+            let revocation = check(org, found, &certificates)
+                .and_then(|()| open(request, org, found, Usage::Identity))
+                .and_then(|issuer| Revocation::new(org, found, holder, certificates, &issuer));
+            revocations.extend(revocation.map_err(|problem| problems.push(problem)));
+        }
+        if !is_known {
+            problems.push(match given {
+                Some(_) => Problem::new(
+                    Code::FK0374,
+                    "this is not a signing certificate of one of your organizations",
+                )
+                .at(&Place::file(Path::new(name)))
+                .help(
+                    "use a file from a `signcerts` folder; only the company that has issued a \
+                     certificate can revoke it",
+                ),
+                None => unknown(name),
+            });
+        }
+    }
+    problems.stop_on_errors()?;
+    let revoked = revocations
+        .iter()
+        .map(|revocation| revocation.write(store, None))
+        .collect();
+    store.keep()?;
+    revoked
+}
+
+/// Refuses to stop a node, or to lock out the administrator.
+fn check(org: &Org, found: &FoundOrg, certificates: &[Certificate]) -> Result<(), Problem> {
+    let refusal = |message: String, help: String| {
+        Err(Problem::new(Code::FK0374, message)
+            .at(&org.place)
+            .help(help))
+    };
+    if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {
+        let help = format!(
+            "replace it with `fabkube crypto renew --new-key --ca {}`",
+            ca.common_name
+        );
+        return refusal(
+            format!("`{}` is a CA, not a node or a user", ca.common_name),
+            help,
+        );
+    }
+    for (member, found) in Member::all(org)
+        .zip(&found.members)
+        .filter(|(member, _)| member.is_essential())
+    {
+        let key = found.identity.fingerprint();
+        if certificates
+            .iter()
+            .any(|certificate| key.as_ref() == Some(&certificate.key_fingerprint))
+        {
+            let name = member.common_name();
+            let help = format!(
+                "replace its key, which revokes the old one: `fabkube crypto renew --new-key \
+                 --node {name}`"
+            );
+            return refusal(format!("the network cannot work without `{name}`"), help);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,271 @@
+//! Encrypted copies of private keys, which belong in git.
+//!
+//! The key `PATH` is sealed as `sealed/PATH.KEY-RECIPIENTS.age`, where the last two are digests.
+//! So names show what is sealed, and for whom, without any identity. Nothing in the project decides
+//! who the recipients are.
+
+mod unseal;
+
+pub use unseal::{Unsealed, unseal};
+
+use super::backup_key::{self, PublicFile};
+use super::encryption::{self, Recipient};
+use super::key::{Fit, PrivateKey};
+use super::msp::files_with_keys;
+use super::{Certificate, layout};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, count};
+use fabkube_model::fs::{self, SecretBytes};
+use fabkube_model::store::Store;
+use rayon::prelude::*;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Who can open sealed keys.
+#[derive(Clone, Copy, Debug)]
+pub struct Audience<'a> {
+    /// For all keys.
+    pub owners: &'a [Recipient],
+    /// For all keys except those of CAs.
+    pub deployers: &'a [Recipient],
+}
+
+/// Numbers of keys after [`seal`].
+#[derive(Debug, Default)]
+pub struct Sealed {
+    /// Sealed for the first time.
+    pub added: usize,
+    /// Sealed again, for other recipients.
+    pub changed: usize,
+    pub unchanged: usize,
+    /// Sealed earlier, and not here. They keep their recipients.
+    pub absent: usize,
+}
+
+/// A private key in the store, which belongs to a certificate.
+struct Key {
+    path: PathBuf,
+    /// The [`digest`] of its public key.
+    id: String,
+    file: SecretBytes,
+}
+
+/// The name of a sealed file.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Name {
+    /// Of the key.
+    path: PathBuf,
+    /// See [`Key::id`].
+    id: String,
+    /// The [`digest`] of the recipients.
+    audience: String,
+}
+
+impl Name {
+    fn parse(file: &Path) -> Option<Self> {
+        let text = fs::slashed(file.strip_prefix(layout::SEALED).ok()?);
+        let (path, digests) = text.strip_suffix(".age")?.rsplit_once('.')?;
+        let (id, audience) = digests.split_once('-')?;
+        Some(Self {
+            path: path.into(),
+            id: id.to_owned(),
+            audience: audience.to_owned(),
+        })
+    }
+
+    fn file(&self) -> PathBuf {
+        let Self { path, id, audience } = self;
+        Path::new(layout::SEALED).join(format!("{}.{id}-{audience}.age", fs::slashed(path)))
+    }
+
+    fn is_of(&self, key: &Key) -> bool {
+        (&self.path, &self.id) == (&key.path, &key.id)
+    }
+
+    fn is_encrypted(&self, store: &Store) -> Result<bool, Stop> {
+        let file = store.read(&self.file())?;
+        Ok(file.is_some_and(|file| encryption::has_header(&file)))
+    }
+
+    /// Whether the key still belongs at its path, or has been replaced there.
+    fn is_current(&self, store: &Store) -> Result<bool, Stop> {
+        if self.path == Path::new(layout::BACKUP_KEY) {
+            let public = PublicFile::read(store)?;
+            return Ok(public.is_some_and(|public| digest(&public.recipient) == self.id));
+        }
+        let certificates = certificates_near(store, &self.path)?;
+        let mut keys = certificates.iter().map(|near| &near.key_fingerprint);
+        Ok(keys.any(|key| digest(key) == self.id))
+    }
+}
+
+fn digest(text: &str) -> String {
+    hex::encode(&Sha256::digest(text)[..6])
+}
+
+/// The first line of a sealed file. Without it, a pull request could move the key of a CA to a
+/// user whose Secret it can read. Readers of PEM and of age identities skip it.
+fn first_line(path: &Path) -> String {
+    format!("# {}\n", fs::slashed(path))
+}
+
+/// The sealed files in the store, sorted.
+fn names(store: &Store) -> Result<Vec<Name>, Stop> {
+    let files = store.dir().walk(layout::SEALED.as_ref())?;
+    Ok(files.iter().filter_map(|file| Name::parse(file)).collect())
+}
+
+/// Whether the store has sealed keys.
+pub(super) fn is_used(store: &Store) -> bool {
+    names(store).is_ok_and(|names| !names.is_empty())
+}
+
+/// The certificates to which a key at this path can belong.
+fn certificates_near(store: &Store, key: &Path) -> Result<Vec<Certificate>, Stop> {
+    for dir in layout::certificate_dirs(key) {
+        let files = files_with_keys(store, &dir)?;
+        let found = files.iter().map(|file| file.bytes.expose());
+        let found: Vec<_> = found.flat_map(Certificate::parse_all).collect();
+        if !found.is_empty() {
+            return Ok(found);
+        }
+    }
+    Ok(Vec::new())
+}
+
+/// The [`Key::id`] of a file at this path; `None` unless it is the key of a certificate there.
+fn identify(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Stop> {
+    if path == Path::new(layout::BACKUP_KEY) {
+        return Ok(backup_key::recipient_of(file).map(|recipient| digest(&recipient)));
+    }
+    let Some(key) = PrivateKey::parse(file) else {
+        return Ok(None);
+    };
+    let certificates = certificates_near(store, path)?;
+    let own = certificates.iter().find(|near| key.fits(near) != Fit::No);
+    Ok(own.map(|own| digest(&own.key_fingerprint)))
+}
+
+/// All keys in the store, whatever their names, sorted.
+fn keys(store: &Store) -> Result<Vec<Key>, Stop> {
+    let mut paths = store.dir().walk(Path::new(""))?;
+    // Through a link, a pull request could give the key of a CA the path of a user's key.
+    paths.retain(|path| !path.starts_with(layout::SEALED) && store.dir().writable(path).is_ok());
+    let read = |path: PathBuf| {
+        let file = match store.read_secret(&path) {
+            Err(error) if error.is_denied() => None,
+            file => file?,
+        };
+        let Some(file) = file else { return Ok(None) };
+        let id = identify(store, &path, file.expose())?;
+        Ok(id.map(|id| Key { path, id, file }))
+    };
+    let keys: Vec<_> = paths.into_par_iter().map(read).collect();
+    keys.into_iter().filter_map(Result::transpose).collect()
+}
+
+/// The distinct recipients of some lists, and their [`digest`].
+fn distinct(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
+    let mut all = lists.concat();
+    all.sort_by_cached_key(Recipient::to_string);
+    all.dedup_by_key(|recipient| recipient.to_string());
+    let texts: Vec<_> = all.iter().map(Recipient::to_string).collect();
+    (all, digest(&texts.join("\n")))
+}
+
+/// Seals all keys in the store for exactly this audience. Files that already have it stay
+/// unchanged.
+pub fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
+    let (keys, before) = (keys(store)?, names(store)?);
+    let owners = distinct(&[audience.owners]);
+    let everybody = distinct(&[audience.owners, audience.deployers]);
+    let of_authorities = keys.iter().filter(|key| !layout::is_deployed(&key.path));
+    let of_authorities: BTreeSet<_> = of_authorities.map(|key| &key.id).collect();
+
+    let (mut sealed, mut wanted) = (Sealed::default(), BTreeSet::new());
+    for key in &keys {
+        let (recipients, audience) = match of_authorities.contains(&key.id) {
+            true => &owners,
+            false => &everybody,
+        };
+        let name = Name {
+            path: key.path.clone(),
+            id: key.id.clone(),
+            audience: audience.clone(),
+        };
+        if name.is_encrypted(store)? {
+            sealed.unchanged += 1;
+        } else {
+            let plain = [first_line(&key.path).as_bytes(), key.file.expose()].concat();
+            let file = encryption::encrypt_as_text(recipients, SecretBytes::new(plain).expose())?;
+            store.replace(&name.file(), &file)?;
+            match before.iter().any(|name| name.is_of(key)) {
+                true => sealed.changed += 1,
+                false => sealed.added += 1,
+            }
+        }
+        wanted.insert(name);
+    }
+    store.keep()?;
+
+    for name in before.iter().filter(|name| !wanted.contains(name)) {
+        let mut copies = keys.iter().filter(|key| key.id == name.id).peekable();
+        let has_moved = copies.peek().is_some() && !name.is_current(store)?;
+        match has_moved || copies.any(|key| name.is_of(key)) {
+            true => store.remove(&name.file())?,
+            false => sealed.absent += 1,
+        }
+    }
+    store.keep()?;
+
+    layout::ignore_keys(store)?;
+    Ok(sealed)
+}
+
+/// A clone needs the sealed keys and all certificates.
+fn warn_of_ignored(store: &Store, problems: &mut Problems) {
+    let is_needed = |path: &PathBuf| {
+        let file = store.read_secret(path).ok().flatten();
+        path.starts_with(layout::SEALED)
+            || file.is_some_and(|file| Certificate::parse(file.expose()).is_ok())
+    };
+    let mut ignored = store.dir().ignored();
+    ignored.retain(is_needed);
+    if !ignored.is_empty() {
+        let files = count(ignored.len(), "file");
+        let message = format!("git ignores {files} with sealed keys or certificates");
+        let places = ignored.iter().map(|path| Place::file(&store.path(path)));
+        let help = "find the rule with `git check-ignore -v FILE`, and remove it; the `.gitignore` \
+                    in `crypto-config` excludes the private keys";
+        let problem = Problem::new(Code::FK0375, message).at_all(places);
+        problems.push(problem.help(help));
+    }
+}
+
+/// Warns of keys that a clone could not restore, if any others are sealed.
+pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), Stop> {
+    let names = names(store)?;
+    if names.is_empty() {
+        return Ok(());
+    }
+    warn_of_ignored(store, problems);
+    let mut sealed = BTreeSet::new();
+    for name in &names {
+        if name.is_encrypted(store)? {
+            sealed.insert((&name.path, &name.id));
+        }
+    }
+    let mut keys = keys(store)?;
+    keys.retain(|key| !sealed.contains(&(&key.path, &key.id)));
+    if !keys.is_empty() {
+        let message = format!("{} not sealed yet", count(keys.len(), "private key"));
+        let places = keys.iter().map(|key| Place::file(&store.path(&key.path)));
+        let help = "repeat your `fabkube crypto seal --to …` with all recipients, and commit";
+        problems.push(
+            Problem::new(Code::FK0375, message)
+                .at_all(places)
+                .help(help),
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,147 @@
+//! Restores missing keys from their sealed copies.
+
+use super::{Key, Name, digest, first_line, identify, keys, names};
+use crate::crypto::backup_key::PublicFile;
+use crate::crypto::encryption::{Identities, Unopened};
+use crate::crypto::key::PrivateKey;
+use crate::crypto::layout;
+use crate::crypto::msp::files_with_keys;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs::{Mode, SecretBytes};
+use fabkube_model::network::Network;
+use fabkube_model::store::Store;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// Numbers of sealed keys after [`unseal`].
+#[derive(Debug, Default)]
+pub struct Unsealed {
+    pub restored: usize,
+    /// They were here before.
+    pub present: usize,
+    /// They are sealed for other recipients.
+    pub closed: usize,
+}
+
+/// Restores the keys that are missing, and that these identities can open. Checks all against
+/// their certificates before it writes the first. A key that somebody else has replaced gives way
+/// only if it is also restored to its folder `renewed-…`.
+pub fn unseal(
+    network: &Network,
+    store: &Store,
+    identities: &Identities,
+    problems: &mut Problems,
+) -> Result<Unsealed, Stop> {
+    let (names, here) = (names(store)?, keys(store)?);
+    let (mut opened, mut closed) = (Vec::<Key>::new(), BTreeSet::new());
+    for name in &names {
+        // Those that are here too, so that this command tests whether a clone could restore them.
+        if name.is_current(store)? && opened.iter().all(|key| key.path != name.path) {
+            match open(store, name, identities)? {
+                Ok(key) => opened.push(key),
+                Err(Unopened::ForOthers) => drop(closed.insert(&name.path)),
+                Err(Unopened::Damaged) => problems.push(damaged(store, name)),
+            }
+        }
+    }
+    closed.retain(|path| opened.iter().all(|key| key.path != **path));
+    problems.stop_on_errors()?;
+    if opened.is_empty() {
+        return Err(nothing_to_open(store, closed.len()).into());
+    }
+
+    let is_here = |key: &Key| {
+        let mut here = here.iter();
+        here.any(|other| (&other.path, &other.id) == (&key.path, &key.id))
+    };
+    let (present, missing): (Vec<&Key>, Vec<&Key>) = opened.iter().partition(|key| is_here(key));
+    let known: BTreeSet<_> = here.iter().chain(&opened).map(|key| &key.id).collect();
+    let mut replaced = BTreeSet::new();
+    for key in &missing {
+        store.dir().writable(&key.path)?;
+        let dir = key.path.parent().unwrap_or(Path::new(""));
+        for file in files_with_keys(store, dir)? {
+            let path = dir.join(&file.name);
+            let old = PrivateKey::parse(file.bytes.expose()).and_then(|old| old.fingerprint());
+            let has_copy = old.is_some_and(|old| known.contains(&digest(&old)));
+            if has_copy && here.iter().all(|current| current.path != path) {
+                replaced.insert(path);
+            } else if path == key.path {
+                problems.push(in_the_way(store, &path));
+            }
+        }
+    }
+    problems.stop_on_errors()?;
+
+    layout::ignore_keys(store)?;
+    let (for_backups, others): (Vec<&Key>, Vec<&Key>) = missing
+        .iter()
+        .partition(|key| key.path == Path::new(layout::BACKUP_KEY));
+    let (newer, new): (Vec<&Key>, Vec<&Key>) =
+        others.iter().partition(|key| replaced.contains(&key.path));
+    let add = |key: &Key| store.add(&key.path, key.file.expose(), Mode::Secret);
+    new.into_iter().try_for_each(add)?;
+    store.keep()?;
+    replaced.iter().try_for_each(|path| store.remove(path))?;
+    newer.into_iter().try_for_each(add)?;
+    store.keep()?;
+    // Only the administrators' keys can show that it is the project's own.
+    for (key, public) in for_backups.into_iter().zip(PublicFile::read(store)?) {
+        public.check(network, store)?;
+        add(key)?;
+        store.keep()?;
+    }
+    Ok(Unsealed {
+        restored: missing.len(),
+        present: present.len(),
+        closed: closed.len(),
+    })
+}
+
+fn open(
+    store: &Store,
+    name: &Name,
+    identities: &Identities,
+) -> Result<Result<Key, Unopened>, Stop> {
+    let plain = match identities.decrypt(&store.read(&name.file())?.unwrap_or_default()) {
+        Ok(plain) => plain,
+        Err(unopened) => return Ok(Err(unopened)),
+    };
+    let line = first_line(&name.path);
+    let file = plain.expose().strip_prefix(line.as_bytes());
+    let file = SecretBytes::copy_of(file.unwrap_or_default());
+    let id = identify(store, &name.path, file.expose())?.filter(|id| *id == name.id);
+    let path = name.path.clone();
+    Ok(id.map(|id| Key { path, id, file }).ok_or(Unopened::Damaged))
+}
+
+fn damaged(store: &Store, name: &Name) -> Problem {
+    let message = "this sealed file is damaged, or does not contain the key that its name says";
+    Problem::new(Code::FK0376, message)
+        .at(&Place::file(&store.path(&name.file())))
+        .help("find out with `git log` who has changed it, and restore it from git")
+}
+
+fn in_the_way(store: &Store, path: &Path) -> Problem {
+    Problem::new(Code::FK0376, "this file is not the key that is sealed")
+        .at(&Place::file(&store.path(path)))
+        .help("move it out of `crypto-config`, and run this command again")
+}
+
+fn nothing_to_open(store: &Store, closed: usize) -> Problem {
+    let (message, help) = match closed {
+        0 => (
+            "this project has no sealed keys",
+            "run `fabkube crypto seal` on the machine that has the keys, and commit \
+             `crypto-config`",
+        ),
+        _ => (
+            "no key is sealed for this identity",
+            "use another identity, or let somebody who has the keys add your public key to \
+             `fabkube crypto seal`",
+        ),
+    };
+    Problem::new(Code::FK0376, message)
+        .at(&Place::file(&store.path(layout::SEALED.as_ref())))
+        .help(help)
+}

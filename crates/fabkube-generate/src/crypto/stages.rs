@@ -1,0 +1,164 @@
+//! What a network runs with while a CA is being replaced.
+//!
+//! The files have only the new CA, and new keys. A running network gets there in three stages, so
+//! that everybody trusts everybody at all times:
+//!
+//! 1. [`Stage::Trust`]: MSPs have both CAs, and nodes and users still have their old keys.
+//! 2. [`Stage::Switch`]: they get their new keys.
+//! 3. MSPs drop the old CA, as in the files.
+//!
+//! Chaincode servers and the Fabric CA change at once, because no channel has to trust them.
+
+use super::former::{self, FormerCa};
+use super::found::{FoundMember, FoundOrg, Pair};
+use super::msp::{MspFolder, PemFile};
+use super::ou_config::OuConfig;
+use super::plan::{Member, Usage};
+use super::{Request, key_fingerprint, layout};
+use fabkube_model::diag::{Code, Place, Problem, Stop};
+use fabkube_model::lock::{self, Lock, Replacing, Stage};
+use fabkube_model::network::{Network, Org};
+use fabkube_model::store::Keys;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Whether a new signing key comes with a new TLS key. Plans notice a BFT consenter's new key by
+/// the latter.
+pub(super) fn changes_both_keys(network: &Network, member: Member<'_>) -> bool {
+    matches!(member, Member::Node(node) if network.is_signing_consenter(node.id))
+}
+
+/// Those of an org's former CAs that the network still trusts, and its stage.
+pub(super) fn pending(lock: &Lock, org: &Org, all: &[FormerCa]) -> Option<(Vec<FormerCa>, Stage)> {
+    let replacing = lock.replacing.get(&lock::key(&org.dir()))?;
+    let pending = all.iter().filter(|ca| replacing.former.contains(ca.key()));
+    Some((pending.cloned().collect(), replacing.stage))
+}
+
+/// Turns the files of all orgs into those of their stages.
+pub(super) fn rewind(request: &Request<'_>, all: &mut [FoundOrg]) -> Result<(), Stop> {
+    for (org, found) in request.network.orgs.iter().zip(all) {
+        let Some((mut pending, stage)) = pending(request.lock, org, &found.former) else {
+            continue;
+        };
+        // The TLS CA comes last: with both, only its keys are certainly from the old one.
+        pending.sort_by_key(|former| former.usage == Usage::Tls);
+        for former in &pending {
+            trust(&mut found.msp, former, stage, &former.msp.admincerts);
+            found.msp.crls.extend_from_slice(&former.msp.crls);
+            for (member, found) in Member::all(org).zip(&mut found.members) {
+                if member.pairs().contains(&Usage::Identity) {
+                    rewind_member(request, org, member, found, former)?;
+                }
+            }
+        }
+        for former in &mut found.former {
+            former.is_in_use = stage == Stage::Trust && pending.iter().any(|ca| ca.is(former));
+        }
+    }
+    Ok(())
+}
+
+fn rewind_member(
+    request: &Request<'_>,
+    org: &Org,
+    member: Member<'_>,
+    found: &mut FoundMember,
+    former: &FormerCa,
+) -> Result<(), Stop> {
+    let Request { network, store, .. } = *request;
+    let kept = former::kept_by(store, org, member, former)?;
+    // A member that is newer than the CA needs the old administrators too.
+    let own = kept.as_ref().map(|kept| &kept.msp.admincerts);
+    let listed = own.unwrap_or(&former.msp.admincerts);
+    trust(&mut found.msp, former, Stage::Switch, listed);
+    if let (Usage::Tls, Some(roots)) = (former.usage, &mut found.tls_ca) {
+        roots.extend(former.certificate.block().bytes());
+    }
+
+    let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
+    let is_early = replacing.is_some_and(|replacing| replacing.stage == Stage::Trust);
+    let Some(kept) = kept.filter(|_| is_early) else {
+        return Ok(());
+    };
+    let is_needed = request.policy.keys == Keys::Needed && member.is_essential();
+    if is_needed
+        && member.generated().contains(&former.usage)
+        && !matches!(kept.pair.pair, Pair::Whole(..))
+    {
+        let message = format!(
+            "`{}` needs its old private key until channels trust the new CA",
+            member.common_name()
+        );
+        let problem = Problem::new(Code::FK0307, message);
+        let problem = problem.at(&Place::file(&store.path(&kept.pair.path)));
+        return Err(problem
+            .help("run `fabkube crypto unseal`, or copy this folder `renewed-…` with its keys")
+            .into());
+    }
+    match former.usage {
+        Usage::Tls => found.tls = kept.pair,
+        Usage::Identity => {
+            if changes_both_keys(network, member)
+                && let Some(tls) = former::pair(store, org, member, Usage::Tls, &kept.dir)?
+            {
+                found.tls = tls;
+            }
+            found.msp.signcerts = kept.msp.signcerts;
+            found.identity = kept.pair;
+        }
+    }
+    Ok(())
+}
+
+/// Adds a former CA to an MSP, with the administrators that it has `listed`. It comes first in the
+/// first stage, which [`stage_in_cluster`] relies on.
+fn trust(msp: &mut MspFolder, former: &FormerCa, stage: Stage, listed: &[PemFile]) {
+    let renamed = |name: &str, bytes: &[u8]| PemFile::new(format!("former-{name}"), bytes.to_vec());
+    let roots = match former.usage {
+        Usage::Identity => &mut msp.cacerts,
+        Usage::Tls => &mut msp.tlscacerts,
+    };
+    let name = layout::certificate_name(layout::authority_folder(former.usage));
+    let index = if stage == Stage::Trust {
+        0
+    } else {
+        roots.len()
+    };
+    roots.insert(index, renamed(&name, &former.certificate.pem));
+
+    if former.usage == Usage::Identity {
+        let old = listed.iter().filter(|file| !msp.admincerts.contains(file));
+        let old: Vec<_> = old.map(|file| renamed(&file.name, &file.bytes)).collect();
+        msp.admincerts.extend(old);
+        let config = msp.config.take();
+        let other = format!("cacerts/former-{name}");
+        msp.config =
+            config.map(|file| OuConfig::read_unchecked(Some(&file)).with_second_ca(&other));
+    }
+}
+
+/// How far a cluster has come, from the data of an org's Secret. `current` and `former` are the
+/// fingerprints of its CAs. `None` if the Secret has no former CA.
+pub fn stage_in_cluster(
+    secret: &BTreeMap<String, Vec<u8>>,
+    current: &BTreeSet<String>,
+    former: &BTreeSet<String>,
+) -> Option<Replacing> {
+    let keys: BTreeSet<_> = secret
+        .values()
+        .filter_map(|pem| key_fingerprint(pem))
+        .collect();
+    let first = ["cacert.pem", "tlscacert.pem"].map(|name| key_fingerprint(secret.get(name)?));
+    let is_trusted = current.is_subset(&keys);
+    let has_switched = is_trusted && !first.iter().flatten().any(|key| former.contains(key));
+    let replacing = Replacing {
+        former: &keys & former,
+        unfinished: BTreeSet::new(),
+        stage: if has_switched {
+            Stage::Switch
+        } else {
+            Stage::Trust
+        },
+    };
+    (!replacing.former.is_empty()).then_some(replacing)
+}

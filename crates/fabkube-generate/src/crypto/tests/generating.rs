@@ -1,0 +1,190 @@
+//! Tests for generating keys, reading existing ones, and recording them in the lock file.
+
+use super::*;
+
+#[test]
+fn without_node_ous_administrators_are_listed() {
+    let mut case = Case::empty();
+    case.network.orgs[1].node_ous = NodeOus::Off;
+    let material = case.generate();
+    let org = &material.public().orgs[1];
+    let names = |msp: &MspFolder| {
+        msp.admincerts
+            .iter()
+            .map(|file| file.name.clone())
+            .collect::<Vec<_>>()
+    };
+    let admin = "Admin@org1.example.com-cert.pem";
+    assert_eq!(
+        (names(&org.msp), names(&org.nodes[0].msp)),
+        (vec![admin.to_owned()], vec![admin.to_owned()])
+    );
+    assert_eq!(
+        names(&org.users[0].msp),
+        ["User1@org1.example.com-cert.pem"]
+    );
+    assert_eq!(org.msp.admincerts[0].bytes, org.users[1].certificate.pem);
+    assert!(org.msp.config.is_none() && org.nodes[0].msp.config.is_none());
+}
+
+#[test]
+fn a_key_without_a_certificate_gets_one() {
+    let case = Case::made();
+    for (key, certificate) in [
+        (
+            "msp/keystore/priv_sk",
+            "msp/signcerts/peer0.org1.example.com-cert.pem",
+        ),
+        ("tls/server.key", "tls/server.crt"),
+    ] {
+        let key = fs::testing::read(&case.path(&format!("{PEER}/{key}"))).unwrap();
+        let certificate = format!("{PEER}/{certificate}");
+        let fingerprint = key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap());
+        case.delete(&certificate);
+        case.generate();
+        assert_eq!(
+            key_fingerprint(&fs::testing::read(&case.path(&certificate)).unwrap()),
+            fingerprint
+        );
+        assert!(case.files().values().any(|(bytes, _)| bytes == &key));
+    }
+    // Orderers need it, too, because a block identifies them by this key.
+    case.delete(&format!("{ORDERER}/tls/server.crt"));
+    case.generate();
+}
+
+#[test]
+fn missing_public_file_is_added() {
+    let case = Case::made();
+    let before = case.files();
+    for file in [
+        "msp/config.yaml",
+        "msp/cacerts/ca.org1.example.com-cert.pem",
+        "tls/ca.crt",
+    ] {
+        case.delete(&format!("{PEER}/{file}"));
+    }
+    case.delete("peerOrganizations/org1.example.com/msp");
+    assert!(case.generate().made().is_empty());
+    let bytes = |files: BTreeMap<PathBuf, (Vec<u8>, _)>| {
+        files
+            .into_iter()
+            .map(|(p, (b, _))| (p, b))
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(bytes(case.files()), bytes(before));
+}
+
+#[test]
+fn a_secret_is_not_printed() {
+    let case = Case::made();
+    let material = case.generate();
+    let text = format!("{material:?}");
+    assert!(!text.contains("PRIVATE KEY") && text.contains("Secret("));
+}
+
+#[test]
+fn in_memory_generation_writes_no_files() {
+    let mut case = Case::empty();
+    case.generate = Generate::InMemory;
+    assert_eq!(case.generate().made().len(), 18);
+    assert!(case.files().is_empty());
+}
+
+#[test]
+fn store_from_another_tool_is_read_unchanged() {
+    let mut case = Case::made();
+    let rename = |from: &str, to: &str| std::fs::rename(case.path(from), case.path(to)).unwrap();
+    let org = "peerOrganizations/org1.example.com";
+    // The files of Fabric CA's client: no CA key, other file names, keys of earlier enrolments.
+    case.delete(&format!("{org}/ca"));
+    case.delete(&format!("{org}/tlsca/priv_sk"));
+    for dir in [org, PEER] {
+        rename(
+            &format!("{dir}/msp/cacerts/ca.org1.example.com-cert.pem"),
+            &format!("{dir}/msp/cacerts/localhost-7054.pem"),
+        );
+    }
+    rename(
+        &format!("{PEER}/msp/signcerts/peer0.org1.example.com-cert.pem"),
+        &format!("{PEER}/msp/signcerts/cert.pem"),
+    );
+    rename(
+        &format!("{PEER}/msp/keystore/priv_sk"),
+        &format!("{PEER}/msp/keystore/7b3f_sk"),
+    );
+    case.overwrite(
+        &format!("{PEER}/msp/keystore/0aaa_sk"),
+        signer::new_key(fabkube_model::network::KeyAlgorithm::Ecdsa)
+            .unwrap()
+            .pem()
+            .as_bytes(),
+    );
+    for dir in [org, PEER] {
+        let config = String::from_utf8(
+            fs::testing::read(&case.path(&format!("{dir}/msp/config.yaml"))).unwrap(),
+        )
+        .unwrap();
+        let config = config.replace("ca.org1.example.com-cert.pem", "localhost-7054.pem");
+        case.overwrite(&format!("{dir}/msp/config.yaml"), config.as_bytes());
+    }
+    // A key in openssl's format.
+    let path = format!("{PEER}/tls/server.key");
+    let text = String::from_utf8(fs::testing::read(&case.path(&path)).unwrap()).unwrap();
+    let key = <p256::SecretKey as p256::pkcs8::DecodePrivateKey>::from_pkcs8_pem(&text).unwrap();
+    let sec1 = armor::write("EC PRIVATE KEY", &key.to_sec1_der().unwrap());
+    case.overwrite(&path, sec1.as_bytes());
+
+    let before = case.files();
+    let material = case.generate();
+    assert_eq!(case.files(), before);
+    let id = node_id(&case, "peer0.org1.example.com");
+    assert_eq!(material.node_keys(id).tls.expose(), Some(sec1.as_str()));
+    assert!(
+        material
+            .node_keys(id)
+            .identity
+            .as_ref()
+            .unwrap()
+            .expose()
+            .is_some()
+    );
+    assert_eq!(
+        material.public().org(id.org()).msp.cacerts[0].name,
+        "localhost-7054.pem"
+    );
+
+    // The CA's key is never here, so missing certificates cannot be issued.
+    let user = fabkube_model::network::User {
+        common_name: "User2@org1.example.com".into(),
+        ..case.network.orgs[1].users[0].clone()
+    };
+    case.network.orgs[1].users.insert(1, user);
+    assert_eq!(case.codes(), [Code::FK0308; 2]);
+    case.refused();
+}
+
+#[test]
+fn a_file_without_pem_is_skipped_with_a_warning() {
+    let case = Case::made();
+    case.overwrite(&format!("{PEER}/msp/cacerts/README"), b"roots");
+    case.overwrite(
+        &format!("{PEER}/msp/cacerts/.fabkube-killed"),
+        b"-----BEGIN",
+    );
+    let (result, problems) = case.run();
+    assert_eq!(
+        problems.iter().map(|p| p.code).collect::<Vec<_>>(),
+        [Code::FK0316]
+    );
+    assert_eq!(
+        result
+            .unwrap()
+            .public()
+            .node(node_id(&case, "peer0.org1.example.com"))
+            .msp
+            .cacerts
+            .len(),
+        1
+    );
+}

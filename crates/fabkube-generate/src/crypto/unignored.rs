@@ -1,0 +1,39 @@
+//! Reports private keys that git would commit, whatever their names.
+
+use fabkube_model::diag::{Code, Place, Problem, Problems, count};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::guard;
+use rayon::prelude::*;
+use std::path::PathBuf;
+
+/// Adds a warning with the files in a folder that contain a key, and that git does not ignore.
+pub fn warn_of_unignored(dir: &Dir, problems: &mut Problems) {
+    // Whatever needs a file reports why it cannot be read. git commits no targets of links.
+    let holds_key = |file: &PathBuf| {
+        let bytes = dir.read_secret(file).ok().flatten();
+        bytes.is_some_and(|bytes| guard::holds_key(bytes.expose())) && dir.link_text(file).is_none()
+    };
+    let keys: Vec<PathBuf> = dir
+        .committable()
+        .into_par_iter()
+        .filter(holds_key)
+        .collect();
+    let Some(first) = keys.first() else { return };
+
+    let name = fs::slashed(first.file_name().unwrap_or_default().as_ref());
+    let message = format!(
+        "git tracks or does not ignore {}",
+        count(keys.len(), "private key")
+    );
+    let help = format!(
+        "add their names, such as `{name}`, to `{}`; if git already tracks them, also run `git rm \
+         --cached FILE`, and read `fabkube explain leak`",
+        dir.path(".gitignore".as_ref()).display()
+    );
+    let places = keys.iter().map(|file| Place::file(&dir.path(file)));
+    problems.push(
+        Problem::new(Code::FK0604, message)
+            .at_all(places)
+            .help(help),
+    );
+}

@@ -1,0 +1,289 @@
+//! Takes from the model what a running network must have.
+
+use super::{
+    Certificate, Chaincode, Channel, CouchDb, Desired, FormerCa, Key, Local, Node, Org, Port,
+    Scope, Security, Volume, Workload,
+};
+use crate::crypto::{self, Usage, Wallet};
+use fabkube_model::network::populate::chaincodes::{Defined, defined};
+use fabkube_model::network::{
+    self, Beginning, Consensus, Content, Lifecycle, Listener, Network, OrgId, ServicePort,
+    StateDatabase, Storage, Tls, names,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+impl Desired {
+    /// `wallets` are in the order of the network's orgs.
+    pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
+        let names: Vec<_> = network
+            .orgs
+            .iter()
+            .map(|org| unique_name(network, org))
+            .collect();
+        let orgs = network.orgs.iter().zip(wallets).map(|(org, wallet)| Org {
+            name: names[org.id.index()].clone(),
+            msp_id: org.msp_id.clone(),
+            admin: org
+                .admin()
+                .map(|admin| admin.common_name.clone())
+                .unwrap_or_default(),
+            secret: Key {
+                namespace: org.namespace.clone(),
+                name: org.secrets.msp.clone(),
+            },
+            authorities: wallet.authorities.clone(),
+            former: wallet.former.iter().map(former_ca).collect(),
+            users: users(org).filter(|_| !wallet.former.is_empty()).collect(),
+            revoked: wallet.revocations.names().collect(),
+            ..Org::default()
+        });
+
+        let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
+        let stopped = servers.filter(|server| server.replicas == 0);
+        let stopped: BTreeSet<_> = stopped.map(|server| Key::from(&server.workload)).collect();
+        let of_orgs = (network.orgs.iter().zip(&names))
+            .flat_map(|(org, name)| org.workloads().map(move |workload| (workload, &**name)));
+        let kafka = network.kafka.iter();
+        let pod_sets: Vec<_> = kafka
+            .flat_map(|kafka| [&kafka.pods, &kafka.zookeeper.pods])
+            .collect();
+        let of_kafka = pod_sets.iter().map(|set| &set.workload);
+        let volumes = volumes(network);
+        let mut stateful: BTreeMap<_, _> = volumes
+            .iter()
+            .map(|volume| (volume.workload.clone(), 1))
+            .collect();
+        stateful.extend(
+            pod_sets
+                .iter()
+                .map(|set| (Key::from(&set.workload), set.replicas)),
+        );
+        let operators = network.operators();
+        let of_operators = operators.iter().map(|operator| &operator.workload);
+        let workloads = of_orgs
+            .chain(of_kafka.chain(of_operators).map(|workload| (workload, "")))
+            .map(|(workload, org)| Workload {
+                key: workload.into(),
+                image: workload.image.reference.clone(),
+                settings: BTreeSet::new(),
+                org: org.to_owned(),
+                stateful_pods: stateful.get(&workload.into()).copied().unwrap_or(0),
+                component: workload
+                    .labels
+                    .get(names::COMPONENT)
+                    .cloned()
+                    .unwrap_or_default(),
+            })
+            .filter(|workload| !stopped.contains(&workload.key));
+
+        let installed: Vec<_> = network.installed_chaincodes().collect();
+        let channels = network.channels.iter().map(|channel| Channel {
+            name: channel.name.clone(),
+            consenters: (channel.config.consenters().iter())
+                .filter_map(|consenter| Some(Key::from(&network.node(consenter.node()?).workload)))
+                .collect(),
+            chaincodes: (defined(&installed, Some(&channel.name)).into_iter())
+                .filter(|defined| {
+                    defined.chaincode.lifecycle == Lifecycle::Instantiation
+                        || channel.takes_definitions()
+                })
+                .map(|defined| chaincode(network, defined))
+                .collect(),
+            beginning: channel.begins_with,
+            is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
+            has_other_consenters: channel
+                .config
+                .consenters()
+                .iter()
+                .any(|consenter| consenter.node().is_none()),
+            genesis: None,
+            others: (channel.config.orgs())
+                .filter(|(_, org)| org.org().is_none())
+                .map(|(_, org)| org.msp_id.clone())
+                .collect(),
+            without_anchors: (channel.config.application_orgs().iter())
+                .filter(|org| org.anchor_peers.is_empty())
+                .map(|org| org.name.clone())
+                .collect(),
+            place: channel.place.clone(),
+        });
+
+        let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
+        let certificates = entries.filter_map(|entry| {
+            Some(Certificate {
+                holder: entry.name.clone(),
+                role: entry.role,
+                begins: entry.certificate.as_ref()?.not_before,
+                expires: entry.certificate.as_ref()?.not_after,
+            })
+        });
+
+        Self {
+            name: network.name.clone(),
+            version: network.fabric_version,
+            cluster_domain: network.cluster_domain.clone(),
+            orgs: orgs.collect(),
+            workloads: workloads.collect(),
+            nodes: network
+                .nodes()
+                .map(|member| {
+                    let org = member.id.org().index();
+                    node(network, member, &names[org], &wallets[org])
+                })
+                .collect(),
+            channels: channels.collect(),
+            other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
+            former_system_channel: None,
+            allowed: network.agents.allowed.clone(),
+            local: Local {
+                volumes,
+                certificates: certificates.collect(),
+                partner_namespaces: partner_namespaces(network),
+            },
+            scope: Scope::default(),
+        }
+    }
+}
+
+fn former_ca(former: &crypto::FormerCa) -> (String, FormerCa) {
+    let successor = former.successor.as_ref();
+    let described = FormerCa {
+        successor: successor.map(|successor| successor.key_fingerprint.clone()),
+        is_in_use: former.is_in_use,
+    };
+    (former.key().clone(), described)
+}
+
+/// See [`Org::users`].
+fn users(org: &network::Org) -> impl Iterator<Item = String> {
+    let generated = org.users.iter().map(|user| user.common_name.clone());
+    let authorities = org.fabric_ca.iter();
+    generated.chain(authorities.map(|ca| format!("the users of {}", ca.name)))
+}
+
+/// The namespaces of applications, and of the Jobs of chaincodes.
+fn other_namespaces(network: &Network) -> BTreeSet<String> {
+    let users = network.orgs.iter().flat_map(|org| &org.users);
+    let of_applications = users.filter_map(|user| user.secret_namespace());
+    let builders = network.orgs.iter().filter_map(|org| org.k8s_builder());
+    let of_jobs = builders.map(|builder| builder.namespace.as_str());
+    of_applications.chain(of_jobs).map(str::to_owned).collect()
+}
+
+/// See [`Local::partner_namespaces`].
+fn partner_namespaces(network: &Network) -> BTreeSet<String> {
+    let own = other_namespaces(network);
+    let listed = network.partner_namespaces.iter();
+    listed
+        .filter(|name| !own.contains(*name))
+        .cloned()
+        .collect()
+}
+
+/// Whether the nodes of an org have a channel's ledger.
+pub fn joins(network: &Network, org: OrgId, channel: &network::Channel) -> bool {
+    let orders = |channel: &network::Channel| channel.config.is_ordered_by(org);
+    let mut system = network
+        .channels
+        .iter()
+        .filter(|other| other.begins_with == Beginning::SystemBlock);
+    let inherits_orderers = channel.config.orderer_orgs().is_empty();
+    channel.members.contains(&org) || orders(channel) || inherits_orderers && system.any(orders)
+}
+
+fn volumes(network: &Network) -> Vec<Volume> {
+    let volume = |workload: &network::Workload, name, storage: &Storage| Volume {
+        workload: workload.into(),
+        name,
+        storage: storage.clone(),
+    };
+    let of_nodes = network.nodes().flat_map(|node| {
+        let claims = node.claims.iter();
+        claims.map(|claim| volume(&node.workload, claim.name, &claim.storage))
+    });
+    let authorities = network.orgs.iter().flat_map(|org| &org.fabric_ca);
+    of_nodes
+        .chain(authorities.map(|ca| volume(&ca.workload, "data", &ca.storage)))
+        .collect()
+}
+
+fn unique_name(network: &Network, org: &network::Org) -> String {
+    match (network.orgs.iter()).any(|other| other.name == org.name && other.id != org.id) {
+        true => format!("{}.{}", org.name, org.namespace),
+        false => org.name.clone(),
+    }
+}
+
+fn ports(network: &Network, node: &network::Node) -> Vec<Port> {
+    let port = |port: &network::Port| {
+        let security = match port.name {
+            Listener::Operations if node.operations.tls.is_none() => Security::Plain,
+            Listener::Operations if node.operations.client_secret().is_some() => Security::Tls,
+            Listener::Grpc if network.tls == Tls::Off => Security::Plain,
+            // The admin port requires a client certificate, even in a network without TLS.
+            Listener::Operations | Listener::Grpc | Listener::Admin => Security::MutualTls,
+            Listener::Chaincode | Listener::Cluster | Listener::Https => return None,
+        };
+        Some(Port {
+            listener: port.name,
+            of_pod: port.port,
+            of_service: ServicePort::to(port.name, &node.service_ports).unwrap_or(port.port),
+            security,
+        })
+    };
+    node.ports.iter().filter_map(port).collect()
+}
+
+fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> Node {
+    let channels = network
+        .channels
+        .iter()
+        .filter(|channel| joins(network, node.id.org(), channel));
+    let mut entries = wallet.certificates.iter();
+    let tls = entries.find(|entry| entry.usage == Usage::Tls && entry.name == node.common_name);
+    Node {
+        key: Key::from(&node.workload),
+        role: node.role,
+        org: org.to_owned(),
+        msp_id: node.msp_id.clone(),
+        common_name: node.common_name.clone(),
+        tls_key: tls.and_then(|entry| Some(entry.certificate.as_ref()?.key_fingerprint.clone())),
+        signing_key: String::new(),
+        has_revoked_key: false,
+        channels: channels.map(|channel| channel.name.clone()).collect(),
+        join_by: node.join_by,
+        couchdb: match node.state_database {
+            Some(StateDatabase::CouchDb(_)) => Some(CouchDb::InPod),
+            Some(StateDatabase::External(_)) => Some(CouchDb::External),
+            Some(StateDatabase::LevelDb) | None => None,
+        },
+        packages: Vec::new(),
+        host: node.host.clone(),
+        ports: ports(network, node),
+        secrets: BTreeMap::new(),
+    }
+}
+
+fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chaincode {
+    let orgs = || of.orgs.iter().map(|org| network.org(*org));
+    let servers = orgs()
+        .flat_map(|org| &org.chaincodes)
+        .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
+    Chaincode {
+        name: chaincode.name.clone(),
+        definition: crate::channel::definition(chaincode, of),
+        lifecycle: chaincode.lifecycle,
+        language: chaincode
+            .installs
+            .iter()
+            .find_map(|install| match install.content {
+                Content::Source { language, .. } => Some(language),
+                Content::Service { .. } | Content::Job { .. } => None,
+            }),
+        init_arguments: chaincode.init_arguments.clone(),
+        orgs: orgs().map(|org| org.msp_id.clone()).collect(),
+        servers: servers.map(|server| Key::from(&server.workload)).collect(),
+        packages: BTreeMap::new(),
+        place: chaincode.place.clone(),
+    }
+}

@@ -1,0 +1,111 @@
+//! What a pod that runs fabkube knows about the files. It is kept in ConfigMaps, and contains no
+//! secrets.
+
+use super::Desired;
+use super::Genesis;
+use crate::channel::{Current, Wanted};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_model::diag::{Place, Problems, Stop};
+use fabkube_model::network::Beginning;
+use fabric_proto::common::Block;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// A change that an older or a newer fabkube would misread needs a new number.
+const FORMAT: u64 = 1;
+
+/// What actions send to nodes.
+#[derive(Clone, Debug, Default)]
+pub struct Payload {
+    /// By channel.
+    pub configs: BTreeMap<String, Wanted>,
+    /// By channel: its genesis block, or the `ConfigUpdate` that creates it.
+    pub beginnings: BTreeMap<String, Vec<u8>>,
+    /// By ID.
+    pub packages: BTreeMap<String, Vec<u8>>,
+}
+
+/// The network in the files, with everything that leads there.
+pub struct Bundle {
+    pub desired: Desired,
+    pub payload: Payload,
+}
+
+/// The JSON of a bundle. Its maps are those of [`Payload`], in base64.
+#[derive(Serialize, Deserialize)]
+struct Json {
+    format: u64,
+    network: Desired,
+    configs: BTreeMap<String, String>,
+    beginnings: BTreeMap<String, String>,
+    packages: BTreeMap<String, String>,
+}
+
+impl Payload {
+    /// Gives each channel that begins with a block its [`Genesis`].
+    pub fn add_blocks(&self, desired: &mut Desired, problems: &mut Problems) -> Result<(), Stop> {
+        for channel in &mut desired.channels {
+            let block = self.beginnings.get(&channel.name);
+            let Some(block) = block.filter(|_| channel.beginning != Beginning::Transaction) else {
+                continue;
+            };
+            let current = Current::from_bytes(block, channel.place.clone(), problems)?;
+            let wanted = self.configs.get(&channel.name);
+            channel.genesis = Some(Genesis {
+                hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
+                comparison: wanted.and_then(|wanted| current.compare(wanted).ok()),
+            });
+        }
+        Ok(())
+    }
+}
+
+impl Bundle {
+    /// JSON with a line for each value, so that reviewers can read its diffs.
+    pub fn into_text(self) -> String {
+        let encoded = |all: BTreeMap<String, Vec<u8>>| {
+            let all = all.into_iter();
+            all.map(|(key, bytes)| (key, BASE64_STANDARD.encode(bytes)))
+                .collect()
+        };
+        let configs = self.payload.configs.into_iter();
+        let json = Json {
+            format: FORMAT,
+            network: self.desired,
+            configs: encoded(
+                configs
+                    .map(|(key, config)| (key, config.to_bytes()))
+                    .collect(),
+            ),
+            beginnings: encoded(self.payload.beginnings),
+            packages: encoded(self.payload.packages),
+        };
+        serde_json::to_string_pretty(&json).unwrap_or_default() + "\n"
+    }
+
+    /// Reads the result of [`Self::into_text`]. `None` if another version of fabkube has written
+    /// it.
+    pub fn from_text(text: &str) -> Option<Self> {
+        let json = serde_json::from_str(text).ok();
+        let json = json.filter(|json: &Json| json.format == FORMAT)?;
+        let decoded = |all: BTreeMap<String, String>| -> Option<BTreeMap<_, _>> {
+            let all = all.into_iter();
+            all.map(|(key, encoded)| Some((key, BASE64_STANDARD.decode(encoded).ok()?)))
+                .collect()
+        };
+        let configs = decoded(json.configs)?.into_iter();
+        let configs =
+            configs.map(|(key, bytes)| Some((key, Wanted::read(&bytes, &Place::default())?)));
+        let payload = Payload {
+            configs: configs.collect::<Option<_>>()?,
+            beginnings: decoded(json.beginnings)?,
+            packages: decoded(json.packages)?,
+        };
+
+        let mut desired = json.network;
+        payload
+            .add_blocks(&mut desired, &mut Problems::new())
+            .ok()?;
+        Some(Self { desired, payload })
+    }
+}

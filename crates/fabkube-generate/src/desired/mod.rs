@@ -1,0 +1,570 @@
+//! What the files say should run. It contains no secrets.
+
+mod build;
+mod bundle;
+mod settings;
+
+pub use bundle::{Bundle, Payload};
+pub use settings::WorkloadSettings;
+
+pub use build::joins;
+
+use crate::channel::Comparison;
+use crate::crypto::EntryRole;
+use fabkube_model::diag::Place;
+use fabkube_model::network::{
+    self, Beginning, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
+};
+use fabric_proto::rpc::lifecycle::Definition;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use time::OffsetDateTime;
+
+/// The network in the files. Lists are in the user's order. [`Desired::new`] is enough for the
+/// status; a plan also needs a [`Scope`], genesis blocks and packages.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Desired {
+    pub name: String,
+    pub version: FabricVersion,
+    pub cluster_domain: String,
+    pub orgs: Vec<Org>,
+    /// All StatefulSets and Deployments, including those of nodes.
+    pub workloads: Vec<Workload>,
+    pub nodes: Vec<Node>,
+    pub channels: Vec<Channel>,
+    /// Those that the files name besides the namespaces of workloads: for applications, for the
+    /// Jobs of chaincodes, and for redirections to partners.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub other_namespaces: BTreeSet<String>,
+    /// The name of the system channel, if the files no longer have it.
+    pub former_system_channel: Option<String>,
+    /// The IDs of the hazards that `operator.allow` accepts.
+    pub allowed: BTreeSet<String>,
+    #[serde(skip)]
+    pub local: Local,
+    #[serde(skip)]
+    pub scope: Scope,
+}
+
+/// What agents do not need to know, because they neither apply manifests nor report the status.
+#[derive(Clone, Debug, Default)]
+pub struct Local {
+    pub volumes: Vec<Volume>,
+    pub certificates: Vec<Certificate>,
+    /// Those of [`Desired::other_namespaces`] that are for redirections.
+    pub partner_namespaces: BTreeSet<String>,
+}
+
+/// What one run may change, and by which means. By default: the whole network, without signatures.
+#[derive(Clone, Debug, Default)]
+pub struct Scope {
+    pub mode: Mode,
+    /// See [`Org::name`]; `None` for all.
+    pub orgs: Option<BTreeSet<String>>,
+    /// By name; `None` for all.
+    pub chaincodes: Option<BTreeSet<String>>,
+    /// The MSP IDs of the administrators who sign.
+    pub signers: BTreeSet<String>,
+    /// Of the [`Bundle`] of these files; empty if no pod runs fabkube.
+    pub checksum: String,
+    /// The nodes whose databases this run has emptied.
+    pub emptied: BTreeSet<Key>,
+}
+
+/// Who runs fabkube, and who applies the manifests.
+#[derive(Clone, Debug, Default)]
+pub enum Mode {
+    /// A person runs it, and it applies the manifests of these objects.
+    WithManifests(Vec<ObjectKey>),
+    /// A person runs it, and others apply the manifests.
+    #[default]
+    WithoutManifests,
+    /// It runs in the cluster, in the namespace of this bundle, and others apply the manifests.
+    Agent { bundle: Key },
+}
+
+/// Identifies an object of any kind.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ObjectKey {
+    pub kind: String,
+    /// Its namespace is empty if the object is cluster-wide.
+    pub key: Key,
+}
+
+impl ObjectKey {
+    /// Whether it has pods.
+    pub fn is_workload(&self) -> bool {
+        matches!(&*self.kind, "StatefulSet" | "Deployment")
+    }
+}
+
+/// Identifies an object of a known kind. It prints as its name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Key {
+    pub namespace: String,
+    pub name: String,
+}
+
+impl From<&network::Workload> for Key {
+    fn from(workload: &network::Workload) -> Self {
+        Self {
+            namespace: workload.namespace.clone(),
+            name: workload.name.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.name.fmt(f)
+    }
+}
+
+/// An organization.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Org {
+    /// Its name in labels; with its namespace, if another org has that name too.
+    pub name: String,
+    pub msp_id: String,
+    /// The common name of its administrator.
+    pub admin: String,
+    /// The Secret with its root certificates.
+    pub secret: Key,
+    /// Fingerprints of the keys of its CAs; empty if the project has none yet.
+    pub authorities: BTreeSet<String>,
+    /// The CAs that it has replaced, by the fingerprints of their keys.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub former: BTreeMap<String, FormerCa>,
+    /// If it has replaced a CA: those whose certificates applications can have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub users: Vec<String>,
+    /// The certificates that it has revoked. See [`crate::crypto::Revocations::names`].
+    pub revoked: BTreeSet<String>,
+    /// For a plan: whether its administrator is among them.
+    pub is_locked_out: bool,
+    /// In a bundle: the certificates of its TLS CAs, as PEM.
+    pub tls_roots: String,
+    /// In a bundle: the [`digest`] of its administrator's certificate.
+    pub admin_certificate: String,
+}
+
+/// See [`crate::crypto::FormerCa`].
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct FormerCa {
+    /// The fingerprint of the CA that it has certified.
+    pub successor: Option<String>,
+    pub is_in_use: bool,
+}
+
+impl Org {
+    /// Whether it has replaced the CA with this fingerprint, and its nodes no longer use it.
+    pub fn has_left(&self, authority: &str) -> bool {
+        let former = self.former.get(authority);
+        former.is_some_and(|former| !former.is_in_use)
+    }
+
+    /// Whether channels still have to trust a CA that it has replaced.
+    pub fn is_replacing_ca(&self) -> bool {
+        self.former.keys().any(|key| self.authorities.contains(key))
+    }
+}
+
+/// A StatefulSet or a Deployment.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Workload {
+    pub key: Key,
+    /// Of its main container.
+    pub image: String,
+    /// If others apply the manifests: see [`WorkloadSettings`].
+    pub settings: BTreeSet<String>,
+    /// See [`Org::name`]; empty for Kafka and for operators.
+    pub org: String,
+    /// Its label `app.kubernetes.io/component`.
+    pub component: String,
+    /// The number of its pods, if it is a StatefulSet; otherwise 0.
+    pub stateful_pods: usize,
+}
+
+/// The owner of the one volume in a backup that all orderers get.
+pub const ORDERERS: &str = "orderers";
+
+impl Workload {
+    pub fn is_orderer(&self) -> bool {
+        self.component == Role::Orderer.as_str()
+    }
+
+    /// Whether it is Kafka or ZooKeeper.
+    pub fn is_broker(&self) -> bool {
+        self.org.is_empty()
+    }
+
+    /// Identifies the volumes of one of its pods in a backup, independently of its namespace.
+    pub fn owner(&self, ordinal: usize) -> String {
+        match self.is_orderer() {
+            true => ORDERERS.to_owned(),
+            false => format!("{}/{}-{ordinal}", self.org, self.key),
+        }
+    }
+
+    /// Whether it is fabkube's operator.
+    pub fn is_operator(&self) -> bool {
+        self.component == names::OPERATOR
+    }
+}
+
+/// A volume that a StatefulSet claims.
+#[derive(Clone, Debug)]
+pub struct Volume {
+    pub workload: Key,
+    /// The name of its claim template.
+    pub name: &'static str,
+    pub storage: Storage,
+}
+
+impl Key {
+    pub fn new(namespace: &str, name: &str) -> Self {
+        Self {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        }
+    }
+
+    /// `namespace/name`, or the name of a cluster-wide object.
+    pub fn qualified(&self) -> String {
+        match &*self.namespace {
+            "" => self.name.clone(),
+            namespace => format!("{namespace}/{self}"),
+        }
+    }
+
+    /// Whether a claim has a name that this workload gives its claims: `data-NAME-0` for a pod of a
+    /// StatefulSet, or its own name.
+    pub fn is_owner_of(&self, claim: &str) -> bool {
+        let pod = claim.trim_end_matches(|c: char| c.is_ascii_digit());
+        claim == self.name || pod.ends_with(&format!("-{self}-"))
+    }
+
+    /// The claim of this StatefulSet's only pod for one of its templates.
+    pub fn claim(&self, template: &str) -> Key {
+        Key {
+            namespace: self.namespace.clone(),
+            name: format!("{template}-{self}-0"),
+        }
+    }
+}
+
+/// A peer or an orderer.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Node {
+    pub key: Key,
+    pub role: Role,
+    /// See [`Org::name`].
+    pub org: String,
+    pub msp_id: String,
+    pub common_name: String,
+    /// The fingerprint of its TLS key, by which channels know a consenter.
+    pub tls_key: Option<String>,
+    /// For a plan: the fingerprint of its signing key.
+    pub signing_key: String,
+    /// For a plan: whether its org has revoked one of its former certificates.
+    pub has_revoked_key: bool,
+    /// The channels that it joins.
+    pub channels: Vec<String>,
+    pub join_by: JoinBy,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub couchdb: Option<CouchDb>,
+    /// The IDs of the packages that it installs.
+    pub packages: Vec<String>,
+    /// A name in its TLS certificate.
+    pub host: String,
+    /// Those that fabkube calls.
+    pub ports: Vec<Port>,
+    /// For a plan: the [`digest`] of the certificate in each of its Secrets, by the name of the
+    /// Secret.
+    pub secrets: BTreeMap<String, String>,
+}
+
+/// Where the CouchDB of a peer runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CouchDb {
+    InPod,
+    External,
+}
+
+impl Node {
+    /// The only pod of its StatefulSet.
+    pub fn pod(&self) -> Key {
+        Key {
+            namespace: self.key.namespace.clone(),
+            name: format!("{}-0", self.key),
+        }
+    }
+}
+
+/// A port of a node.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Port {
+    pub listener: Listener,
+    pub of_pod: u16,
+    pub of_service: u16,
+    pub security: Security,
+}
+
+/// How a client connects to a port.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Security {
+    Plain,
+    /// Without a client certificate: the node would refuse those of its own org.
+    Tls,
+    /// With the user's client certificate, if there is one.
+    MutualTls,
+}
+
+/// A channel.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Channel {
+    pub name: String,
+    /// Those of this project.
+    pub consenters: Vec<Key>,
+    pub chaincodes: Vec<Chaincode>,
+    pub beginning: Beginning,
+    pub is_bft: bool,
+    /// Whether it also has consenters that are not in [`Self::consenters`].
+    pub has_other_consenters: bool,
+    /// `None` if a transaction creates the channel.
+    #[serde(skip)]
+    pub genesis: Option<Genesis>,
+    /// The MSP IDs of other companies in it.
+    pub others: BTreeSet<String>,
+    /// The names of the orgs that have no anchor peers in the files.
+    pub without_anchors: Vec<String>,
+    #[serde(skip)]
+    pub place: Place,
+}
+
+/// The genesis block of a channel.
+#[derive(Clone, Debug)]
+pub struct Genesis {
+    /// Of its data.
+    pub hash: Vec<u8>,
+    /// Its configuration, beside that in the files; `None` if no update can lead there.
+    pub comparison: Option<Comparison>,
+}
+
+/// A chaincode in one channel.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Chaincode {
+    pub name: String,
+    /// Its sequence is 0 if fabkube counts.
+    #[serde(with = "crate::channel::as_base64")]
+    pub definition: Definition,
+    pub lifecycle: Lifecycle,
+    /// Of its sources, if peers build it.
+    pub language: Option<Language>,
+    /// The arguments of its first call.
+    pub init_arguments: Vec<String>,
+    /// The MSP IDs of the orgs whose peers run it.
+    pub orgs: Vec<String>,
+    pub servers: BTreeSet<Key>,
+    /// The ID of each org's package, by MSP ID.
+    pub packages: BTreeMap<String, String>,
+    #[serde(skip)]
+    pub place: Place,
+}
+
+/// A certificate in the project.
+#[derive(Clone, Debug)]
+pub struct Certificate {
+    /// The common name of its holder.
+    pub holder: String,
+    pub role: EntryRole,
+    pub begins: OffsetDateTime,
+    pub expires: OffsetDateTime,
+}
+
+impl Desired {
+    /// The StatefulSets that this run may stop.
+    pub fn stateful_sets(&self) -> impl Iterator<Item = &Workload> {
+        let all = self
+            .workloads
+            .iter()
+            .filter(|workload| workload.stateful_pods > 0);
+        all.filter(|workload| self.manages(&workload.org))
+    }
+
+    pub fn orderers(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| node.role == Role::Orderer)
+    }
+
+    /// Whether the files make an orderer a consenter. Solo and Kafka have none, and channels that a
+    /// transaction has created usually inherit theirs.
+    pub fn is_consenter(&self, orderer: &Node, channel: &Channel) -> bool {
+        let system = self
+            .channels
+            .iter()
+            .find(|channel| channel.beginning == Beginning::SystemBlock);
+        let channel = system
+            .filter(|_| channel.consenters.is_empty())
+            .unwrap_or(channel);
+        channel.consenters.is_empty() || channel.consenters.contains(&orderer.key)
+    }
+
+    /// The same network, for a run with this scope.
+    pub fn within(self, scope: Scope) -> Self {
+        Self { scope, ..self }
+    }
+
+    /// Whether this run applies the manifests itself.
+    pub fn applies_manifests(&self) -> bool {
+        matches!(self.scope.mode, Mode::WithManifests(_))
+    }
+
+    /// The objects that this run applies.
+    pub fn objects(&self) -> &[ObjectKey] {
+        match &self.scope.mode {
+            Mode::WithManifests(objects) => objects,
+            Mode::WithoutManifests | Mode::Agent { .. } => &[],
+        }
+    }
+
+    /// The bundle of this run, if it is an agent.
+    pub fn agent(&self) -> Option<&Key> {
+        match &self.scope.mode {
+            Mode::Agent { bundle } => Some(bundle),
+            Mode::WithManifests(_) | Mode::WithoutManifests => None,
+        }
+    }
+
+    /// The workloads that this run may change.
+    pub fn managed_workloads(&self) -> impl Iterator<Item = &Workload> {
+        self.workloads
+            .iter()
+            .filter(|workload| self.manages(&workload.org))
+    }
+
+    /// Whether the objects and nodes of an org may change.
+    pub fn manages(&self, org: &str) -> bool {
+        let orgs = self.scope.orgs.as_ref();
+        orgs.is_none_or(|orgs| orgs.contains(org))
+    }
+
+    /// Whether the agent of another namespace acts for the objects in this one. Agents see only
+    /// their own namespace, and each has only the keys of its own administrators.
+    pub fn is_partner(&self, namespace: &str) -> bool {
+        self.agent()
+            .is_some_and(|agent| agent.namespace != namespace)
+    }
+
+    /// The orgs in those namespaces.
+    pub fn partners(&self) -> impl Iterator<Item = &Org> {
+        let orgs = self.orgs.iter();
+        orgs.filter(|org| self.is_partner(&org.secret.namespace))
+    }
+
+    /// The namespaces that have an operator.
+    pub fn operated_namespaces(&self) -> BTreeSet<&str> {
+        let operators = self
+            .workloads
+            .iter()
+            .filter(|workload| workload.is_operator());
+        operators.map(|workload| &*workload.key.namespace).collect()
+    }
+
+    /// The namespaces in which objects and nodes may change.
+    pub fn managed_namespaces(&self) -> BTreeSet<&str> {
+        let keys = self
+            .managed_workloads()
+            .map(|workload| &workload.key)
+            .chain(self.agent());
+        keys.map(|key| &*key.namespace).collect()
+    }
+
+    /// Whether an object with the network's labels can be this project's. Partners propose their
+    /// namespaces, and these can contain another network with the same name.
+    pub fn can_own(&self, namespace: &str, component: &str) -> bool {
+        component == fabkube_model::network::names::EXTERNAL_NODE
+            || !self.local.partner_namespaces.contains(namespace)
+            || self
+                .workloads
+                .iter()
+                .any(|workload| workload.key.namespace == namespace)
+    }
+
+    /// The namespaces that the files give to this run. Deleting anywhere else needs consent.
+    pub fn named_namespaces(&self) -> BTreeSet<&str> {
+        let of_objects = self.objects().iter().map(|object| &object.key.namespace);
+        let others = self
+            .other_namespaces
+            .iter()
+            .filter(|_| self.scope.orgs.is_none());
+        let mut all = self.managed_namespaces();
+        all.extend(
+            of_objects
+                .chain(others)
+                .map(String::as_str)
+                .filter(|name| !name.is_empty()),
+        );
+        all
+    }
+
+    /// The namespace in which this run keeps its records. The orderers come first, and their
+    /// namespace is the least likely to be removed.
+    pub fn home(&self) -> &str {
+        let nodes = self.nodes.iter().filter(|node| self.manages(&node.org));
+        let mut keys = self.agent().into_iter().chain(nodes.map(|node| &node.key));
+        keys.next().map_or("", |key| &key.namespace)
+    }
+
+    /// The namespaces of all workloads.
+    pub fn namespaces(&self) -> BTreeSet<&str> {
+        self.workloads
+            .iter()
+            .map(|workload| &*workload.key.namespace)
+            .collect()
+    }
+
+    /// Whether the state of a peer can outlive its volume. Other peers empty their CouchDB when
+    /// they start without any channel.
+    pub fn keeps_state(&self, peer: &Node) -> bool {
+        match peer.couchdb {
+            Some(CouchDb::InPod) => !self.version.features().empties_couchdb,
+            Some(CouchDb::External) => true,
+            None => false,
+        }
+    }
+
+    /// Whether orderers create channels themselves, and cannot join or leave them on request.
+    pub fn has_system_channel(&self) -> bool {
+        let mut channels = self.channels.iter();
+        channels.any(|channel| channel.beginning == Beginning::SystemBlock)
+    }
+
+    /// Each chaincode, once for each of its channels.
+    pub fn chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
+        self.channels.iter().flat_map(|channel| &channel.chaincodes)
+    }
+
+    /// The nodes that join a channel.
+    pub fn members<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Node> {
+        self.nodes
+            .iter()
+            .filter(|node| node.channels.contains(&channel.name))
+    }
+}
+
+/// Identifies the content of a file, without the white space around it.
+pub fn digest(bytes: &[u8]) -> String {
+    hex::encode(&Sha256::digest(bytes.trim_ascii())[..10])
+}

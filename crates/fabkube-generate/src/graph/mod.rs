@@ -1,0 +1,137 @@
+//! The network as a picture: a column for each organization, a line for each channel that connects
+//! them.
+
+mod mermaid;
+mod svg;
+
+use fabkube_model::network::{
+    Channel, Consensus, Exposure, Listener, MemberOrg, MspSource, Network, Org,
+};
+
+pub use mermaid::mermaid;
+pub use svg::svg;
+
+/// What a picture shows, in the order of the user's files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Graph {
+    pub title: String,
+    pub orgs: Vec<OrgBox>,
+    pub channels: Vec<Lane>,
+}
+
+/// An organization with its nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OrgBox {
+    pub name: String,
+    pub msp_id: String,
+    pub nodes: Vec<NodeBox>,
+    /// The address of its gateway outside the cluster.
+    pub outside: Option<String>,
+}
+
+/// A node by its short name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeBox {
+    pub name: String,
+    /// Its address outside the cluster.
+    pub outside: Option<String>,
+}
+
+/// A channel and the places of its organizations in [`Graph::orgs`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lane {
+    pub name: String,
+    pub caption: String,
+    /// They run orderers.
+    pub ordering: Vec<usize>,
+    /// They run peers.
+    pub members: Vec<usize>,
+}
+
+impl Graph {
+    pub fn new(network: &Network) -> Self {
+        let mut graph = Self {
+            title: format!("{} (Fabric {})", network.name, network.fabric_version),
+            orgs: network.orgs.iter().map(org_box).collect(),
+            channels: Vec::new(),
+        };
+        for channel in &network.channels {
+            let mut places = |orgs: &[MemberOrg]| -> Vec<usize> {
+                let place = |org: &MemberOrg| match &org.msp {
+                    MspSource::Org(id) => id.index(),
+                    MspSource::Folder(_) | MspSource::Idemix(_) => graph.elsewhere(&org.msp_id),
+                };
+                orgs.iter().map(place).collect()
+            };
+            let ordering = places(channel.config.orderer_orgs());
+            let members = places(channel.config.application_orgs());
+            graph.channels.push(Lane {
+                name: channel.name.clone(),
+                caption: caption(channel, network),
+                ordering,
+                members,
+            });
+        }
+        graph
+    }
+
+    /// The place of an organization that others run; it is added when a channel first names it.
+    fn elsewhere(&mut self, msp_id: &str) -> usize {
+        let known = self.orgs.iter().position(|org| org.msp_id == msp_id);
+        known.unwrap_or_else(|| {
+            self.orgs.push(OrgBox {
+                name: msp_id.to_owned(),
+                msp_id: msp_id.to_owned(),
+                nodes: Vec::new(),
+                outside: None,
+            });
+            self.orgs.len() - 1
+        })
+    }
+}
+
+fn org_box(org: &Org) -> OrgBox {
+    let short = |name: &str| {
+        let below = name.strip_suffix(org.domain.as_str());
+        let host = below.and_then(|host| host.strip_suffix('.'));
+        host.unwrap_or(name).to_owned()
+    };
+    let nodes = org.nodes.iter().map(|node| NodeBox {
+        name: short(&node.common_name),
+        outside: outside(node.exposure.as_ref()),
+    });
+    OrgBox {
+        name: org.short_name.clone(),
+        msp_id: org.msp_id.clone(),
+        nodes: nodes.collect(),
+        outside: outside(org.exposure.as_ref()),
+    }
+}
+
+fn outside(exposure: Option<&Exposure>) -> Option<String> {
+    let exposure = exposure?;
+    Some(match exposure.address(Listener::Grpc) {
+        Some(address) => address.to_string(),
+        None => "exposed".to_owned(),
+    })
+}
+
+/// The ordering service and the chaincodes of a channel.
+fn caption(channel: &Channel, network: &Network) -> String {
+    let mut parts: Vec<String> = Vec::new();
+    parts.extend(channel.config.consensus().map(|consensus| {
+        match consensus {
+            Consensus::Solo => "Solo",
+            Consensus::Kafka { .. } => "Kafka",
+            Consensus::Raft { .. } => "Raft",
+            Consensus::Bft { .. } => "BFT",
+        }
+        .to_owned()
+    }));
+    for chaincode in &network.chaincodes {
+        if chaincode.channels.iter().any(|at| at.name == channel.name) {
+            parts.push(format!("{} {}", chaincode.name, chaincode.version));
+        }
+    }
+    parts.join(" · ")
+}

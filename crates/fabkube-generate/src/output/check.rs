@@ -1,0 +1,97 @@
+//! Compares a folder of manifests with what would be rendered now. Writes nothing.
+
+use super::directory::{KUSTOMIZATION, files, kustomization, stale};
+use super::stream::document;
+use crate::render::{Object, REDACTED, Secrets};
+use fabkube_model::fs::{self, Dir};
+use fabkube_model::guard;
+use similar::TextDiff;
+use std::path::Path;
+
+/// How a folder differs from what would be rendered.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Differences {
+    /// The number of files that differ, are missing, or are no longer rendered.
+    pub files: usize,
+    /// How many of them are no longer rendered.
+    pub stale: usize,
+    /// A unified diff. It contains the content of Secrets only if that is redacted.
+    pub diff: String,
+}
+
+/// Compares a folder with what would be rendered.
+pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differences, fs::Error> {
+    let wanted = files(objects);
+    let mut differences = Differences::default();
+    let read = |path: &Path| {
+        let bytes = dir.read(path)?.unwrap_or_default();
+        Ok::<_, fs::Error>(String::from_utf8_lossy(&bytes).into_owned())
+    };
+    for (path, object) in &wanted {
+        let (old, new) = (read(path)?, document(object));
+        if old != new {
+            let content = Content::of(secrets, &old, Some(object));
+            differences.add(&dir.path(path), &old, &new, content);
+        }
+    }
+    let stale = stale(dir, &wanted)?;
+    for (path, old) in &stale {
+        differences.add(&dir.path(path), old, "", Content::of(secrets, old, None));
+    }
+    differences.stale = stale.len();
+    let stale: Vec<_> = stale.into_keys().collect();
+    if let Some(new) = kustomization(objects, &stale, dir, secrets)? {
+        let (path, old) = (
+            dir.path(KUSTOMIZATION.as_ref()),
+            read(KUSTOMIZATION.as_ref())?,
+        );
+        if old != new {
+            differences.add(&path, &old, &new, Content::of(secrets, &old, None));
+        }
+    }
+    Ok(differences)
+}
+
+/// Whether a diff may show the content of a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Content {
+    Shown,
+    Hidden,
+}
+
+impl Content {
+    /// Secrets are hidden, unless both texts are redacted. The folder may have been rendered with
+    /// other options, and others may choose the new text, so that says nothing about the old one.
+    fn of(secrets: Secrets, old: &str, new: Option<&Object>) -> Self {
+        let was_secret = old.lines().any(|line| line == "kind: Secret");
+        let is_secret = was_secret || new.is_some_and(Object::is_secret);
+        let is_redacted = secrets == Secrets::Redact && (old.is_empty() || old.contains(REDACTED));
+        if is_secret && !is_redacted || guard::holds_key(old.as_bytes()) {
+            Content::Hidden
+        } else {
+            Content::Shown
+        }
+    }
+}
+
+impl Differences {
+    fn add(&mut self, path: &Path, old: &str, new: &str, content: Content) {
+        self.files += 1;
+        let name = path.display().to_string();
+        let (from, to) = match (old.is_empty(), new.is_empty()) {
+            (true, _) => ("/dev/null".to_owned(), name),
+            (_, true) => (name, "/dev/null".to_owned()),
+            _ => (name.clone(), name),
+        };
+        self.diff.push_str(&match content {
+            Content::Hidden => {
+                format!("--- {from}\n+++ {to}\n# a Secret: its content is not shown\n")
+            }
+            Content::Shown => TextDiff::from_lines(old, new)
+                .unified_diff()
+                .context_radius(3)
+                .header(&from, &to)
+                .to_string(),
+        });
+    }
+}

@@ -1,0 +1,133 @@
+//! A folder with a file for each object, `<namespace>/<name>.<kind>.yaml`, and a kustomization that
+//! lists them. Other files do not change.
+
+use super::stream::{MARK, document};
+use crate::render::{self, Object, Secrets};
+use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::network::names;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// The file that makes a folder a base for Kustomize.
+pub(super) const KUSTOMIZATION: &str = "kustomization.yaml";
+
+/// Its first line. A file without it belongs to the user.
+const HEADER: &str =
+    "# Written by fabkube. To change the manifests, use this folder in an overlay.\n";
+
+/// The result of [`write()`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Written {
+    pub files: usize,
+    /// Manifests in the folder that are no longer rendered. They are not deleted.
+    pub left: Vec<PathBuf>,
+}
+
+/// Opens a folder of manifests. Fails if it contains a link: that could lead to any file.
+pub fn open(path: &Path) -> Result<Dir, fs::Error> {
+    let dir = Dir::named(path)?;
+    dir.check_no_links()?;
+    Ok(dir)
+}
+
+/// The object in every file of the folder, by the file's path.
+pub fn files(objects: &[Object]) -> BTreeMap<PathBuf, &Object> {
+    objects
+        .iter()
+        .map(|object| (path(object), object))
+        .collect()
+}
+
+/// The prefix `00-` makes `kubectl` apply cluster-wide objects first, because namespaces are among
+/// them.
+fn path(object: &Object) -> PathBuf {
+    let kind = object.kind.to_lowercase();
+    match &object.namespace {
+        Some(namespace) => [namespace.as_str(), &format!("{}.{kind}.yaml", object.name)]
+            .iter()
+            .collect(),
+        None => PathBuf::from(format!("00-{}.{kind}.yaml", object.name)),
+    }
+}
+
+/// Writes the folder: whole files, and only those that differ.
+pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written, fs::Error> {
+    let files = files(objects);
+    for (path, object) in &files {
+        let mode = if object.is_secret() {
+            Mode::Secret
+        } else {
+            Mode::Public
+        };
+        dir.write(path, document(object).as_bytes(), mode)?;
+    }
+    let left: Vec<_> = stale(dir, &files)?.into_keys().collect();
+    if let Some(text) = kustomization(objects, &left, dir, secrets)? {
+        dir.write(KUSTOMIZATION.as_ref(), text.as_bytes(), Mode::Public)?;
+    }
+    Ok(Written {
+        files: files.len(),
+        left,
+    })
+}
+
+/// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
+/// the user's own. It also lists the `stale` files: Argo CD and Flux would delete their objects, which
+/// may still be in use. Secrets from a run with other options may be outdated, and git ignores them.
+pub(super) fn kustomization(
+    objects: &[Object],
+    stale: &[PathBuf],
+    dir: &Dir,
+    secrets: Secrets,
+) -> Result<Option<String>, fs::Error> {
+    let is_users = |text: Vec<u8>| !text.starts_with(HEADER.as_bytes());
+    if matches!(secrets, Secrets::Redact | Secrets::Only)
+        || dir.read(KUSTOMIZATION.as_ref())?.is_some_and(is_users)
+    {
+        return Ok(None);
+    }
+    let is_listed = |path: &&PathBuf| {
+        secrets == Secrets::Include || !path.to_string_lossy().ends_with(".secret.yaml")
+    };
+    let paths = objects
+        .iter()
+        .map(path)
+        .chain(stale.iter().filter(is_listed).cloned());
+    let paths: BTreeSet<_> = paths.map(|path| fs::slashed(&path)).collect();
+    let resources: String = paths
+        .iter()
+        .map(|path| format!("- {}\n", json!(path)))
+        .collect();
+    Ok(Some(format!(
+        "{HEADER}apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+# This label tells `fabkube plan` that the cluster has these manifests, whatever overlays add.
+labels:
+- pairs: {{{}: \"{}\"}}
+resources:
+{resources}",
+        names::RENDERED,
+        render::digest(objects)
+    )))
+}
+
+/// The manifests in a folder that are no longer rendered, with their text. Files without our mark
+/// belong to the user.
+pub fn stale(
+    dir: &Dir,
+    wanted: &BTreeMap<PathBuf, &Object>,
+) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
+    let mut stale = BTreeMap::new();
+    for path in dir.walk(Path::new(""))? {
+        let is_manifest =
+            path.extension().is_some_and(|ending| ending == "yaml") && !wanted.contains_key(&path);
+        if is_manifest {
+            let text = String::from_utf8_lossy(&dir.read(&path)?.unwrap_or_default()).into_owned();
+            if text.starts_with(MARK) {
+                stale.insert(path, text);
+            }
+        }
+    }
+    Ok(stale)
+}

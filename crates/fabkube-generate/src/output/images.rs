@@ -1,0 +1,39 @@
+//! Lists the images that objects use.
+
+use crate::render::Object;
+use fabkube_model::yaml::Value;
+use std::collections::BTreeSet;
+
+/// The images of all containers, sorted and without duplicates.
+pub fn images(objects: &[Object]) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    objects
+        .iter()
+        .for_each(|object| collect(&object.value(), &mut found));
+    found
+}
+
+/// Every kind has its pod template at another path. Pod templates contain lists of containers,
+/// those of Argo a single `container`.
+fn collect(value: &Value, found: &mut BTreeSet<String>) {
+    match value {
+        Value::Mapping(entries) => {
+            for (key, value) in entries {
+                let containers = match (key.as_str(), value) {
+                    (Some("containers" | "initContainers"), Value::Sequence(containers)) => {
+                        containers.as_slice()
+                    }
+                    (Some("container"), Value::Mapping(_)) => std::slice::from_ref(value),
+                    _ => &[],
+                };
+                let images = containers
+                    .iter()
+                    .filter_map(|container| container.get("image")?.as_str());
+                found.extend(images.map(str::to_owned));
+                collect(value, found);
+            }
+        }
+        Value::Sequence(items) => items.iter().for_each(|item| collect(item, found)),
+        _ => {}
+    }
+}

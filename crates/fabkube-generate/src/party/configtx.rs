@@ -1,0 +1,70 @@
+//! Generates configtx.yaml entries for other parties' organizations and consenters, for the user to
+//! copy.
+
+use super::organization::{Organization, PartyNode};
+use fabkube_model::network::OrgKind;
+
+/// An entry of `Organizations`, and for an ordering organization also its consenters.
+pub fn entry(organization: &Organization) -> String {
+    let Organization {
+        name: _,
+        msp_id,
+        domain: _,
+        role: _,
+        files: _,
+        nodes,
+        former_cas: _,
+    } = organization;
+    let is_orderer = organization.kind() == Some(OrgKind::Orderer);
+    let dir = format!("crypto-config/{}", organization.dir().display());
+    let rule = |rule: &str| rule.replace("ID", msp_id);
+    // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
+    // contain.
+    let anchor = msp_id.replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
+    let (readers, writers) = match is_orderer {
+        true => (rule("OR('ID.member')"), rule("OR('ID.member')")),
+        false => (
+            rule("OR('ID.admin', 'ID.peer', 'ID.client')"),
+            rule("OR('ID.admin', 'ID.client')"),
+        ),
+    };
+    let mut text = format!(
+        "# Organizations:\n  - &{anchor}\n    Name: {msp_id}\n    ID: {msp_id}\n    \
+         MSPDir: {dir}/msp\n    Policies:\n      \
+         Readers: {{Type: Signature, Rule: \"{readers}\"}}\n      \
+         Writers: {{Type: Signature, Rule: \"{writers}\"}}\n      \
+         Admins: {{Type: Signature, Rule: \"{}\"}}\n",
+        rule("OR('ID.admin')")
+    );
+    if !is_orderer {
+        text.push_str(&format!(
+            "      Endorsement: {{Type: Signature, Rule: \"{}\"}}\n",
+            rule("OR('ID.peer')")
+        ));
+        if let Some(node) = nodes.first() {
+            text.push_str(&format!(
+                "    AnchorPeers:\n      - {{Host: {}, Port: {}}}\n",
+                node.host, node.port
+            ));
+        }
+        return text;
+    }
+    text.push_str("    OrdererEndpoints:\n");
+    nodes
+        .iter()
+        .for_each(|node| text.push_str(&format!("      - {}:{}\n", node.host, node.port)));
+    text.push_str("# Consenters:\n");
+    for PartyNode {
+        name, host, port, ..
+    } in nodes
+    {
+        let certificate = format!("{dir}/orderers/{name}/tls/server.crt");
+        text.push_str(&format!(
+            "      - Host: {host}\n        Port: {port}\n        \
+             ClientTLSCert: {certificate}\n        ServerTLSCert: {certificate}\n        \
+             # BFT also needs an ID and: {{MSPID: {msp_id}, Identity: \
+             {dir}/orderers/{name}/msp/signcerts/{name}-cert.pem}}\n"
+        ));
+    }
+    text
+}

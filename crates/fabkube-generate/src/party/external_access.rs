@@ -1,0 +1,177 @@
+//! Finds the external addresses of nodes that have no external host name: from the user's options
+//! about the cluster's machines, and from the addresses that Kubernetes assigned to Services.
+
+use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::network::{ExposedBy, HostPort, Listener, Node, names};
+use serde::Deserialize;
+use std::net::IpAddr;
+
+/// What is known about access from outside the cluster.
+#[derive(Debug, Default)]
+pub struct ExternalAccess {
+    pub machines: Option<Machines>,
+    pub services: Option<Services>,
+}
+
+/// The external address of the cluster's machines.
+#[derive(Clone, Debug)]
+pub enum Machines {
+    /// All nodes are behind one address (`--node-ip`).
+    At(IpAddr),
+    /// Each node has its own host name with this suffix (`--host-suffix`).
+    Below(String),
+}
+
+impl Machines {
+    fn host_of(&self, node: &Node) -> String {
+        match self {
+            Self::At(ip) => ip.to_string(),
+            Self::Below(suffix) => format!("{}.{suffix}", node.name),
+        }
+    }
+}
+
+/// The fields that are needed from `kubectl get services -o json` (Kubernetes API v1, Service).
+#[derive(Debug, Deserialize)]
+pub struct Services {
+    items: Vec<Service>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Service {
+    metadata: Metadata,
+    spec: Spec,
+    #[serde(default)]
+    status: Status,
+}
+
+#[derive(Debug, Deserialize)]
+struct Metadata {
+    name: String,
+    namespace: String,
+}
+
+#[derive(Debug, Deserialize)]
+struct Spec {
+    #[serde(rename = "type")]
+    kind: String,
+    #[serde(default)]
+    ports: Vec<Port>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Port {
+    #[serde(default)]
+    name: String,
+    port: u16,
+    node_port: Option<u16>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Status {
+    load_balancer: LoadBalancer,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct LoadBalancer {
+    ingress: Vec<LoadBalancerIngress>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct LoadBalancerIngress {
+    ip: String,
+    hostname: String,
+}
+
+impl Services {
+    /// The command that prints them.
+    pub const SOURCE: &str = "`kubectl get services -A -o json`";
+
+    /// Reads them, or reports why it cannot.
+    pub fn read(json: &[u8], place: &Place, problems: &mut Problems) -> Option<Self> {
+        let read = serde_json::from_slice(json);
+        let report = |error: serde_json::Error| {
+            let problem =
+                Problem::new(Code::FK0101, format!("invalid list of Services: {error}")).at(place);
+            problems.push(problem.help(format!("use the output of {}", Self::SOURCE)));
+        };
+        read.map_err(report).ok()
+    }
+
+    /// The Service that exposes a node, and its gRPC port.
+    fn of(&self, node: &Node) -> Option<(&Service, &Port)> {
+        let named = |name: &str| {
+            let is_it = |service: &&Service| {
+                service.metadata.name == name && service.metadata.namespace == node.namespace
+            };
+            self.items.iter().find(is_it)
+        };
+        let is_open =
+            |service: &&Service| ["NodePort", "LoadBalancer"].contains(&service.spec.kind.as_str());
+        let service = [named(&names::external(&node.name)), named(&node.name)]
+            .into_iter()
+            .flatten()
+            .find(is_open)?;
+        let port = service
+            .spec
+            .ports
+            .iter()
+            .find(|port| port.name == Listener::Grpc.as_str())?;
+        Some((service, port))
+    }
+}
+
+impl ExternalAccess {
+    /// The external address of a node, if it is exposed and the address is known.
+    pub fn address_of(&self, node: &Node) -> Option<HostPort> {
+        let at_machines = |port: u16| {
+            Some(HostPort {
+                host: self.machines.as_ref()?.host_of(node),
+                port,
+            })
+        };
+        if let Some((service, port)) = self
+            .services
+            .as_ref()
+            .and_then(|services| services.of(node))
+        {
+            // An entry may be empty until the cloud has assigned an address.
+            let balancers = service
+                .status
+                .load_balancer
+                .ingress
+                .iter()
+                .flat_map(|LoadBalancerIngress { ip, hostname }| [ip, hostname]);
+            return match balancers.into_iter().find(|host| !host.is_empty()) {
+                Some(host) => Some(HostPort {
+                    host: host.clone(),
+                    port: port.port,
+                }),
+                None => at_machines(port.node_port?),
+            };
+        }
+        let exposure = node.exposure.as_ref()?;
+        let port = exposure
+            .ports
+            .iter()
+            .find(|port| port.name == Listener::Grpc)?;
+        match (&exposure.by, &self.machines) {
+            (ExposedBy::NodePort { .. }, _) => at_machines(port.node_port?),
+            // A load balancer does not have a machine's address, but it can have a host name.
+            (ExposedBy::LoadBalancer { .. }, Some(Machines::Below(_))) => {
+                at_machines(port.service_port)
+            }
+            // These are dialled by the hosts that channels contain.
+            (
+                ExposedBy::LoadBalancer { .. }
+                | ExposedBy::Ingress { .. }
+                | ExposedBy::TlsRoute { .. },
+                _,
+            ) => None,
+        }
+    }
+}

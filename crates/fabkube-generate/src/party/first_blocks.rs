@@ -1,0 +1,120 @@
+//! Checks genesis blocks from other parties: they must belong to the named channel, and agree with
+//! this party about organizations.
+
+use super::import::LocalState;
+use super::organization::Organization;
+use super::{PartyChannel, trust};
+use crate::channel::{self, FirstBlock};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::lock;
+use fabkube_model::yaml::Spanned;
+use std::collections::BTreeSet;
+
+/// Reads a genesis block, and checks that it belongs to the named channel.
+pub(super) fn check(
+    channel: &Spanned<PartyChannel>,
+    bytes: &[u8],
+    problems: &mut Problems,
+) -> Option<FirstBlock> {
+    let Spanned {
+        value: PartyChannel { name, .. },
+        place,
+    } = channel;
+    let (code, message) = match channel::first_block(bytes) {
+        Ok(first) if first.channel != *name => (
+            Code::FK0405,
+            format!(
+                "this genesis block belongs to channel `{}`, not to `{name}`",
+                first.channel
+            ),
+        ),
+        Ok(first) if first.orgs.is_empty() => (
+            Code::FK0404,
+            format!("the genesis block of `{name}` contains no organization"),
+        ),
+        Ok(first) => return Some(first),
+        Err(reason) => (
+            Code::FK0404,
+            format!("the file does not contain a genesis block for channel `{name}`: {reason}"),
+        ),
+    };
+    problems.push(
+        Problem::new(code, message)
+            .at(place)
+            .help("ask the sender for the file again"),
+    );
+    None
+}
+
+/// The problem of a block that differs from the one in the lock file, which no longer exists here:
+/// the next run would reject it.
+pub(super) fn other_than_locked(first: &FirstBlock, place: &Place) -> Problem {
+    let message = format!(
+        "`fabkube.lock` lists another genesis block for channel `{}`, but that block was not found",
+        first.channel
+    );
+    Problem::new(Code::FK0915, message)
+        .at(&lock::place())
+        .at(place)
+        .help(
+            "restore that block from git or a backup; or, to use the imported block, delete the \
+             channel's two lines from `channels` in `fabkube.lock` (`fabkube explain parties`)",
+        )
+}
+
+/// Reports blocks that contain other CAs for an organization than this party knows.
+pub(super) fn check_roots(
+    first: &FirstBlock,
+    local: LocalState<'_>,
+    imported: &[Spanned<Organization>],
+) -> Result<Vec<Problem>, Stop> {
+    let mut found = Vec::new();
+    for org in &first.orgs {
+        // This is only their word, so [`trust::check_block`] still asks.
+        let same = imported.iter().filter(|other| other.msp_id == org.msp_id);
+        let former: Vec<_> = same.flat_map(|other| other.former_cas.clone()).collect();
+        for kind in trust::known(&org.msp_id, local, imported)?
+            .iter()
+            .flat_map(|known| org.others_than(known, &former))
+        {
+            let message = format!(
+                "the genesis block of channel `{}` contains another {kind} for `{}` than your \
+                 files",
+                first.channel, org.msp_id
+            );
+            found.push(Problem::new(Code::FK0407, message).help(
+                "the block belongs to another network, or somebody has changed it: ask the \
+                 company that created the channel, for example by phone",
+            ));
+        }
+    }
+    Ok(found)
+}
+
+/// Warns of a new block that lacks organizations of this party: those that its files have in the
+/// channel, or else all of them.
+pub(super) fn check_members(first: &FirstBlock, local: LocalState<'_>) -> Option<Problem> {
+    let is_in_block = |id: &&str| first.orgs.iter().any(|org| org.msp_id == *id);
+    let channel = local.network.channel(&first.channel);
+    let members = channel.iter().flat_map(|channel| channel.config.orgs());
+    let own = members.filter(|(_, member)| member.org().is_some());
+    let mut expected: BTreeSet<&str> = own.map(|(_, member)| member.msp_id.as_str()).collect();
+    let all = local.network.orgs.iter().map(|org| org.msp_id.as_str());
+    if expected.is_empty() && !all.clone().any(|id| is_in_block(&id)) {
+        expected.extend(all);
+    }
+    expected.retain(|id| !is_in_block(id));
+    if expected.is_empty() || local.lock.channels.contains_key(&first.channel) {
+        return None;
+    }
+
+    let missing: Vec<&str> = expected.into_iter().collect();
+    let message = format!(
+        "the genesis block of `{}` does not contain your `{}`",
+        first.channel,
+        missing.join("`, `")
+    );
+    let help = "if you join a running channel, send your export to a member, who adds you; if you \
+                should be a founder, ask for a new block before you apply";
+    Some(Problem::new(Code::FK0932, message).help(help))
+}

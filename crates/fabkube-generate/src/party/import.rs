@@ -1,0 +1,421 @@
+//! Saves the certificates and genesis blocks from the files of other parties. Existing files are
+//! never overwritten; conflicts are errors.
+
+use super::organization::{self, Organization};
+use super::{
+    ImportedFile, KIND, PartyChannel, VERSION, configtx, first_blocks, other_nodes, trust,
+};
+use crate::channel::{self, FirstBlock};
+use crate::crypto;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids, count};
+use fabkube_model::fs::{Mode, NewFile};
+use fabkube_model::guard;
+use fabkube_model::input::{STRICT, given};
+use fabkube_model::lock::{self, ChannelLock, Lock, ToldNode};
+use fabkube_model::network::Network;
+use fabkube_model::store::Store;
+use fabkube_model::yaml::{self, Dialect, Spanned};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// A file that others sent.
+#[derive(Clone, Debug)]
+pub struct PartyFile {
+    /// Its path, for messages.
+    pub file: PathBuf,
+    pub bytes: Vec<u8>,
+}
+
+/// The checked content of the files.
+#[derive(Clone, Debug, Default)]
+pub struct Import {
+    organizations: Vec<Spanned<Organization>>,
+    /// Messages for the user.
+    pub messages: Vec<String>,
+    keys: New,
+    blocks: New,
+    /// The genesis blocks by channel, for the lock file.
+    begun: BTreeMap<String, ChannelLock>,
+}
+
+impl Import {
+    /// Entries for configtx.yaml, as YAML to copy.
+    pub fn for_configtx(&self) -> String {
+        self.organizations
+            .iter()
+            .map(|organization| configtx::entry(organization))
+            .collect()
+    }
+
+    /// Whether one of their nodes needs a redirection.
+    pub fn has_redirections(&self) -> bool {
+        let mut nodes = self.organizations.iter().flat_map(|org| &org.nodes);
+        nodes.any(|node| node.at.is_some())
+    }
+
+    /// Records genesis blocks and node addresses in the lock file. The addresses replace the old
+    /// ones of the same organization, unless its file contains none.
+    pub fn remember(&mut self, lock: &mut Lock) {
+        lock.channels.extend(self.begun.clone());
+        for organization in &self.organizations {
+            if organization.nodes.is_empty() {
+                if lock
+                    .external_nodes
+                    .entry(lock::key(&organization.dir()))
+                    .or_default()
+                    .is_empty()
+                {
+                    let what = "gives no address for any of its nodes, so channels cannot use \
+                                them until you import a newer file that does";
+                    self.messages
+                        .push(format!("`{}` {what}", organization.name));
+                }
+                continue;
+            }
+            let nodes = organization.addresses();
+            let before = lock
+                .external_nodes
+                .insert(lock::key(&organization.dir()), nodes.clone());
+            for (name, before) in before.unwrap_or_default() {
+                let is_at =
+                    |node: &ToldNode| node.at.clone().unwrap_or_else(|| node.address.clone());
+                match nodes.get(&name) {
+                    Some(now) if *now == before => {}
+                    Some(_) => self.messages.push(format!(
+                        "`{name}` has a new address; the old one was {}",
+                        is_at(&before)
+                    )),
+                    None => self.messages.push(format!(
+                        "`{name}` is no longer in the file; its address was {}",
+                        is_at(&before)
+                    )),
+                }
+            }
+        }
+    }
+
+    /// Adds certificates and blocks to their stores, and returns the new ones. Renewed certificates
+    /// replace the old ones, which are kept.
+    pub fn store(&mut self, keys: &Store, blocks: &Store) -> Result<Vec<String>, Stop> {
+        let mut made = Vec::new();
+        if !self.blocks.is_empty() {
+            // Check this before writing the first certificate, so that nothing is imported if a
+            // folder is read-only.
+            blocks.try_adding()?;
+        }
+        for (dir, files) in &self.keys {
+            // NodeOUs define the administrators now, see `check_together`.
+            let is_listed = |path: &PathBuf| path.starts_with("msp/admincerts");
+            if keys.has(&dir.join("msp/admincerts"))? && !files.keys().any(is_listed) {
+                crypto::retire_admincerts(keys, dir)?;
+            }
+        }
+        for (store, new) in [(keys, &self.keys), (blocks, &self.blocks)] {
+            for (dir, files) in new {
+                let (mut lacking, mut renewed) = (Vec::new(), Vec::new());
+                for (path, bytes) in files {
+                    match store.read(&dir.join(path))? {
+                        Some(known) if known == *bytes => {}
+                        Some(_) => renewed.push((path.as_path(), bytes.as_slice())),
+                        None => {
+                            made.push(store.path(&dir.join(path)).display().to_string());
+                            lacking.push(NewFile {
+                                path,
+                                bytes,
+                                mode: Mode::Public,
+                            });
+                        }
+                    }
+                }
+                store.add_all(dir, &lacking)?;
+                if !renewed.is_empty() {
+                    let kept = crypto::take_renewed(store, dir, &renewed)?;
+                    let (renewed, kept) = (count(renewed.len(), "certificate"), store.path(&kept));
+                    self.messages.push(format!(
+                        "renewed {renewed} of `{}`; the old files are in `{}`",
+                        dir.display(),
+                        kept.display()
+                    ));
+                }
+            }
+            store.keep()?;
+        }
+        Ok(made)
+    }
+}
+
+/// The state of this party.
+#[derive(Clone, Copy)]
+pub struct LocalState<'a> {
+    pub network: &'a Network,
+    pub lock: &'a Lock,
+    pub keys: &'a Store,
+    pub blocks: &'a Store,
+    /// The fingerprints of keys and blocks that the user accepts.
+    pub trusted: &'a [String],
+}
+
+/// Reads files of other parties, and compares them with each other and with the local state.
+pub fn read(
+    files: &[PartyFile],
+    local: LocalState<'_>,
+    problems: &mut Problems,
+) -> Result<Import, Stop> {
+    let mut import = Import::default();
+    let mut begun = Vec::new();
+    for given in files {
+        let Some(read) = read_file(given, problems) else {
+            continue;
+        };
+        import
+            .messages
+            .push(format!("`{}` makes you trust:", given.file.display()));
+        for organization in read.organizations {
+            import.add_organization(organization, local, problems)?;
+        }
+        // `export` always writes them, and writes them last.
+        let Some(channels) = read.channels else {
+            let message = format!(
+                "`{}` is incomplete: `channels` is missing",
+                given.file.display()
+            );
+            problems.push(
+                Problem::new(Code::FK0914, message)
+                    .at(&Place::file(&given.file))
+                    .help("ask the sender for the file again"),
+            );
+            continue;
+        };
+        for channel in channels {
+            let first = import.add_first_block(&channel, local, problems)?;
+            begun.extend(first.map(|first| (first, channel.place)));
+        }
+    }
+    let organizations = &import.organizations;
+    other_nodes::check(organizations, local.network, local.lock, problems);
+    let known_ids = || local.network.msp_ids();
+    let imported_ids = || organizations.iter().map(|org| org.msp_id.as_str());
+    for (index, organization) in organizations.iter().enumerate() {
+        let known = known_ids().chain(imported_ids().take(index));
+        let alike = alike_msp_ids([organization.msp_id.as_str()], known);
+        problems.extend(alike.into_iter().map(|found| found.at(&organization.place)));
+    }
+    for (first, place) in &begun {
+        let ids = first.orgs.iter().map(|org| org.msp_id.as_str());
+        let mut warnings = alike_msp_ids(ids, known_ids().chain(imported_ids()));
+        warnings.extend(first_blocks::check_members(first, local));
+        problems.extend(warnings.into_iter().map(|found| found.at(place)));
+
+        // Members may have replaced their CAs since this party has accepted the block.
+        let known = local.lock.channels.get(&first.channel);
+        let new = import.begun.get(&first.channel);
+        let Some(new) = new.filter(|new| known.is_none_or(|known| known.block != new.block)) else {
+            continue;
+        };
+        let mut found = first_blocks::check_roots(first, local, organizations)?;
+        if new.unchecked && found.is_empty() {
+            found.extend(trust::check_block(first, &new.block, local, organizations)?);
+        }
+        problems.extend(found.into_iter().map(|problem| problem.at(place)));
+    }
+    problems.stop_on_errors()?;
+    Ok(import)
+}
+
+impl Import {
+    fn add_organization(
+        &mut self,
+        organization: Spanned<Organization>,
+        local: LocalState<'_>,
+        problems: &mut Problems,
+    ) -> Result<(), Stop> {
+        if !organization::check(&organization, local.network, problems) {
+            return Ok(());
+        }
+        organization::check_together(&organization, local.network, local.keys, problems)?;
+        trust::check_organization(&organization, local, &self.organizations, problems)?;
+        self.messages.extend(trust::describe(&organization));
+        let dir = organization.dir();
+        for (path, text) in &organization.files {
+            // Revocations add up, so a list never replaces another one.
+            let is_other_list = path.starts_with("msp/crls/")
+                && local
+                    .keys
+                    .read(&dir.join(path))?
+                    .is_some_and(|stored| stored != text.as_bytes());
+            let renamed = is_other_list.then(|| {
+                path.replacen(
+                    "crls/",
+                    &format!("crls/{}-", &channel::sha256(text.as_bytes())[7..15]),
+                    1,
+                )
+            });
+            let has_holder = path.starts_with("orderers/") || path.starts_with("msp/admincerts/");
+            let later = if has_holder || !organization.former_cas.is_empty() {
+                crypto::newer
+            } else {
+                crypto::later
+            };
+            let file = Received {
+                dir: &dir,
+                path: renamed.as_ref().unwrap_or(path),
+                bytes: text.as_bytes(),
+                place: &organization.place,
+            };
+            add(&mut self.keys, file, later, local.keys, problems)?;
+        }
+        let same = self.organizations.iter().find(|other| other.dir() == dir);
+        if same.is_some_and(|other| other.nodes != organization.nodes) {
+            let message = format!(
+                "two files contain different addresses for the nodes of `{}`",
+                organization.name
+            );
+            problems.push(
+                Problem::new(Code::FK0914, message)
+                    .at(&organization.place)
+                    .help("import only the newer file"),
+            );
+        }
+        self.organizations.push(organization);
+        Ok(())
+    }
+
+    fn add_first_block(
+        &mut self,
+        channel: &Spanned<PartyChannel>,
+        local: LocalState<'_>,
+        problems: &mut Problems,
+    ) -> Result<Option<FirstBlock>, Stop> {
+        let bytes = channel::as_created(BASE64_STANDARD.decode(&channel.block).unwrap_or_default());
+        let Some(first) = first_blocks::check(channel, &bytes, problems) else {
+            return Ok(None);
+        };
+        let name = &first.channel;
+        let known = local.network.channel(name);
+        let file = known.map_or_else(|| format!("{name}.block"), |known| known.file());
+        // The genesis block of a channel never changes, not even for renewed certificates.
+        let received = Received {
+            dir: Path::new(""),
+            path: &file,
+            bytes: &bytes,
+            place: &channel.place,
+        };
+        add(
+            &mut self.blocks,
+            received,
+            |_, _| None,
+            local.blocks,
+            problems,
+        )?;
+        let (hash, locked) = (channel::sha256(&bytes), local.lock.channels.get(name));
+        self.messages.push(trust::describe_block(name, &hash));
+        let block = ChannelLock {
+            unchecked: !local.trusted.contains(&hash)
+                && locked.is_none_or(|locked| locked.unchecked || locked.block != hash),
+            block: hash,
+        };
+        if locked.is_some_and(|locked| locked.block != block.block)
+            && local.blocks.read(Path::new(&file))?.is_none()
+        {
+            problems.push(first_blocks::other_than_locked(&first, &channel.place));
+        }
+        self.begun.insert(name.clone(), block);
+        Ok(Some(first))
+    }
+}
+
+/// Files to add, by folder, because the files of an org are added together or not at all.
+type New = BTreeMap<PathBuf, BTreeMap<PathBuf, Vec<u8>>>;
+
+/// Parses a file. A private key in it is reported before anything else, because the sender must
+/// know.
+fn read_file(
+    PartyFile { file, bytes }: &PartyFile,
+    problems: &mut Problems,
+) -> Option<ImportedFile> {
+    let text = String::from_utf8_lossy(bytes);
+    if text.contains("PRIVATE KEY") || guard::holds_key(bytes) {
+        let problem = Problem::new(
+            Code::FK0913,
+            "this file contains a private key, which must never be sent to others",
+        );
+        problems.push(
+            problem
+                .at(&Place::file(file))
+                .help("delete the file, and tell the sender to replace the key"),
+        );
+        return None;
+    }
+    let tree = yaml::parse(file, &text, problems)?;
+    let read: ImportedFile = yaml::read(&tree.merged(Dialect::Strict, problems), STRICT, problems)?;
+    let (version, kind) = (&read.api_version, &read.kind);
+    if (version.as_str(), kind.as_str()) != (VERSION, KIND) {
+        let whole = Place::file(file);
+        let place = if given(kind) { &kind.place } else { &whole };
+        problems.push(
+            Problem::new(
+                Code::FK0914,
+                format!("this file does not have `apiVersion: {VERSION}` and `kind: {KIND}`"),
+            )
+            .at(place)
+            .help("use a file that `fabkube export` wrote"),
+        );
+        return None;
+    }
+    Some(read)
+}
+
+/// A file that another party sent, with its path in the store: `path` below `dir`.
+struct Received<'a> {
+    dir: &'a Path,
+    path: &'a str,
+    bytes: &'a [u8],
+    place: &'a Place,
+}
+
+/// Adds a file. Reports a different one with the same path, here or in the import, unless `later`
+/// can choose between the two.
+fn add(
+    new: &mut New,
+    received: Received<'_>,
+    later: impl for<'a> Fn(&'a [u8], &'a [u8]) -> Option<&'a [u8]>,
+    store: &Store,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let Received {
+        dir,
+        path,
+        bytes,
+        place,
+    } = received;
+    let files = new.entry(dir.to_path_buf()).or_default();
+    let (path, file) = (PathBuf::from(path), dir.join(path));
+    let known = match files.get(&path) {
+        Some(known) => Some(known.clone()),
+        None => store.read(&file)?,
+    };
+    let known = known.filter(|known| known != bytes);
+    if let Some(latest) = known.as_ref().and_then(|known| later(known, bytes)) {
+        files.insert(path, latest.to_vec());
+        return Ok(());
+    }
+    if known.is_some() {
+        let message = format!("a different `{}` already exists", file.display());
+        problems.push(
+            Problem::new(Code::FK0915, message)
+                .at(&Place::file(&store.path(&file)))
+                .at(place)
+                .help(
+                    "find out which file is right; if it is the imported one, move yours away, \
+                     and import again. If two companies created the same channel, one of them \
+                     must give it up (`fabkube explain parties`). If two different channels have \
+                     the same name, ask the sender to export only the shared channel: `fabkube \
+                     export --channel NAME`",
+                ),
+        );
+    }
+    files.insert(path, bytes.to_vec());
+    Ok(())
+}

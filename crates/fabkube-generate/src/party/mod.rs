@@ -1,0 +1,364 @@
+//! The file that a party of a consortium sends to the others: its organizations, the addresses of
+//! their nodes, and the genesis blocks of shared channels. All of it is public: its types cannot
+//! contain a private key.
+
+mod configtx;
+mod external_access;
+mod first_blocks;
+mod import;
+mod organization;
+mod other_nodes;
+mod trust;
+
+pub use external_access::{ExternalAccess, Machines, Services};
+pub use import::{Import, LocalState, PartyFile, read};
+
+use crate::channel::{self, ChannelBlock};
+use crate::crypto::{MspFolder, PublicMaterial};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use fabkube_model::guard;
+use fabkube_model::network::{
+    ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_inner,
+};
+use fabkube_model::yaml::{self, Spanned};
+use organization::{Organization, PartyNode, role_name};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+/// The version of the file format.
+const VERSION: &str = "fabkube/v1";
+const KIND: &str = "Party";
+
+/// The file as it is written.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ExportedFile {
+    api_version: &'static str,
+    kind: &'static str,
+    organizations: Vec<Organization>,
+    channels: Vec<PartyChannel>,
+}
+
+/// The file as it is read.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct ImportedFile {
+    api_version: Spanned<String>,
+    kind: Spanned<String>,
+    organizations: Vec<Spanned<Organization>>,
+    channels: Option<Vec<Spanned<PartyChannel>>>,
+}
+
+/// A channel and its genesis block.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+struct PartyChannel {
+    name: String,
+    /// The genesis block, in base64.
+    block: String,
+}
+
+/// Who reads the file.
+#[derive(Debug)]
+pub enum Readers {
+    /// They run in other clusters, and need external addresses.
+    Elsewhere(ExternalAccess),
+    /// They run in other namespaces of this cluster.
+    InThisCluster,
+}
+
+/// What to export.
+#[derive(Clone, Copy, Debug)]
+pub struct ExportOptions<'a> {
+    /// Only this org, by its name, its Domain or its MSP ID.
+    pub org: Option<&'a str>,
+    /// Only the genesis block of this channel.
+    pub channel: Option<&'a str>,
+    pub readers: &'a Readers,
+}
+
+/// The file for other parties.
+#[derive(Debug)]
+pub struct Export {
+    pub yaml: String,
+    /// Lines with the fingerprints that `import` shows too.
+    pub fingerprints: Vec<String>,
+}
+
+/// Describes the project's organizations and channels.
+pub fn export(
+    network: &Network,
+    public: &PublicMaterial,
+    blocks: &[ChannelBlock],
+    asked: ExportOptions<'_>,
+    problems: &mut Problems,
+) -> Result<Export, Stop> {
+    let ExportOptions {
+        org,
+        channel,
+        readers,
+    } = asked;
+    let only = org.and_then(|name| network.select_org(name, problems).ok());
+    let is_asked = |block: &&ChannelBlock| channel.is_none_or(|name| block.channel == name);
+    if let (Some(name), None) = (channel, blocks.iter().find(is_asked)) {
+        let problem = Problem::new(
+            Code::FK0278,
+            format!("no genesis block was found for channel `{name}`"),
+        );
+        let known: Vec<&str> = blocks.iter().map(|block| block.channel.as_str()).collect();
+        problems.push(
+            problem
+                .at(&Place::option(&format!("--channel {name}")))
+                .help(names_or(
+                    "use one of",
+                    &known,
+                    "run `fabkube render` to generate the genesis blocks of channels without \
+                     external organizations",
+                )),
+        );
+    }
+    let orgs = network
+        .orgs
+        .iter()
+        .filter(|known| org.is_none() || only.is_some_and(|selected| selected.id == known.id));
+    let organizations: Vec<Organization> = orgs
+        .map(|org| organization(network, public, org, readers, problems))
+        .collect();
+    let mut fingerprints: Vec<_> = organizations.iter().flat_map(trust::describe).collect();
+    let mut channels = Vec::new();
+    for block in blocks.iter().filter(is_asked) {
+        if let Readers::Elsewhere(outside) = readers {
+            check_addresses(network, block, outside, problems)?;
+        }
+        fingerprints.push(trust::describe_block(&block.channel, &block.sha256));
+        channels.push(PartyChannel {
+            name: block.channel.clone(),
+            block: BASE64_STANDARD.encode(&block.bytes),
+        });
+    }
+    problems.stop_on_errors()?;
+    let written = ExportedFile {
+        api_version: VERSION,
+        kind: KIND,
+        organizations,
+        channels,
+    };
+    let yaml = yaml::to_text(&yaml::value_of(&written).map_err(Stop::Internal)?);
+    if guard::holds_key(yaml.as_bytes()) {
+        let mut blocks = blocks.iter().filter(is_asked);
+        let block = blocks.find(|block| guard::holds_key(&block.bytes));
+        let source = block.map_or("crypto-config", |block| &block.file);
+        return Err(Problem::private_key("the export")
+            .at(&Place::option(source))
+            .into());
+    }
+    Ok(Export { yaml, fingerprints })
+}
+
+fn organization(
+    network: &Network,
+    public: &PublicMaterial,
+    org: &Org,
+    readers: &Readers,
+    problems: &mut Problems,
+) -> Organization {
+    let of_org = public.org(org.id);
+    let mut files = files(&of_org.msp);
+    for (node, public) in org
+        .nodes
+        .iter()
+        .zip(&of_org.nodes)
+        .filter(|(node, _)| node.role == Role::Orderer)
+    {
+        // The certificates that configtx.yaml names for a consenter.
+        let (name, text) = (&node.common_name, |pem: &[u8]| {
+            String::from_utf8_lossy(pem).into_owned()
+        });
+        files.insert(
+            format!("orderers/{name}/tls/server.crt"),
+            text(&public.tls.certificate.pem),
+        );
+        files.insert(
+            format!("orderers/{name}/msp/signcerts/{name}-cert.pem"),
+            text(&public.certificate.pem),
+        );
+    }
+    let nodes = org
+        .nodes
+        .iter()
+        .filter_map(|node| dialled(network, node, readers, problems))
+        .collect();
+    Organization {
+        name: org.short_name.clone(),
+        msp_id: org.msp_id.clone(),
+        domain: org.domain.clone(),
+        role: role_name(org.kind).to_owned(),
+        files,
+        nodes,
+        former_cas: of_org.former_keys(),
+    }
+}
+
+/// The address by which the readers of the file dial a node, if they can.
+fn dialled(
+    network: &Network,
+    node: &Node,
+    readers: &Readers,
+    problems: &mut Problems,
+) -> Option<PartyNode> {
+    let node_at = |HostPort { host, port }, at: Option<HostPort>| {
+        Some(PartyNode {
+            name: node.common_name.clone(),
+            host,
+            port,
+            at: at.map(|at| at.to_string()),
+        })
+    };
+    let outside = match readers {
+        Readers::InThisCluster => return node_at(within(node)?, None),
+        Readers::Elsewhere(outside) => outside,
+    };
+    // Hosts that are set in `expose` resolve everywhere.
+    if let Some(address) = node
+        .exposure
+        .as_ref()
+        .and_then(|exposure| exposure.address(Listener::Grpc))
+    {
+        return node_at(address, None);
+    }
+    let address = within(node)?;
+    let is_known = is_known_by_domain(network, node, &address);
+    // A name that external DNS resolves needs no other name.
+    let at = outside
+        .address_of(node)
+        .filter(|at| !is_known || at.host.parse::<IpAddr>().is_ok());
+    let Some(at) = at else {
+        if is_known {
+            return node_at(address, None);
+        }
+        let message = format!(
+            "others cannot connect to `{}`: it is not exposed, or its external address is unknown",
+            node.name
+        );
+        problems.push(
+            Problem::new(Code::FK0911, message)
+                .at(&node.place)
+                .help(format!(
+                    "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, \
+                     domain: {}.example.org}}}}` (`fabkube explain exposure`); if it is exposed \
+                     already, add `--node-ip IP` or `--services FILE` to this command (`fabkube \
+                     explain parties`)",
+                    node.role.as_str(),
+                    network.name
+                )),
+        );
+        return None;
+    };
+    let external = ExternalNode { address, at };
+    if let Err(reason) = external.way(&network.name, &network.cluster_domain) {
+        let message = format!("others cannot connect to `{}`: {reason}", node.name);
+        let problem = Problem::new(Code::FK0916, message).at(&node.place);
+        problems.push(problem.help(
+            if is_inner(&external.address.host, &network.cluster_domain) {
+                "use `--node-ip IP` instead, with an IP address that others can reach: it also \
+                 works if the ports differ. Or set a `host` in `expose` that their DNS resolves \
+                 (`fabkube explain parties`)"
+            } else {
+                "set a `host` in `expose` that their DNS resolves (`fabkube explain exposure`)"
+            },
+        ));
+    }
+    node_at(external.address, Some(external.at))
+}
+
+/// The address of a node in its own cluster.
+fn within(node: &Node) -> Option<HostPort> {
+    let port = node
+        .service_ports
+        .iter()
+        .find(|port| port.target == Listener::Grpc)?
+        .port;
+    Some(HostPort {
+        host: node.host.clone(),
+        port,
+    })
+}
+
+/// Whether a node has the same address inside and outside its cluster, because it is dialled by its
+/// domain.
+fn is_known_by_domain(network: &Network, node: &Node, address: &HostPort) -> bool {
+    let mut ports = node
+        .exposure
+        .iter()
+        .flat_map(|exposure| &exposure.ports)
+        .filter(|port| port.name == Listener::Grpc);
+    !is_inner(&address.host, &network.cluster_domain) && ports.any(|port| port.port == address.port)
+}
+
+/// The public files of an org's MSP, by their paths.
+fn files(msp: &MspFolder) -> BTreeMap<String, String> {
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    let of_folders = msp
+        .folders()
+        .into_iter()
+        .filter(|(folder, _)| *folder != "signcerts");
+    let mut files: BTreeMap<String, String> = of_folders
+        .flat_map(|(folder, files)| {
+            files
+                .iter()
+                .map(move |file| (format!("msp/{folder}/{}", file.name), text(&file.bytes)))
+        })
+        .collect();
+    files.extend(
+        msp.config
+            .iter()
+            .map(|config| ("msp/config.yaml".to_owned(), text(config))),
+    );
+    files
+}
+
+/// Reports a genesis block with addresses that only work in this cluster: external nodes could
+/// never connect to them without further information.
+fn check_addresses(
+    network: &Network,
+    block: &ChannelBlock,
+    outside: &ExternalAccess,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let addresses = channel::first_block(&block.bytes)
+        .map_err(Stop::Internal)?
+        .addresses;
+    let is_reachable = |address: &HostPort| {
+        let is_at = |node: &Node| {
+            within(node).as_ref() == Some(address) && outside.address_of(node).is_some()
+        };
+        network.nodes().any(is_at)
+            || network
+                .external_nodes
+                .iter()
+                .any(|node| node.address == *address)
+    };
+    let is_unknown = |address: &&HostPort| {
+        is_inner(&address.host, &network.cluster_domain) && !is_reachable(address)
+    };
+    if let Some(first) = addresses.iter().find(is_unknown) {
+        let message = format!(
+            "the genesis block of channel `{}` contains addresses that only work in this cluster: \
+             `{first}`",
+            block.channel
+        );
+        let place = network
+            .channel(&block.channel)
+            .map(|channel| channel.place.clone())
+            .unwrap_or_default();
+        problems.push(Problem::new(Code::FK0912, message).at(&place).help(
+            "expose these nodes (`fabkube explain exposure`), and add `--node-ip IP` or \
+             `--services FILE` to this command: the clusters of others then redirect these names \
+             to the external addresses (`fabkube explain parties`)",
+        ));
+    }
+    Ok(())
+}

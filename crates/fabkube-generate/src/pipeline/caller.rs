@@ -1,0 +1,190 @@
+//! Prepares commands that talk to the running network. Generates nothing.
+
+use super::{lock_file, network};
+use crate::crypto::{self, Credentials, Wallet};
+use crate::desired::joins;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use fabkube_model::lock::LockPolicy;
+use fabkube_model::network::{Beginning, Channel, Network, Org, OrgId, OrgKind, Purpose, User};
+use fabkube_model::project::Project;
+use fabkube_model::store::{Generate, Store};
+use std::sync::Arc;
+
+/// The network of a project, and the wallets of its orgs.
+pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
+    let network = network(project, Purpose::Deployment, problems)?;
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let lock = lock_file::lock(project, LockPolicy::Use, problems)?;
+    let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
+    Ok((network, wallets))
+}
+
+/// The options that say who calls, and where.
+#[derive(Clone, Copy, Debug)]
+pub struct WantedCaller<'a> {
+    pub channel: Option<&'a str>,
+    pub org: Option<&'a str>,
+    /// `User1`, or `User1@org1.example.com`.
+    pub user: Option<&'a str>,
+    /// The chaincode that is called. It need not be in network.yaml.
+    pub chaincode: Option<&'a str>,
+}
+
+/// A user in a channel.
+pub struct SelectedCaller {
+    pub channel: String,
+    pub org: OrgId,
+    pub user: Arc<Credentials>,
+    /// Says so if the user who was meant is revoked.
+    pub note: Option<String>,
+}
+
+impl WantedCaller<'_> {
+    /// Fills in the defaults: the only possible channel, and its first user who has a key and is
+    /// not revoked.
+    pub fn select(
+        self,
+        network: &Network,
+        wallets: &[Wallet],
+    ) -> Result<SelectedCaller, Box<Problem>> {
+        let channel = self.channel(network)?;
+        let orgs = self.orgs(network, channel)?;
+        let all = || {
+            orgs.iter()
+                .flat_map(|org| org.users.iter().map(|user| (org.id, user)))
+        };
+        let is_meant = |user: &User| self.user.is_none_or(|name| user.is_called(name));
+
+        let mut users: Vec<_> = all().filter(|(_, user)| is_meant(user)).collect();
+        let is_revoked = |org: OrgId, user: &User| {
+            let mut entries = wallets[org.index()].certificates.iter();
+            entries.any(|entry| entry.is_revoked && entry.name == user.common_name)
+        };
+        let revoked = users.first().filter(|(org, user)| is_revoked(*org, user));
+        let revoked = revoked.map(|(_, user)| user.common_name.clone());
+        users.sort_by_cached_key(|(org, user)| is_revoked(*org, user));
+        let Some((_, first)) = users.first() else {
+            let name = self.user.unwrap_or_default();
+            let known = all().map(|(_, user)| &user.common_name);
+            return Err(wrong_option(
+                "--user",
+                format!("unknown user `{name}`"),
+                known,
+            ));
+        };
+        let with_key = users.iter().find_map(|&(org, user)| {
+            let name = &user.common_name;
+            let user = wallets[org.index()].users.get(name)?.clone();
+            let note = revoked.as_ref().map(|revoked| match revoked == name {
+                true => format!("`{revoked}` is revoked"),
+                false => format!("`{revoked}` is revoked, so `{name}` signs"),
+            });
+            Some(SelectedCaller {
+                channel: channel.name.clone(),
+                org,
+                user,
+                note,
+            })
+        });
+        with_key.ok_or_else(|| {
+            let message = format!("the private key of `{}` was not found", first.common_name);
+            let help = "run `fabkube crypto unseal`, or copy it into `crypto-config`; for a new \
+                        network or user, `fabkube crypto generate` generates it";
+            Problem::new(Code::FK0307, message).help(help).into()
+        })
+    }
+
+    fn channel(self, network: &Network) -> Result<&Channel, Box<Problem>> {
+        let all = network.channels.iter();
+        if let Some(name) = self.channel {
+            let unknown = || {
+                wrong_option(
+                    "--channel",
+                    format!("unknown channel `{name}`"),
+                    all.map(|channel| &channel.name),
+                )
+            };
+            return network.channel(name).ok_or_else(unknown);
+        }
+
+        let mut possible: Vec<_> = all
+            .filter(|channel| channel.begins_with != Beginning::SystemBlock)
+            .collect();
+        let has_chaincode = |channel: &&Channel| !self.running(network, channel).is_empty();
+        if possible.iter().any(has_chaincode) {
+            possible.retain(has_chaincode);
+        }
+        match possible[..] {
+            [only] => Ok(only),
+            _ => Err(wrong_option(
+                "--channel",
+                "no channel is selected".to_owned(),
+                possible.iter().map(|channel| &channel.name),
+            )),
+        }
+    }
+
+    /// The possible orgs: first those that run the chaincode, last the ordering orgs.
+    fn orgs<'n>(
+        self,
+        network: &'n Network,
+        channel: &Channel,
+    ) -> Result<Vec<&'n Org>, Box<Problem>> {
+        let mut members: Vec<_> = network
+            .orgs
+            .iter()
+            .filter(|org| {
+                joins(network, org.id, channel)
+                    && !org.nodes.is_empty()
+                    && (org.kind == OrgKind::Peer || self.chaincode.is_none())
+            })
+            .collect();
+        let running = self.running(network, channel);
+        members.sort_by_key(|org| (!running.contains(&org.id), org.kind != OrgKind::Peer));
+
+        let is_meant = |org: &&Org| self.org.is_none_or(|name| org.is_selected_by(name));
+        let meant: Vec<_> = members.iter().copied().filter(is_meant).collect();
+        if meant.is_empty() {
+            let name = self
+                .org
+                .map(|name| format!(" `{name}`"))
+                .unwrap_or_default();
+            let message = format!("no organization{name} has peers in `{}`", channel.name);
+            return Err(wrong_option(
+                "--org",
+                message,
+                members.iter().map(|org| &org.short_name),
+            ));
+        }
+        Ok(meant)
+    }
+
+    /// The orgs that run the chaincode in a channel.
+    fn running(self, network: &Network, channel: &Channel) -> Vec<OrgId> {
+        let versions = network
+            .chaincodes
+            .iter()
+            .filter(|chaincode| Some(&*chaincode.name) == self.chaincode);
+        let uses = versions
+            .flat_map(|chaincode| &chaincode.channels)
+            .filter(|usage| usage.name == channel.name);
+        uses.flat_map(|usage| usage.orgs.clone()).collect()
+    }
+}
+
+pub(super) fn wrong_option<'a>(
+    option: &str,
+    message: String,
+    known: impl Iterator<Item = &'a String>,
+) -> Box<Problem> {
+    let known: Vec<_> = known.map(String::as_str).collect();
+    let help = names_or(
+        &format!("use `{option}` with one of"),
+        &known,
+        "add a channel with one of your peer organizations to network.yaml",
+    );
+    Problem::new(Code::FK0601, message)
+        .at(&Place::option(option))
+        .help(help)
+        .into()
+}

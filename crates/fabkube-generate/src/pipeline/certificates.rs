@@ -1,0 +1,229 @@
+//! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
+
+use super::{lock_file, network};
+use crate::channel;
+use crate::crypto::{self, BackupKey};
+use fabkube_model::diag::{Problems, Progress, Silent, Stop};
+use fabkube_model::fs;
+use fabkube_model::lock::{Lock, LockPolicy};
+use fabkube_model::network::{Network, Purpose};
+use fabkube_model::project::Project;
+use fabkube_model::store::{Generate, Keys, Policy, Store};
+
+/// Who can sign here, and whom the project knows.
+pub struct Signers {
+    /// The administrators of the project's orgs whose keys exist.
+    pub identities: Vec<crypto::SigningIdentity>,
+    /// Of all orgs in the files, including those of other companies.
+    pub msp_ids: Vec<String>,
+}
+
+/// Reads the keys of the project's administrators.
+pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
+    let network = network(project, Purpose::Keys, problems)?;
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    let lock = lock_file::load(project, LockPolicy::Use, problems)?;
+    crypto::warn_of_unignored(store.dir(), problems);
+    let request = crypto::Request::new(&network, &store, &lock);
+    Ok(Signers {
+        identities: crypto::administrators(&request, problems)?,
+        msp_ids: network.msp_ids().map(str::to_owned).collect(),
+    })
+}
+
+/// Reports keys and certificates that no file names.
+pub fn note_unnamed(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    crypto::note_unnamed(
+        network,
+        &Store::open(&project.crypto_store(), Generate::Never)?,
+        problems,
+    )
+}
+
+/// Every stored certificate that the project names. Generates nothing.
+pub fn certificates(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<Vec<crypto::Entry>, Stop> {
+    let network = network(project, Purpose::Keys, problems)?;
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    crypto::list(&network, &store, problems)
+}
+
+/// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block
+/// is reported like other problems.
+pub fn verify(
+    project: &Project,
+    keys: Keys,
+    problems: &mut Problems,
+) -> Result<crypto::Verified, Stop> {
+    let network = network(project, Purpose::Keys, problems)?;
+    let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
+    let blocks = Store::open(&project.artifacts_store(), Generate::InMemory)?;
+    let history = match channel::history(&network, &blocks, &lock, problems) {
+        Ok(history) => Some(history),
+        Err(Stop::Reported) => None,
+        Err(stop) => return Err(stop),
+    };
+    let (pinned, rooted) = history.as_ref().map_or((&[][..], &[][..]), |history| {
+        (history.pinned(), history.rooted())
+    });
+    let policy = Policy {
+        generate: Generate::InMemory,
+        keys,
+    };
+    let store = Store::open(&project.crypto_store(), policy.generate)?;
+    let request = crypto::Request {
+        pinned,
+        rooted,
+        policy,
+        ..crypto::Request::new(&network, &store, &lock)
+    };
+    crypto::warn_of_unignored(store.dir(), problems);
+    crypto::verify(&request, problems)
+}
+
+/// Renews certificates with their existing keys. The lock file stays unchanged, because it lists
+/// keys.
+pub fn renew(
+    project: &Project,
+    choice: &crypto::Choice<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Renewed>, Stop> {
+    changing(project, problems, progress, |request, problems| {
+        crypto::renew(request, choice, problems, progress)
+    })
+}
+
+/// Replaces keys, revokes the old ones, and updates the lock file.
+pub fn replace_keys(
+    project: &Project,
+    choice: crypto::NewKeys<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Revoked>, Stop> {
+    let save = |lock: &Lock| lock.save(&project.lock_file());
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
+}
+
+/// Replaces CAs and all keys that they have certified, and updates the lock file.
+pub fn replace_authorities(
+    project: &Project,
+    choice: crypto::NewAuthorities<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::NewAuthority>, Stop> {
+    let save = |lock: &Lock| lock.save(&project.lock_file());
+    changing(project, problems, progress, |request, problems| {
+        choice.replace(request, problems, save)
+    })
+}
+
+/// Seals all private keys. A project without a key for backups gets one first, so that later
+/// backups need no further commit.
+pub fn seal(
+    project: &Project,
+    audience: crypto::Audience<'_>,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<crypto::Sealed, Stop> {
+    changing(project, problems, progress, |request, _| {
+        let crypto::Request { network, store, .. } = *request;
+        if crypto::backup_key(network, store)?.is_none() {
+            crypto::generate_backup_key(network, store)?;
+        }
+        crypto::seal(store, audience)
+    })
+}
+
+/// See [`crypto::unseal`].
+pub fn unseal(
+    project: &Project,
+    identities: &crypto::Identities,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<crypto::Unsealed, Stop> {
+    exclusively(project, problems, progress, |request, problems| {
+        crypto::unseal(request.network, request.store, identities, problems)
+    })
+}
+
+/// See [`crypto::backup_key`].
+pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    crypto::backup_key(network, &store)
+}
+
+/// Gives a project a key for backups, unless another run has just done so.
+pub fn generate_backup_key(project: &Project, problems: &mut Problems) -> Result<BackupKey, Stop> {
+    changing(project, problems, &Silent, |request, _| {
+        let known = crypto::backup_key(request.network, request.store)?;
+        known.map_or_else(
+            || crypto::generate_backup_key(request.network, request.store),
+            Ok,
+        )
+    })
+}
+
+/// See [`crypto::trust_backup_key`].
+pub fn trust_backup_key(
+    project: &Project,
+    key: &crypto::Recipient,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    exclusively(project, problems, &Silent, |request, _| {
+        crypto::trust_backup_key(request.network, request.store, key)
+    })
+}
+
+/// See [`crypto::revoke`].
+pub fn revoke(
+    project: &Project,
+    names: &[String],
+    problems: &mut Problems,
+    progress: &dyn Progress,
+) -> Result<Vec<crypto::Revoked>, Stop> {
+    changing(project, problems, progress, |request, problems| {
+        crypto::revoke(request, names, problems)
+    })
+}
+
+/// Runs a change that can add private keys.
+fn changing<T>(
+    project: &Project,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    exclusively(project, problems, progress, |request, problems| {
+        let crypto::Request { network, store, .. } = *request;
+        let changed = crypto::keeping_proofs(network, store, || change(request, problems))?;
+        crypto::warn_of_unsealed(store, problems)?;
+        Ok(changed)
+    })
+}
+
+/// Prevents other runs from writing keys at the same time.
+fn exclusively<T>(
+    project: &Project,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let network = network(project, Purpose::Keys, problems)?;
+    let store = Store::open(&project.crypto_store(), Generate::Missing)?;
+    let _claim = store.claim(problems, progress)?;
+    store.clean()?;
+    let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
+    fs::named::check_writable(&project.lock_file())?;
+    let changed = change(&crypto::Request::new(&network, &store, &lock), problems);
+    crypto::warn_of_unignored(store.dir(), problems);
+    changed
+}

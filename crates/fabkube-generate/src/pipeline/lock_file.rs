@@ -1,0 +1,183 @@
+//! Remembers previous runs: the lock file and the node ports in it. `crypto` and `channel` read the
+//! stored keys and blocks.
+
+use super::RunOptions;
+use crate::channel::{self, Hosts};
+use crate::crypto;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::input::Inputs;
+use fabkube_model::lock::{Lock, LockFile, LockPolicy};
+use fabkube_model::network::{self, Addressing, Beginning, Network, Purpose};
+use fabkube_model::project::Project;
+use fabkube_model::store::{Generate, Store};
+
+/// The lock file, with the stages in [`Project::replacing`].
+pub(super) fn load(
+    project: &Project,
+    lock_policy: LockPolicy,
+    problems: &mut Problems,
+) -> Result<Lock, Stop> {
+    let mut lock = Lock::load(&project.lock_file(), lock_policy, problems)?;
+    if let Some(replacing) = &project.replacing {
+        lock.replacing.clone_from(replacing);
+    }
+    Ok(lock)
+}
+
+/// Writes the stages in [`Project::replacing`] into the lock file, so that commands without access
+/// to the cluster use the same keys.
+pub fn save_stages(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
+    match project.replacing {
+        Some(_) => load(project, LockPolicy::Use, problems)?.save(&project.lock_file()),
+        None => Ok(()),
+    }
+}
+
+/// Only `plan` and `apply` can see whether the cluster is in the same stage.
+pub(super) fn warn_of_stages(lock: &Lock, problems: &mut Problems) {
+    for org in lock.replacing.keys() {
+        let message = format!("a CA of `{org}` is being replaced, so old keys are still in use");
+        let help = "run `fabkube apply` until it has dropped the old CA, and commit `fabkube.lock`";
+        let problem = Problem::new(Code::FK0379, message).at(&fabkube_model::lock::place());
+        problems.push(problem.help(help));
+    }
+}
+
+/// The lock file. If it cannot be read, reports this together with the problems of the network.
+pub(super) fn lock(
+    project: &Project,
+    lock_policy: LockPolicy,
+    problems: &mut Problems,
+) -> Result<Lock, Stop> {
+    match Lock::load(&project.lock_file(), lock_policy, problems) {
+        Err(Stop::Reported) => Ok(Lock::default()),
+        loaded => loaded,
+    }
+}
+
+/// The network that the files describe. Without keys in `fabkube.lock`, keys from other tools
+/// decide how nodes are dialled, and a stored genesis block has the name of the system channel.
+pub(super) fn resolve(
+    project: &Project,
+    inputs: &Inputs,
+    lock: &mut Lock,
+    purpose: Purpose,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    if !lock.orgs.is_empty() {
+        return network::resolve(inputs, lock, purpose, problems);
+    }
+    let blocks = Store::open(&project.artifacts_store(), Generate::Never)?;
+    lock.system_channel = channel::stored_system_channel(&blocks)?.unwrap_or_default();
+    let mut found = Problems::new();
+    let network = network::resolve(inputs, lock, purpose, &mut found);
+    let keys = Store::open(&project.crypto_store(), Generate::Never)?;
+    if let Ok(network) = &network
+        && network.addressing == Addressing::Service
+        && crypto::names_hosts_alone(network, &keys)?
+    {
+        lock.addressing = "domain".to_owned();
+        // This finds the same problems again.
+        return network::resolve(inputs, lock, purpose, problems);
+    }
+    problems.append(found);
+    network
+}
+
+/// Records choices that later runs cannot see in the files: how nodes are dialled, and the name of
+/// the system channel.
+pub(super) fn remember_choices(network: &Network, lock: &mut Lock) {
+    lock.addressing = match network.addressing {
+        Addressing::Domain => "domain".to_owned(),
+        Addressing::Service => String::new(),
+    };
+    let mut channels = network.channels.iter();
+    if let Some(system) = channels.find(|channel| channel.begins_with == Beginning::SystemBlock) {
+        lock.system_channel = system.name.clone();
+    }
+}
+
+/// Reports node ports that are not allotted yet. Others use these ports, so they must not change,
+/// and this command cannot record new ones.
+pub(super) fn needs_ports(
+    project: &Project,
+    network: &Network,
+    hosts: Hosts,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    if hosts == Hosts::Deployed {
+        let known = lock(project, LockPolicy::Use, problems)?;
+        network.check_ports(
+            &known.node_ports,
+            &project.lock_file(),
+            Generate::Never,
+            problems,
+        );
+    }
+    problems.stop_on_errors()
+}
+
+/// Checks whether new node ports can be allotted. If the lock file is lost, the previous ports are
+/// unknown, and others may use them.
+pub(super) fn check_ports(
+    options: RunOptions<'_>,
+    network: &Network,
+    keys: &Store,
+    lock: &Lock,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let file = options.project.lock_file();
+    let is_missing = options.lock_policy != LockPolicy::Replace
+        && lock.orgs.is_empty()
+        && lock.node_ports.is_empty()
+        && lock.external_nodes.is_empty();
+
+    if is_missing
+        && !network.allotted_now(&lock.node_ports).is_empty()
+        && let Some(certificate) = crypto::issued(network, keys)?
+    {
+        let message = "`fabkube.lock` is missing, so the node ports of this network are unknown";
+        problems.push(
+            Problem::new(Code::FK0718, message)
+                .at(&Place::file(&file))
+                .at(&Place::file(&certificate))
+                .help(
+                    "restore `fabkube.lock` from git; if nobody uses the node ports yet, run \
+                     `fabkube render --new-network`, which assigns new ones",
+                ),
+        );
+    } else if options.purpose.needs_ports() {
+        network.check_ports(&lock.node_ports, &file, options.policy.generate, problems);
+    }
+    Ok(())
+}
+
+/// Records new node ports.
+pub(super) fn remember_ports(
+    options: RunOptions<'_>,
+    network: &Network,
+    lock: &Lock,
+) -> Result<(), Stop> {
+    match network.allotted_now(&lock.node_ports).as_slice() {
+        [] => Ok(()),
+        _ => remember(options, lock, |lock| network.remember(lock)).map(drop),
+    }
+}
+
+/// Writes the lock file if it changes and the policy allows writing.
+pub(super) fn remember(
+    options: RunOptions<'_>,
+    lock: &Lock,
+    facts: impl FnOnce(&mut Lock),
+) -> Result<LockFile, Stop> {
+    if !options.policy.generate.writes() {
+        return Ok(LockFile::Untouched);
+    }
+    let mut with_facts = lock.clone();
+    facts(&mut with_facts);
+    if with_facts == *lock {
+        return Ok(LockFile::Untouched);
+    }
+    with_facts.save(&options.project.lock_file())?;
+    Ok(LockFile::Renewed)
+}

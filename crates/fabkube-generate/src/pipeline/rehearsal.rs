@@ -1,0 +1,101 @@
+//! Does everything that `render` does, but in memory. So all problems are found before anything is
+//! written.
+
+use super::{Founding, Generated, RunOptions, generate, note_unnamed, objects};
+use crate::chaincode;
+use crate::crypto;
+use crate::output;
+use crate::render::{Object, Secrets, Templates};
+use fabkube_model::diag::{Code, Problems, Stop};
+use fabkube_model::lock::LockPolicy;
+use fabkube_model::network::{Content, Network, NodeChanges};
+use fabkube_model::project::Project;
+use fabkube_model::store::{Generate, Keys, Policy, Store};
+use std::collections::BTreeSet;
+
+/// Runs all stages without writing. Missing keys and blocks are generated in memory, so that later
+/// stages are checked too.
+pub fn rehearse(
+    project: &Project,
+    lock_policy: LockPolicy,
+    secrets: Secrets,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
+    let generated = generate_in_memory(project, lock_policy, secrets.keys(), problems)?;
+    objects(&generated, templates, secrets, problems)
+}
+
+/// The result of a check.
+#[derive(Clone, Debug)]
+pub struct Checked {
+    /// How many objects would be rendered.
+    pub objects: usize,
+    /// Nodes that would be new in a network that already runs.
+    pub node_changes: NodeChanges,
+    pub network: Network,
+}
+
+/// The same, including the packages of chaincodes.
+pub fn check(
+    project: &Project,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<Checked, Stop> {
+    let generated = generate_in_memory(project, LockPolicy::Use, Keys::WhereAnyAre, problems)?;
+    problems.deny(Code::FK0438);
+    let objects = objects(&generated, templates, Secrets::Redact, problems)?;
+    chaincode::check_sources(&generated.network, problems)?;
+    note_unnamed(project, &generated.network, problems)?;
+    let store = Store::open(&project.crypto_store(), Generate::Never)?;
+    crypto::warn_of_unsealed(&store, problems)?;
+    Ok(Checked {
+        objects: objects.len(),
+        node_changes: generated.node_changes,
+        network: generated.network,
+    })
+}
+
+fn generate_in_memory(
+    project: &Project,
+    lock_policy: LockPolicy,
+    keys: Keys,
+    problems: &mut Problems,
+) -> Result<Generated, Stop> {
+    let policy = Policy {
+        generate: Generate::InMemory,
+        keys,
+    };
+    let options = RunOptions {
+        policy,
+        lock_policy,
+        founding: Founding::Own,
+        ..RunOptions::new(project, policy.generate)
+    };
+    generate(options, problems)
+}
+
+/// All images of a network and of its Jobs, sorted and without duplicates.
+pub fn images(
+    project: &Project,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<BTreeSet<String>, Stop> {
+    let generated = generate_in_memory(project, LockPolicy::Use, Keys::NotNeeded, problems)?;
+    let mut images = output::images(&objects(&generated, templates, Secrets::Redact, problems)?);
+    let network = generated.network;
+    // Peers start these themselves, so they are in no pod of the manifests.
+    images.extend(
+        network
+            .nodes()
+            .flat_map(|node| node.build_images.values().cloned()),
+    );
+    for install in network.chaincodes.iter().flat_map(|of| &of.installs) {
+        if let Content::Job { image, digest, .. } = &install.content {
+            images.insert(format!("{image}@{digest}"));
+        }
+    }
+    images.insert(network.flow.image.reference);
+    images.extend(network.agents.image.map(|image| image.reference));
+    Ok(images)
+}

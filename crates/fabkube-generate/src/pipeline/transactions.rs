@@ -1,0 +1,131 @@
+//! Transactions that create channels or set anchor peers. They need no keys.
+
+use super::{channel_purpose, needs_ports, network, one};
+use crate::channel::{self, ArtifactFile, Hosts};
+use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::fs::Mode;
+use fabkube_model::network::{Beginning, Channel, Network};
+use fabkube_model::project::Project;
+use fabkube_model::store::{Generate, Store};
+use std::path::Path;
+
+/// The transaction that creates the only channel of this kind.
+pub fn channel_transaction(
+    project: &Project,
+    hosts: Hosts,
+    problems: &mut Problems,
+) -> Result<ArtifactFile, Stop> {
+    let network = network(project, channel_purpose(hosts), problems)?;
+    creation(one_created(&network, project, problems)?)
+}
+
+/// The only channel that is created by a transaction.
+fn one_created<'a>(
+    network: &'a Network,
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<&'a Channel, Stop> {
+    one(
+        created_channels(network, project),
+        "is created by a transaction",
+        "channel genesis",
+        network,
+        problems,
+    )
+}
+
+fn creation(channel: &Channel) -> Result<ArtifactFile, Stop> {
+    Ok(ArtifactFile {
+        file: channel.transaction_file(),
+        bytes: channel::channel_creation(channel)?,
+    })
+}
+
+/// Stores the missing transactions that create the channels of a project. Returns the new files.
+pub fn store_channel_transactions(
+    project: &Project,
+    hosts: Hosts,
+    problems: &mut Problems,
+) -> Result<Vec<String>, Stop> {
+    let network = network(project, channel_purpose(hosts), problems)?;
+    let channels = created_channels(&network, project);
+    if channels.is_empty() {
+        return one_created(&network, project, problems).map(|_| Vec::new());
+    }
+    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
+    let mut missing = Vec::new();
+    for channel in channels {
+        if !store.has(Path::new(&channel.transaction_file()))? {
+            missing.push(creation(channel)?);
+        }
+    }
+    store_artifacts(project, &missing, Mode::Public)
+}
+
+/// Adds files to the folder of artifacts. Fails if one exists.
+pub fn store_artifacts(
+    project: &Project,
+    files: &[ArtifactFile],
+    mode: Mode,
+) -> Result<Vec<String>, Stop> {
+    let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
+    let mut generated = Vec::new();
+    for ArtifactFile { file, bytes } in files {
+        store.add(Path::new(file), bytes, mode)?;
+        generated.push(store.path(Path::new(file)).display().to_string());
+    }
+    if !generated.is_empty() {
+        store.keep()?;
+    }
+    Ok(generated)
+}
+
+/// The transaction that sets the anchor peers of an org. The channel must have been created by a
+/// transaction.
+pub fn anchors_transaction(
+    project: &Project,
+    org: &str,
+    hosts: Hosts,
+    problems: &mut Problems,
+) -> Result<ArtifactFile, Stop> {
+    let network = network(project, channel_purpose(hosts), problems)?;
+    needs_ports(project, &network, hosts, problems)?;
+    let store = Store::open(&project.artifacts_store(), Generate::Never)?;
+    let with_application = network
+        .channels
+        .iter()
+        .filter(|channel| channel.config.application.is_some());
+    let channel = one(
+        with_application.collect(),
+        "has an Application section",
+        "channel genesis",
+        &network,
+        problems,
+    )?;
+    let was_created = channel.begins_with == Beginning::Transaction
+        || store.has(Path::new(&channel.transaction_file()))?;
+    channel::anchor_peers(
+        channel,
+        &channel::AnchorsOf {
+            network: &network,
+            org,
+            hosts,
+            was_created,
+        },
+        problems,
+    )
+}
+
+/// The channels that are created through a system channel. As in configtxgen, this includes a
+/// channel from the command line if its profile has the necessary sections.
+fn created_channels<'a>(network: &'a Network, project: &Project) -> Vec<&'a Channel> {
+    let is_named = project
+        .channel
+        .as_ref()
+        .is_some_and(|choice| choice.profile.is_some());
+    let is_created = |channel: &&Channel| {
+        let could_be = channel.config.consortium.is_some() && channel.config.application.is_some();
+        channel.begins_with == Beginning::Transaction || (is_named && could_be)
+    };
+    network.channels.iter().filter(is_created).collect()
+}

@@ -1,0 +1,349 @@
+//! Connection profiles for the applications of one org, as Fabric's older SDKs read them
+//! (fabric-network, fabric-gateway-java, fabric-sdk-go). They contain no private keys. Newer
+//! applications need only the gateway's address and root certificates.
+//!
+//! The format is that of fabric-samples (`test-network/organizations/ccp-template.yaml`) as the
+//! SDKs parse it: fabric-network needs `peers` in every organization, fabric-sdk-java a map of
+//! peers and a list of orderers in every channel.
+
+use crate::crypto::PublicMaterial;
+use fabkube_model::diag::{Code, Problem, Problems, Stop, first};
+use fabkube_model::fs::slashed;
+use fabkube_model::network::addresses::port;
+use fabkube_model::network::{
+    Channel, Forward, HostPort, LOCALHOST, Listener, Network, Node, Org, Role, Tls,
+};
+use fabkube_model::yaml;
+use serde_json::{Map, Value, json};
+
+/// A profile that can be written as YAML or JSON.
+#[derive(Clone, Debug)]
+pub struct Profile {
+    value: Value,
+}
+
+impl Profile {
+    /// The profile for applications in the cluster, with the org's own peers and the orderers of
+    /// its channels.
+    pub fn new(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
+        Self::of(&View {
+            network,
+            org,
+            public,
+            reached: Reached::Within,
+        })
+    }
+
+    /// The profile for applications that run beside `fabkube connect`.
+    pub fn local(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
+        Self::of(&View {
+            network,
+            org,
+            public,
+            reached: Reached::Locally(&network.forwards()),
+        })
+    }
+
+    /// The profile for applications outside the cluster, with the external addresses of the nodes.
+    pub fn outside(
+        network: &Network,
+        org: &Org,
+        public: &PublicMaterial,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
+        let view = View {
+            network,
+            org,
+            public,
+            reached: Reached::Outside,
+        };
+        let nodes: Vec<&Node> = org.nodes.iter().chain(view.orderers()).collect();
+        let (exposed, not_exposed): (Vec<&Node>, Vec<&Node>) =
+            nodes.into_iter().partition(|node| node.exposure.is_some());
+        let without_host = exposed
+            .into_iter()
+            .filter(|node| view.address(node).is_none())
+            .collect();
+        for (nodes, why) in [
+            (not_exposed, "not exposed"),
+            (without_host, "exposed without a `host`"),
+        ] {
+            report(&nodes, why, problems);
+        }
+        problems.stop_on_errors()?;
+        Ok(Self::of(&view))
+    }
+
+    fn of(view: &View<'_>) -> Self {
+        let View { network, org, .. } = *view;
+        let orderers = view.orderers();
+        let mut peers: Map<String, Value> = view.gateway().into_iter().collect();
+        let mut names: Vec<String> = peers.keys().cloned().collect();
+        names.extend(org.nodes.iter().map(|node| node.common_name.clone()));
+        peers.extend(org.nodes.iter().filter_map(|node| view.endpoint(node)));
+        let of_channel = |channel: &Channel| {
+            let orderers = orderers.iter().filter(|node| orders(channel, node));
+            let orderers: Vec<&String> = orderers.map(|node| &node.common_name).collect();
+            let content = json!({ "orderers": orderers, "peers": view.roles() });
+            (channel.name.clone(), content)
+        };
+        let channels: Map<String, Value> = view.channels().into_iter().map(of_channel).collect();
+        let endpoints = orderers.iter().filter_map(|node| view.endpoint(node));
+        let mut value = json!({
+            "name": format!("{}-{}", network.name, org.name),
+            "version": "1.0.0",
+            "client": {
+                "organization": org.short_name,
+                "connection": { "timeout": { "peer": { "endorser": "300" }, "orderer": "300" } },
+            },
+            "organizations": { &org.short_name: { "mspid": org.msp_id, "peers": names } },
+            "channels": channels,
+            "peers": peers,
+            "orderers": endpoints.collect::<Map<_, _>>(),
+        });
+        if let Some(user) = org.users.first().filter(|_| network.has_mutual_tls) {
+            // A profile contains no private key.
+            let folder = format!(
+                "crypto-config/{}/users/{}/tls",
+                slashed(&org.dir()),
+                user.common_name
+            );
+            let file = |name| json!({ "path": format!("{folder}/{name}") });
+            value["client"]["tlsCerts"] =
+                json!({ "client": { "cert": file("client.crt"), "key": file("client.key") } });
+        }
+        if let Some((name, authority)) = view.authority() {
+            value["organizations"][&org.short_name]["certificateAuthorities"] = json!([name]);
+            value["certificateAuthorities"] = json!({ name: authority });
+        }
+        Self { value }
+    }
+
+    /// As YAML.
+    pub fn yaml(&self) -> String {
+        yaml::value_of(&self.value).map_or_else(|_| self.json(), |value| yaml::to_text(&value))
+    }
+
+    /// As JSON.
+    pub fn json(&self) -> String {
+        format!("{:#}\n", self.value)
+    }
+}
+
+/// The address of an org's gateway in the cluster, or of its first peer if it has no gateway.
+pub fn gateway_address(network: &Network, org: &Org, public: &PublicMaterial) -> Option<String> {
+    let view = View {
+        network,
+        org,
+        public,
+        reached: Reached::Within,
+    };
+    let gateway = view.gateway_address().map(|address| address.to_string());
+    gateway.or_else(|| view.address(org.nodes.first()?))
+}
+
+/// Whether a node is an orderer of a channel. A channel created by a transaction has the orderers
+/// of the system channel.
+fn orders(channel: &Channel, node: &Node) -> bool {
+    let config = &channel.config;
+    node.role == Role::Orderer
+        && (config.orderer_orgs().is_empty() || config.is_ordered_by(node.id.org()))
+}
+
+/// Reports the nodes that applications outside cannot reach.
+fn report(nodes: &[&Node], why: &str, problems: &mut Problems) {
+    if nodes.is_empty() {
+        return;
+    }
+    let names = nodes.iter().map(|node| format!("`{}`", node.common_name));
+    let message = format!(
+        "applications outside the cluster cannot reach {}: {why}",
+        first(NAMED, names)
+    );
+    let places = nodes.iter().map(|node| {
+        node.exposure
+            .as_ref()
+            .map_or(&node.place, |exposure| &exposure.place)
+            .clone()
+    });
+    problems.push(Problem::new(Code::FK0731, message).at_all(places).help(
+        "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a `host` or \
+         `domain` (`fabkube explain exposure`)",
+    ));
+}
+
+/// The number of nodes that a message names.
+const NAMED: usize = 5;
+
+/// Where the applications run.
+#[derive(Clone, Copy)]
+enum Reached<'a> {
+    Within,
+    Outside,
+    Locally(&'a [Forward]),
+}
+
+struct View<'a> {
+    network: &'a Network,
+    org: &'a Org,
+    public: &'a PublicMaterial,
+    reached: Reached<'a>,
+}
+
+impl<'a> View<'a> {
+    fn channels(&self) -> Vec<&'a Channel> {
+        self.network
+            .channels
+            .iter()
+            .filter(|channel| channel.members.contains(&self.org.id))
+            .collect()
+    }
+
+    /// The orderers of all its channels.
+    fn orderers(&self) -> Vec<&'a Node> {
+        let channels = self.channels();
+        self.network
+            .nodes()
+            .filter(|node| channels.iter().any(|channel| orders(channel, node)))
+            .collect()
+    }
+
+    /// The address of a node for these applications, if it has one.
+    fn address(&self, node: &Node) -> Option<String> {
+        match self.reached {
+            Reached::Within => Some(node.address.clone()),
+            Reached::Outside => Some(node.exposure.as_ref()?.address(Listener::Grpc)?.to_string()),
+            Reached::Locally(forwards) => {
+                let is_its = |forward: &&Forward| {
+                    forward
+                        .upstreams
+                        .iter()
+                        .any(|upstream| upstream.hosts.contains(&node.host))
+                };
+                Some(format!(
+                    "{LOCALHOST}:{}",
+                    forwards.iter().find(is_its)?.port
+                ))
+            }
+        }
+    }
+
+    /// The gateway: the Service over all peers, for Fabric 2.4 and later. Certificates from other
+    /// tools may not contain its name, and then nobody can connect to it.
+    fn gateway_address(&self) -> Option<HostPort> {
+        let service = self
+            .org
+            .service
+            .as_ref()
+            .filter(|_| self.network.fabric_version.features().gateway)?;
+        let address = match self.reached {
+            Reached::Within => {
+                let host = self
+                    .org
+                    .nodes
+                    .iter()
+                    .flat_map(|node| &node.client_names)
+                    .next()?
+                    .clone();
+                let port = service
+                    .ports
+                    .iter()
+                    .find(|port| port.target == Listener::Grpc);
+                HostPort {
+                    host,
+                    port: port.map_or(port::PEER_GRPC, |port| port.port),
+                }
+            }
+            Reached::Outside => self.org.exposure.as_ref()?.address(Listener::Grpc)?,
+            Reached::Locally(_) => return None,
+        };
+        let names_it = |node: &Node| {
+            self.public
+                .node(node.id)
+                .tls
+                .certificate
+                .names(&address.host)
+        };
+        (self.network.tls == Tls::Off || self.org.nodes.iter().all(names_it)).then_some(address)
+    }
+
+    fn gateway(&self) -> Option<(String, Value)> {
+        let (address, service) = (self.gateway_address()?, self.org.service.as_ref()?);
+        let mut roots: Vec<&[u8]> = Vec::new();
+        for node in &self.org.nodes {
+            let root = self.public.node(node.id).tls.ca.as_slice();
+            if !roots.contains(&root) {
+                roots.push(root);
+            }
+        }
+        Some((
+            service.name.clone(),
+            self.entry(&address.to_string(), &roots.concat()),
+        ))
+    }
+
+    fn endpoint(&self, node: &Node) -> Option<(String, Value)> {
+        let mut entry = self.entry(&self.address(node)?, &self.public.node(node.id).tls.ca);
+        if let Reached::Locally(_) = self.reached {
+            // By this name, `connect` selects the node.
+            entry["grpcOptions"] =
+                json!({ "ssl-target-name-override": node.host, "hostnameOverride": node.host });
+        }
+        Some((node.common_name.clone(), entry))
+    }
+
+    /// The org's Fabric CA, which cannot be exposed. Of its two CAs, this is the one that issues
+    /// identities.
+    fn authority(&self) -> Option<(String, Value)> {
+        let ca = self.org.fabric_ca.as_ref()?;
+        let address = match self.reached {
+            Reached::Within => ca.address.clone(),
+            Reached::Outside => return None,
+            Reached::Locally(forwards) => {
+                let is_its =
+                    |forward: &&Forward| forward.org == self.org.id && forward.role.is_none();
+                format!("{LOCALHOST}:{}", forwards.iter().find(is_its)?.port)
+            }
+        };
+        let roots = String::from_utf8_lossy(&self.public.org(self.org.id).fabric_ca.as_ref()?.ca)
+            .into_owned();
+        let entry = json!({
+            "url": format!("https://{address}"),
+            "caName": "ca",
+            "tlsCACerts": { "pem": [roots] },
+            "httpOptions": { "verify": true },
+        });
+        let name = match self.reached {
+            // Applications that were written for test-network look for this name.
+            Reached::Locally(_) => &self.org.ca.common_name,
+            Reached::Within | Reached::Outside => &ca.name,
+        };
+        Some((name.clone(), entry))
+    }
+
+    /// The certificate contains the address, so no `ssl-target-name-override` is needed.
+    fn entry(&self, address: &str, roots: &[u8]) -> Value {
+        match self.network.tls {
+            Tls::Off => json!({ "url": format!("grpc://{address}") }),
+            Tls::On => json!({
+                "url": format!("grpcs://{address}"),
+                "tlsCACerts": { "pem": String::from_utf8_lossy(roots) },
+            }),
+        }
+    }
+
+    /// Every peer has every role. The gateway's Service is not a peer.
+    fn roles(&self) -> Value {
+        let all = json!({
+            "endorsingPeer": true,
+            "chaincodeQuery": true,
+            "ledgerQuery": true,
+            "eventSource": true,
+            "discover": true,
+        });
+        let nodes = self.org.nodes.iter();
+        nodes
+            .map(|node| (node.common_name.clone(), all.clone()))
+            .collect()
+    }
+}

@@ -1,0 +1,190 @@
+//! Wraps minijinja. Every value is written as JSON, which is valid YAML. So a template can insert a
+//! whole value, and no value can change the structure around it.
+
+#[cfg(test)]
+mod tests;
+
+use super::filters::{canonical, is_none, overlaid, properties, write_value};
+use super::{Object, Scope, Template, Templates, openshift, place};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::memo::Memo;
+use fabkube_model::network::EnvVar;
+use fabkube_model::yaml;
+use minijinja::syntax::SyntaxConfig;
+use minijinja::value::Value;
+use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
+use sha2::{Digest, Sha256};
+
+pub struct Engine<'a> {
+    environment: Environment<'static>,
+    templates: &'a Templates,
+}
+
+impl<'a> Engine<'a> {
+    /// Each template is compiled when it is first used.
+    pub fn new(templates: &'a Templates) -> Result<Self, Stop> {
+        let mut environment = Environment::new();
+        let syntax = SyntaxConfig::builder()
+            .trim_blocks(true)
+            .lstrip_blocks(true)
+            .keep_trailing_newline(true)
+            .build();
+        environment.set_syntax(syntax.map_err(|e| Stop::Internal(e.to_string()))?);
+        environment.set_undefined_behavior(UndefinedBehavior::Strict);
+        // `None` would write the output of macros as quoted text.
+        environment.set_auto_escape_callback(|_| AutoEscape::Custom("yaml".into()));
+        environment.set_formatter(write_value);
+        environment.add_test("none", is_none);
+        environment.add_filter("canonical", canonical);
+        // Most nodes have the same settings.
+        let known = Memo::new();
+        environment.add_filter("overlaid", move |text: &str, over: &Value| {
+            let compute = || overlaid(text, over).map(Value::from);
+            // Errors cannot be cloned.
+            let result = known.get(&format!("{over}\n{text}"), || compute().ok());
+            result.map_or_else(compute, Ok)
+        });
+        environment.add_filter("literal", EnvVar::literal);
+        environment.add_filter("properties", properties);
+        environment.add_filter("sha256", |text: &str| hex::encode(Sha256::digest(text)));
+        environment.add_filter("b64encode", |text: &str| BASE64_STANDARD.encode(text));
+        let files = templates.clone();
+        environment.set_loader(move |name| Ok(files.get(name).map(|file| file.text.clone())));
+        Ok(Self {
+            environment,
+            templates,
+        })
+    }
+
+    /// Compiles the user's templates and reports those that fail.
+    pub fn check(&self, problems: &mut Problems) {
+        for template in self.templates.users() {
+            if let Err(error) = self.environment.get_template(&template.name) {
+                problems.push(report(&error, template, self.templates));
+            }
+        }
+    }
+
+    /// The objects that all templates of a scope render.
+    pub fn render(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
+        let variables = Value::from(scope.variables.clone());
+        let mut objects = Vec::new();
+        for template in self.templates.of(scope.kind) {
+            objects.extend(self.objects(template, scope, &variables, problems));
+        }
+
+        let network = scope.variables.get("network");
+        let is_openshift = network
+            .and_then(|network| network.get_attr("openshift").ok())
+            .is_some_and(|openshift| openshift.is_true());
+        if is_openshift {
+            for object in &mut objects {
+                object.edit("securityContext", openshift::remove_ids);
+            }
+        }
+        objects
+    }
+
+    /// The objects that a template renders in a scope. Empty if the output is empty.
+    fn objects(
+        &self,
+        template: &Template,
+        scope: &Scope,
+        variables: &Value,
+        problems: &mut Problems,
+    ) -> Vec<Object> {
+        let text = match self
+            .environment
+            .get_template(&template.name)
+            .and_then(|t| t.render(variables))
+        {
+            Ok(text) => text,
+            Err(error) => {
+                problems.push(report(&error, template, self.templates));
+                return Vec::new();
+            }
+        };
+        let documents = match yaml::documents(&text) {
+            Ok(documents) => documents,
+            Err((line, reason)) => {
+                let shown = text
+                    .lines()
+                    .nth(line.saturating_sub(1) as usize)
+                    .unwrap_or_default()
+                    .trim();
+                problems.push(
+                    Problem::new(
+                        Code::FK0502,
+                        format!(
+                            "the template `{}` does not render valid YAML for `{}`: {reason}",
+                            template.name, scope.name
+                        ),
+                    )
+                    .at(&place(template, 0))
+                    .help(format!(
+                        "line {line} of the output is `{shown}`; values already have quotes, so \
+                         do not add any. To add text to a value, write `{{{{ org.name ~ \"-x\" \
+                         }}}}`"
+                    )),
+                );
+                return Vec::new();
+            }
+        };
+        let mut objects = Vec::new();
+        for document in documents {
+            match Object::new(&document, template.name.clone(), place(template, 0)) {
+                Ok(object) => objects.push(object),
+                Err(reason) => problems.push(
+                    Problem::new(
+                        Code::FK0503,
+                        format!(
+                            "the output of the template `{}` for `{}` is not a Kubernetes object: \
+                             {reason}",
+                            template.name, scope.name
+                        ),
+                    )
+                    .at(&place(template, 0)),
+                ),
+            }
+        }
+        objects
+    }
+}
+
+/// Reports an error at its line, which may be in an included template.
+fn report(error: &Error, template: &Template, templates: &Templates) -> Problem {
+    let failed = error
+        .name()
+        .and_then(|name| templates.get(name))
+        .unwrap_or(template);
+    let reason = error
+        .detail()
+        .map_or_else(|| error.kind().to_string(), str::to_owned);
+    let line = error
+        .line()
+        .and_then(|line| u32::try_from(line).ok())
+        .unwrap_or(0);
+    let what = match error.kind() {
+        ErrorKind::UndefinedError if error.detail().is_some() => format!(
+            "the template `{}` uses an unknown variable: {reason}",
+            failed.name
+        ),
+        _ => format!("the template `{}` failed: {reason}", failed.name),
+    };
+    Problem::new(Code::FK0501, what)
+        .at(&place(failed, line))
+        .help(match error.kind() {
+            ErrorKind::SyntaxError => {
+                "correct this line; each block needs its end, such as `{% endif %}` or `{% endfor \
+                 %}`"
+            }
+            _ if reason == "too many arguments" => "this macro or filter takes fewer arguments",
+            _ if reason == "undefined value" => {
+                "a variable on this line is undefined: if it is a parameter of a macro, pass it \
+                 where your template calls the macro; otherwise, check its spelling"
+            }
+            _ => "`fabkube show -o yaml` prints all variables for templates",
+        })
+}

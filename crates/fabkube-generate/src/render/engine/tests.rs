@@ -1,0 +1,168 @@
+//! Tests that render a user's template.
+
+use super::*;
+use crate::render::ScopeKind;
+use crate::render::scope::variable;
+use serde_json::json;
+
+fn with_own(text: &str) -> Templates {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("peer/own.yaml.j2");
+    fabkube_model::fs::testing::write(&path, text.as_bytes()).unwrap();
+    Templates::load(Some(dir.path()), &mut Problems::new()).unwrap()
+}
+
+fn peer(value: serde_json::Value) -> Scope {
+    Scope {
+        kind: ScopeKind::Peer,
+        name: "org1-peer0".into(),
+        namespace: "fabric".into(),
+        variables: [("peer", variable(value))].into(),
+    }
+}
+
+/// The objects that a user's template renders with a value, or the first problem.
+fn rendered(text: &str, value: &str) -> Result<Vec<Object>, String> {
+    let templates = with_own(text);
+    let mut problems = Problems::new();
+    let first = |problems: &Problems| {
+        let problem = problems.iter().next().unwrap();
+        let line = problem.places[0].line().unwrap_or_default();
+        format!("{} {line} {}", problem.code, problem.message)
+    };
+    let engine = Engine::new(&templates).unwrap();
+    engine.check(&mut problems);
+    if !problems.is_empty() {
+        return Err(first(&problems));
+    }
+    let scope = peer(json!({ "name": value, "list": ["a", null], "none": null }));
+    let own = templates.get("peer/own.yaml.j2").unwrap();
+    let variables = Value::from(scope.variables.clone());
+    let objects = engine.objects(own, &scope, &variables, &mut problems);
+    if problems.is_empty() {
+        Ok(objects)
+    } else {
+        Err(first(&problems))
+    }
+}
+
+const OBJECT: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\n";
+
+#[test]
+fn values_cannot_inject_yaml() {
+    for value in [
+        "plain",
+        "a: b",
+        "x\nkind: Secret",
+        "\"'",
+        "{{ peer }}",
+        "- 1",
+        "#",
+        "~",
+        "yes",
+        "1e3",
+        "a\u{85} \u{2028}\u{7f}b",
+        "\u{2028}\t\\",
+    ] {
+        let objects = rendered(
+            &format!("{OBJECT}data: {{text: {{{{ peer.name }}}}}}\n"),
+            value,
+        )
+        .unwrap();
+        assert_eq!(objects.len(), 1, "{value:?}: {objects:?}");
+        let object = &objects[0];
+        assert_eq!(object.kind, "ConfigMap");
+        let data = object.value();
+        let text = data.get("data").and_then(|data| data.get("text"));
+        assert_eq!(text.and_then(yaml::Value::as_str), Some(value), "{value:?}");
+    }
+}
+
+#[test]
+fn whole_values_and_macro_output_are_embedded() {
+    let template = format!(
+        "{{% macro pair(name) %}}{{a: {{{{ name }}}}}}{{% endmacro %}}{OBJECT}data: {{{{ \
+         pair(peer.name) }}}}\nlist: {{{{ peer.list }}}}\n"
+    );
+    let objects = rendered(&template, "n").unwrap();
+    assert_eq!(
+        objects[0]
+            .value()
+            .get("data")
+            .and_then(|data| data.get("a"))
+            .and_then(yaml::Value::as_str),
+        Some("n")
+    );
+    assert!(
+        objects[0].text().contains("list:\n  - a\n  - null\n"),
+        "{}",
+        objects[0].text()
+    );
+}
+
+#[test]
+fn undefined_values_are_errors_at_their_line() {
+    for expression in [
+        "peer.nmae",
+        "nobody",
+        "peer.none.more",
+        "peer.list[7]",
+        "peer.nmae is none",
+        "peer.nmae is not none",
+    ] {
+        let problem =
+            rendered(&format!("{OBJECT}data: {{{{ {expression} }}}}\n"), "n").unwrap_err();
+        assert!(problem.starts_with("FK0501 4 "), "{problem}");
+    }
+    assert!(
+        rendered(&format!("{OBJECT}data: {{{{ peer.name\n"), "n")
+            .unwrap_err()
+            .starts_with("FK0501")
+    );
+    assert!(
+        rendered("{% include \"peer/_nothing.j2\" %}", "n")
+            .unwrap_err()
+            .starts_with("FK0501")
+    );
+}
+
+#[test]
+fn a_template_can_render_no_object_or_several() {
+    assert!(
+        rendered("{% if peer.none %}kind: x{% endif %}\n# nothing\n", "n")
+            .unwrap()
+            .is_empty()
+    );
+    let two = format!("{OBJECT}---\n{}", OBJECT.replace("name: x", "name: y"));
+    assert_eq!(rendered(&two, "n").unwrap().len(), 2);
+    assert!(
+        rendered("kind: ConfigMap\n", "n")
+            .unwrap_err()
+            .starts_with("FK0503")
+    );
+    assert!(rendered("- a\n", "n").unwrap_err().starts_with("FK0503"));
+    assert!(rendered("a: [\n", "n").unwrap_err().starts_with("FK0502"));
+}
+
+#[test]
+fn properties_are_escaped_as_java_reads_them() {
+    let text = |map: serde_json::Value| properties(&variable(map)).unwrap();
+    assert_eq!(
+        text(json!({"a.b": "x=y:z #", "b": "1"})),
+        "a.b=x=y:z #\nb=1\n"
+    );
+    assert_eq!(
+        text(json!({"a b:c": " x\\\n\u{fc}\u{1f600}"})),
+        "a\\ b\\:c=\\ x\\\\\\n\\u00fc\\ud83d\\ude00\n"
+    );
+    assert!(properties(&Value::from(1)).is_err());
+}
+
+#[test]
+fn canonical_drops_comments_and_formatting() {
+    assert_eq!(
+        canonical("# note\na:   {b: 'x'}\n").unwrap(),
+        "a:\n  b: x\n"
+    );
+    assert!(canonical("a: 1\n---\nb: 2\n").is_err() && canonical("a: [").is_err());
+}

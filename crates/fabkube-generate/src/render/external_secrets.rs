@@ -1,0 +1,72 @@
+//! Secrets whose contents are in a store outside of the cluster, from which the External Secrets
+//! Operator takes them.
+
+use super::Object;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::network::ExternalSecrets;
+use fabkube_model::yaml::{self, Value};
+use serde_json::json;
+use sha2::{Digest, Sha256};
+
+/// Replaces redacted Secrets by ExternalSecrets.
+pub fn replace(
+    objects: &mut [Object],
+    settings: &ExternalSecrets,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    if settings.store.is_empty() {
+        let problem = Problem::new(Code::FK0605, "`--secrets external` needs a secret store");
+        problems.push(problem.help(
+            "write the name of your ClusterSecretStore or SecretStore in values.yaml: \
+             `externalSecrets: {store: NAME}`",
+        ));
+        return Err(Stop::Reported);
+    }
+    for object in objects.iter_mut().filter(|object| object.is_secret()) {
+        *object = external(object, settings).map_err(Stop::Internal)?;
+    }
+    Ok(())
+}
+
+fn external(secret: &Object, settings: &ExternalSecrets) -> Result<Object, String> {
+    let data = secret.value();
+    let labels = data.get("metadata").and_then(|data| data.get("labels"));
+    let annotations = data
+        .get("metadata")
+        .and_then(|data| data.get("annotations"));
+    let mut annotations = json!(annotations.and_then(Value::as_mapping));
+    // The operator reads the store again when this changes.
+    annotations["checksum/data"] = json!(hex::encode(Sha256::digest(secret.text())));
+    let external = json!({
+        "apiVersion": "external-secrets.io/v1",
+        "kind": "ExternalSecret",
+        "metadata": {
+            "name": secret.name, "namespace": secret.namespace, "labels": labels,
+            "annotations": annotations,
+        },
+        "spec": {
+            "secretStoreRef": { "name": settings.store, "kind": settings.kind },
+            "target": { "template": { "type": data.get("type"), "metadata": { "labels": labels } } },
+            // With the defaults of older versions: Argo CD would otherwise always see a change.
+            "dataFrom": [{ "extract": {
+                "key": key(secret, settings), "decodingStrategy": "Base64", "conversionStrategy": "Default", "metadataPolicy": "None",
+            } }],
+        },
+    });
+    let external = yaml::value_of(&external)?;
+    Object::new(&external, secret.template.clone(), secret.place.clone())
+}
+
+/// The entry of a Secret in the store: its key, and its data as JSON in one line.
+pub fn entry(secret: &Object, settings: &ExternalSecrets) -> String {
+    let data = secret.value();
+    let data = data.get("data").unwrap_or(&Value::Null);
+    format!("{} {}\n", key(secret, settings), json!(data))
+}
+
+fn key(secret: &Object, settings: &ExternalSecrets) -> String {
+    settings.key(
+        secret.namespace.as_deref().unwrap_or_default(),
+        &secret.name,
+    )
+}

@@ -1,0 +1,103 @@
+//! How templates write values, and their own filters and tests.
+
+use super::overlay::overlay;
+use fabkube_model::yaml;
+use minijinja::value::Value;
+use minijinja::{Error, ErrorKind, Output, State};
+
+/// Jinja's own test, but an undefined value is an error.
+pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
+    if value.is_undefined() {
+        Err(Error::from(ErrorKind::UndefinedError))
+    } else {
+        Ok(value.is_none())
+    }
+}
+
+/// Writes a value as JSON. The output of macros and blocks is written unchanged.
+pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Result<(), Error> {
+    if value.is_undefined() {
+        return Err(Error::from(ErrorKind::UndefinedError));
+    }
+    if value.is_safe() {
+        out.write_str(value.as_str().unwrap_or_default())?;
+    } else {
+        let json = serde_json::to_string(value)
+            .map_err(|e| Error::new(ErrorKind::BadSerialization, e.to_string()))?;
+        // JSON allows some characters that YAML refuses or reads as line ends.
+        let mut written = 0;
+        for (at, c) in json.char_indices().filter(|(_, c)| !yaml::is_printable(*c)) {
+            write!(out, "{}\\u{:04x}", &json[written..at], u32::from(c))?;
+            written = at + c.len_utf8();
+        }
+        out.write_str(&json[written..])?;
+    }
+    Ok(())
+}
+
+/// `text | canonical`: formats YAML text in its canonical form, without comments.
+pub(super) fn canonical(text: &str) -> Result<String, Error> {
+    document(text, "canonical").map(|document| yaml::to_text(&document))
+}
+
+/// `text | overlaid(map)`: merges a map into YAML text, and formats the result in its canonical
+/// form.
+pub(super) fn overlaid(text: &str, over: &Value) -> Result<String, Error> {
+    let over = yaml::value_of(over)
+        .map_err(|reason| refused(format!("`overlaid` needs a map: {reason}")))?;
+    let mut document = document(text, "overlaid")?;
+    overlay(&mut document, over);
+    Ok(yaml::to_text(&document))
+}
+
+/// `map | properties`: the content of a Java properties file (`java.util.Properties.load`).
+pub(super) fn properties(map: &Value) -> Result<String, Error> {
+    let escaped = |text: &str, special: &[char]| -> String {
+        let mut escaped = String::new();
+        for (i, c) in text.chars().enumerate() {
+            match c {
+                '\\' => escaped.push_str("\\\\"),
+                '\n' => escaped.push_str("\\n"),
+                '\r' => escaped.push_str("\\r"),
+                '\t' => escaped.push_str("\\t"),
+                ' ' if i == 0 => escaped.push_str("\\ "),
+                c if special.contains(&c) => escaped.extend(['\\', c]),
+                // Java reads these files as Latin-1, and skips a leading form feed.
+                c if !c.is_ascii() || c.is_control() => {
+                    let mut units = [0; 2];
+                    c.encode_utf16(&mut units)
+                        .iter()
+                        .for_each(|unit| escaped.push_str(&format!("\\u{unit:04x}")));
+                }
+                c => escaped.push(c),
+            }
+        }
+        escaped
+    };
+    let pairs = map.try_iter()?.map(|key| {
+        let value = map.get_item(&key)?;
+        Ok(format!(
+            "{}={}\n",
+            escaped(&key.to_string(), &[' ', '=', ':', '#', '!']),
+            escaped(&value.to_string(), &[])
+        ))
+    });
+    pairs.collect()
+}
+
+/// Parses a text with exactly one YAML document.
+pub(super) fn document(text: &str, filter: &str) -> Result<yaml::Value, Error> {
+    let wrong = |reason: String| refused(format!("`{filter}` needs valid YAML: {reason}"));
+    let mut documents =
+        yaml::documents(text).map_err(|(line, reason)| wrong(format!("line {line}: {reason}")))?;
+    match (documents.pop(), documents.is_empty()) {
+        (Some(document), true) => Ok(document),
+        _ => Err(wrong(
+            "the text must contain exactly one document".to_owned(),
+        )),
+    }
+}
+
+fn refused(message: String) -> Error {
+    Error::new(ErrorKind::InvalidOperation, message)
+}

@@ -1,0 +1,267 @@
+//! Renders templates into Kubernetes objects. `network` decides names and settings; `output` writes
+//! the objects.
+
+mod context;
+mod engine;
+mod external_secrets;
+mod filters;
+mod object;
+mod openshift;
+mod overlay;
+mod scope;
+mod templates;
+
+pub use context::{Shown, View};
+pub use external_secrets::entry;
+pub use object::{Object, digest};
+pub use scope::{Scope, ScopeKind};
+pub use templates::{Origin, Template, Templates};
+
+use crate::chaincode::PackageIds;
+use crate::channel::Artifacts;
+use crate::crypto::Material;
+use engine::Engine;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::guard;
+use fabkube_model::network::Network;
+use fabkube_model::store::Keys;
+use std::collections::BTreeMap;
+
+/// Begins the digest that replaces a secret value.
+pub const REDACTED: &str = "redacted:";
+
+/// How to output Secrets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Secrets {
+    Include,
+    /// All objects except Secrets.
+    Omit,
+    /// Only Secrets.
+    Only,
+    /// Replaces every secret value by a digest of public parts. The output is the same with and
+    /// without private keys.
+    Redact,
+    /// Replaces Secrets by ExternalSecrets.
+    External,
+}
+
+impl Secrets {
+    /// Whether the output contains private keys.
+    pub fn keys(self) -> Keys {
+        match self {
+            Secrets::Include | Secrets::Only => Keys::Needed,
+            Secrets::Omit | Secrets::Redact | Secrets::External => Keys::NotNeeded,
+        }
+    }
+}
+
+/// The input of [`render`].
+#[derive(Clone, Copy)]
+pub struct Request<'a> {
+    pub network: &'a Network,
+    pub material: &'a Material,
+    pub artifacts: &'a Artifacts,
+    pub package_ids: &'a PackageIds,
+    pub templates: &'a Templates,
+    pub secrets: Secrets,
+}
+
+/// `kubectl apply` can fail above this size, because it stores a copy in an annotation of at most
+/// 256 KiB.
+const NOTED_SIZE: usize = 180 * 1024;
+/// Kubernetes refuses larger objects (etcd's request limit is 1.5 MiB, the data of a ConfigMap or
+/// Secret 1 MiB).
+const LARGEST_SIZE: usize = 1024 * 1024;
+
+/// All objects of the network, scope by scope in the order of the model.
+pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Object>, Stop> {
+    let Request {
+        network, secrets, ..
+    } = *request;
+    let shown = Shown::from(secrets);
+    let mut objects = match (shown, request.templates.users().next()) {
+        (Shown::Values, Some(template)) => render_twice(request, template, problems)?,
+        _ => render_showing(request, shown, problems)?,
+    };
+    objects.retain(|object| match secrets {
+        Secrets::Include | Secrets::Redact | Secrets::External => true,
+        Secrets::Omit => !object.is_secret(),
+        Secrets::Only => object.is_secret(),
+    });
+    if secrets == Secrets::External {
+        external_secrets::replace(&mut objects, &network.external_secrets, problems)?;
+    }
+    Ok(objects)
+}
+
+/// A user's template can scramble a key so that `guard` misses it. So secret values must change
+/// nothing but the data of Secrets, and no message may depend on them.
+fn render_twice(
+    request: &Request<'_>,
+    template: &Template,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
+    let public = render_showing(request, Shown::Digests, problems)?;
+    let objects = render_showing(request, Shown::Values, &mut Problems::new()).unwrap_or_default();
+    let differs = |(index, object): &(usize, &Object)| {
+        objects.get(*index).map(Object::public_text) != Some(object.public_text())
+    };
+    let place = match public.iter().enumerate().find(differs) {
+        None if objects.len() == public.len() => return Ok(objects),
+        Some((_, object)) if !objects.is_empty() => object.place.clone(),
+        _ => place(template, 0),
+    };
+    let message = "your templates use a private key or a password outside of the data of a Secret";
+    let help = "put the value into `data` of a Secret, and mount that; for a checksum, use \
+                `identity.checksum`";
+    problems.push(Problem::new(Code::FK0606, message).at(&place).help(help));
+    Err(Stop::Reported)
+}
+
+fn render_showing(
+    request: &Request<'_>,
+    shown: Shown,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
+    let engine = Engine::new(request.templates)?;
+    let view = View::new(request.network, request.material, shown);
+    let rendered = view.map_scopes(request.artifacts, request.package_ids, |scope| {
+        let mut found = Problems::new();
+        let objects = engine.render(&scope, &mut found);
+        check_no_keys(&objects, shown, &mut found);
+        (objects, found)
+    });
+    let mut objects = Vec::new();
+    for (some, found) in rendered {
+        for problem in found.iter() {
+            // The same error of a template can occur in every scope. Report it once.
+            if !problems
+                .iter()
+                .any(|known| known.code == problem.code && known.places == problem.places)
+            {
+                problems.push(problem.clone());
+            }
+        }
+        objects.extend(some);
+    }
+    check(&objects, problems)?;
+    Ok(objects)
+}
+
+/// Only Secrets contain private keys, and only if their values are shown.
+fn check_no_keys<'a>(
+    objects: impl IntoIterator<Item = &'a Object>,
+    shown: Shown,
+    problems: &mut Problems,
+) {
+    for object in objects {
+        let may_have_keys = object.is_secret() && shown == Shown::Values;
+        if !may_have_keys && guard::holds_key(object.text().as_bytes()) {
+            let what = format!("the {} `{}`", object.kind, object.name);
+            problems.push(Problem::private_key(&what).at(&object.place));
+        }
+    }
+}
+
+/// Checks the objects, unless a template failed.
+fn check(objects: &[Object], problems: &mut Problems) -> Result<(), Stop> {
+    problems.stop_on_errors()?;
+    check_unique(objects, problems);
+    check_sizes(objects, problems);
+    problems.stop_on_errors()
+}
+
+fn check_unique(objects: &[Object], problems: &mut Problems) {
+    let mut known: BTreeMap<(&str, Option<&str>, &str), &Object> = BTreeMap::new();
+    for object in objects {
+        let key = (
+            object.name.as_str(),
+            object.namespace.as_deref(),
+            object.kind.as_str(),
+        );
+        if let Some(other) = known.insert(key, object) {
+            let (message, help) = if object.place == other.place {
+                // The folder of a template has the name of its variable.
+                let variable = object.template.split('/').next().unwrap_or_default();
+                (
+                    "the template renders more than one",
+                    format!(
+                        "the template is rendered once for each {variable}: give each object its \
+                         own name, such as `name: {{{{ {variable}.name ~ \"-note\" }}}}`"
+                    ),
+                )
+            } else {
+                (
+                    "two templates render the",
+                    "rename one of them, or the second replaces the first".to_owned(),
+                )
+            };
+            problems.push(
+                Problem::new(
+                    Code::FK0505,
+                    format!("{message} {} `{}`", object.kind, object.name),
+                )
+                .at(&object.place)
+                .at(&other.place)
+                .help(help),
+            );
+        }
+    }
+}
+
+fn check_sizes(objects: &[Object], problems: &mut Problems) {
+    for object in objects {
+        let size = object.text().len();
+        let (code, effect, help) = if size > LARGEST_SIZE {
+            (
+                Code::FK0507,
+                "but Kubernetes accepts at most 1024",
+                "make it smaller, or split it into several objects",
+            )
+        } else if size > NOTED_SIZE {
+            (
+                Code::FK0506,
+                "so a plain `kubectl apply` may refuse it",
+                "use `kubectl apply --server-side`, which accepts larger objects",
+            )
+        } else {
+            continue;
+        };
+        let message = format!(
+            "the {} `{}` has {} KiB, {effect}",
+            object.kind,
+            object.name,
+            size / 1024
+        );
+        problems.push(Problem::new(code, message).at(&object.place).help(help));
+    }
+}
+
+/// The objects of scopes that [`render`] does not have: those of agents and Jobs.
+pub fn scopes(
+    scopes: impl IntoIterator<Item = Scope>,
+    templates: &Templates,
+    problems: &mut Problems,
+) -> Result<Vec<Object>, Stop> {
+    let engine = Engine::new(templates)?;
+    let objects: Vec<_> = scopes
+        .into_iter()
+        .flat_map(|scope| engine.render(&scope, problems))
+        .collect();
+    // Their ConfigMaps contain packages, which can have test keys. Each file in them was checked.
+    let others = objects.iter().filter(|object| object.kind != "ConfigMap");
+    check_no_keys(others, Shown::Digests, problems);
+    check(&objects, problems)?;
+    Ok(objects)
+}
+
+/// Checks the user's templates without a network, to find errors before keys are generated.
+pub fn preflight(templates: &Templates, problems: &mut Problems) -> Result<(), Stop> {
+    Engine::new(templates)?.check(problems);
+    problems.stop_on_errors()
+}
+
+/// A place in a template, for problems.
+fn place(template: &Template, line: u32) -> Place {
+    Place::option(&template.origin.to_string()).with_line(line)
+}

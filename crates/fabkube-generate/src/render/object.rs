@@ -1,0 +1,178 @@
+//! A Kubernetes object with its name and namespace. Its text is canonical YAML.
+
+use fabkube_model::diag::Place;
+use fabkube_model::yaml::{self, Value};
+use sha2::{Digest, Sha256};
+
+#[derive(Clone, Debug)]
+pub struct Object {
+    pub kind: String,
+    pub name: String,
+    /// `None` for cluster-wide objects.
+    pub namespace: Option<String>,
+    /// The template that rendered it: `peer/statefulset.yaml.j2`.
+    pub template: String,
+    /// The same, for problems.
+    pub place: Place,
+    text: String,
+}
+
+/// Identifies rendered objects. It is the same for all `--secrets`, and with `--populate`.
+pub fn digest(objects: &[Object]) -> String {
+    let counts = |object: &&Object| {
+        !object.kind.ends_with("Secret") && !object.template.starts_with("populate/")
+    };
+    let mut hash = Sha256::new();
+    for object in objects.iter().filter(counts) {
+        hash.update(object.text());
+    }
+    hex::encode(&hash.finalize()[..8])
+}
+
+impl Object {
+    /// Creates an object from a rendered document, or returns why it is not an object.
+    pub fn new(value: &Value, template: String, place: Place) -> Result<Self, String> {
+        let field = |value: &Value, key: &str| {
+            let text = value.get(key)?.as_str()?;
+            (!text.is_empty()).then(|| text.to_owned())
+        };
+        let metadata = value.get("metadata").unwrap_or(&Value::Null);
+        field(value, "apiVersion").ok_or("it has no `apiVersion`")?;
+        let kind = field(value, "kind").ok_or("it has no `kind`")?;
+        let name = field(metadata, "name").ok_or("it has no `metadata.name`")?;
+        let namespace = field(metadata, "namespace");
+        if !kind.chars().all(|c| c.is_ascii_alphanumeric()) {
+            return Err(format!("`{kind}` is not a valid kind in Kubernetes"));
+        }
+        for name in namespace.iter().chain([&name]) {
+            check_name(name)?;
+        }
+        Ok(Self {
+            kind,
+            name,
+            namespace,
+            template,
+            place,
+            text: yaml::to_text(value),
+        })
+    }
+
+    pub fn is_secret(&self) -> bool {
+        self.kind == "Secret"
+    }
+
+    /// Whether it has pods that keep running.
+    pub fn is_workload(&self) -> bool {
+        matches!(&*self.kind, "StatefulSet" | "Deployment")
+    }
+
+    /// Keeps a Job when it is done. Otherwise, Kubernetes deletes it after a time.
+    pub fn keep(&mut self) {
+        self.edit("ttlSecondsAfterFinished", |value| {
+            if let Some(spec) = value.get_mut("spec").and_then(Value::as_mapping_mut) {
+                spec.remove("ttlSecondsAfterFinished");
+            }
+        });
+    }
+
+    /// Adds annotations to the object itself.
+    pub fn annotate(&mut self, annotations: &[(&str, &str)]) {
+        self.edit("metadata", |value| {
+            let metadata = value.get_mut("metadata").and_then(Value::as_mapping_mut);
+            let new = || Value::Mapping(Default::default());
+            let all =
+                metadata.map(|metadata| metadata.entry("annotations".into()).or_insert_with(new));
+            if let Some(all) = all.and_then(Value::as_mapping_mut) {
+                all.extend(
+                    annotations
+                        .iter()
+                        .map(|&(key, text)| (key.into(), text.into())),
+                );
+            }
+        });
+    }
+
+    /// Changes the data of an object that contains `key`. Others are skipped, because parsing is
+    /// slow.
+    pub(super) fn edit(&mut self, key: &str, change: impl FnOnce(&mut Value)) {
+        if self.text.contains(key) {
+            let mut value = self.value();
+            change(&mut value);
+            self.text = yaml::to_text(&value);
+        }
+    }
+
+    /// Canonical YAML, ending with a newline.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Its text; for a Secret, without the values of its data.
+    pub(super) fn public_text(&self) -> String {
+        if !self.is_secret() {
+            return self.text.clone();
+        }
+        let mut value = self.value();
+        for key in ["data", "stringData"] {
+            let data = value.get_mut(key).and_then(Value::as_mapping_mut);
+            for secret in data.into_iter().flat_map(|data| data.values_mut()) {
+                *secret = Value::Null;
+            }
+        }
+        yaml::to_text(&value)
+    }
+
+    /// The object as data, read from its text: as data, all objects of a large network take ten
+    /// times the memory.
+    pub fn value(&self) -> Value {
+        let mut documents = yaml::documents(&self.text).unwrap_or_default();
+        documents.pop().unwrap_or_default()
+    }
+}
+
+/// Checks characters that Kubernetes refuses in every name (apimachinery
+/// `pkg/api/validation/path/name.go`). They could also write files outside of the output folder.
+fn check_name(name: &str) -> Result<(), String> {
+    if name == "." || name == ".." || name.contains(['/', '%']) {
+        return Err(format!("`{name}` is not a valid name in Kubernetes"));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn object(text: &str) -> Result<Object, String> {
+        let document = yaml::documents(text).unwrap().remove(0);
+        Object::new(&document, "org/own.yaml.j2".to_owned(), Place::default())
+    }
+
+    #[test]
+    fn an_object_has_a_version_a_kind_and_a_name() {
+        let fine =
+            object("{apiVersion: v1, kind: Secret, metadata: {name: a, namespace: b}}").unwrap();
+        assert!(fine.is_secret() && fine.name == "a" && fine.namespace.as_deref() == Some("b"));
+        for wrong in [
+            "{kind: Secret, metadata: {name: a}}",
+            "{apiVersion: v1, metadata: {name: a}}",
+            "{apiVersion: v1, kind: Secret}",
+            "[]",
+        ] {
+            assert!(object(wrong).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn object_name_cannot_escape_its_folder() {
+        for name in ["..", "../../evil", "a/b", "%2e"] {
+            assert!(
+                object(&format!(
+                    "{{apiVersion: v1, kind: Secret, metadata: {{name: \"{name}\"}}}}"
+                ))
+                .is_err(),
+                "{name}"
+            );
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! Adapts pods to OpenShift, which assigns their user and group IDs. It refuses fixed IDs (the SCC
+//! `restricted-v2`).
+
+use fabkube_model::yaml::Value;
+
+const IDS: &[&str] = &["runAsUser", "runAsGroup", "fsGroup", "supplementalGroups"];
+
+/// Removes the IDs from every `securityContext`, wherever it is in an object.
+pub fn remove_ids(value: &mut Value) {
+    match value {
+        Value::Mapping(entries) => {
+            for (key, value) in entries.iter_mut() {
+                match value {
+                    Value::Mapping(context) if key.as_str() == Some("securityContext") => {
+                        context.retain(|key, _| key.as_str().is_none_or(|key| !IDS.contains(&key)));
+                    }
+                    _ => remove_ids(value),
+                }
+            }
+        }
+        Value::Sequence(items) => items.iter_mut().for_each(remove_ids),
+        _ => {}
+    }
+}

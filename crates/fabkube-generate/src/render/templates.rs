@@ -1,0 +1,212 @@
+//! The embedded templates, and the user's templates, which replace them file by file. `engine`
+//! renders them.
+
+use super::ScopeKind;
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::fs;
+use include_dir::{Dir, include_dir};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../templates");
+
+/// The extension of templates. Other files in a user's folder are ignored.
+const ENDING: &str = ".j2";
+
+/// Where a template comes from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Origin {
+    BuiltIn(String),
+    User(PathBuf),
+}
+
+impl fmt::Display for Origin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Origin::BuiltIn(name) => write!(f, "templates/{name}"),
+            Origin::User(path) => write!(f, "{}", path.display()),
+        }
+    }
+}
+
+/// A template file.
+#[derive(Clone, Debug)]
+pub struct Template {
+    /// Its path below the folder of templates, with `/` as separator: `peer/statefulset.yaml.j2`.
+    pub name: String,
+    pub text: String,
+    pub origin: Origin,
+}
+
+impl Template {
+    /// A partial has a leading `_` in its name. It renders no object of its own.
+    pub fn is_partial(&self) -> bool {
+        let file_name = self.name.rsplit('/').next();
+        file_name.is_some_and(|name| name.starts_with('_'))
+    }
+
+    /// The scope in which it is rendered, from its folder.
+    pub fn scope(&self) -> Option<ScopeKind> {
+        ScopeKind::of_template(&self.name)
+    }
+}
+
+/// All templates.
+#[derive(Clone, Debug)]
+pub struct Templates {
+    files: BTreeMap<String, Template>,
+}
+
+impl Templates {
+    /// The embedded templates.
+    pub fn built_in() -> Self {
+        let mut files = BTreeMap::new();
+        let mut folders = vec![&EMBEDDED];
+        while let Some(folder) = folders.pop() {
+            folders.extend(folder.dirs());
+            for file in folder.files() {
+                let name = file.path().to_string_lossy().replace('\\', "/");
+                let text = file.contents_utf8().unwrap_or_default().to_owned();
+                files.insert(
+                    name.clone(),
+                    Template {
+                        origin: Origin::BuiltIn(name.clone()),
+                        name,
+                        text,
+                    },
+                );
+            }
+        }
+        Self { files }
+    }
+
+    /// The embedded templates with those of a user's folder. A file with the same path replaces a
+    /// template; other files are added.
+    pub fn load(dir: Option<&Path>, problems: &mut Problems) -> Result<Self, Stop> {
+        let mut templates = Self::built_in();
+        let Some(dir) = dir else { return Ok(templates) };
+        let opened = fs::Dir::named(dir)?;
+        if !opened.is_dir(Path::new(""))? {
+            let dir = dir.display();
+            let message = format!("the template folder `{dir}` was not found");
+            let help = format!("create it with `fabkube templates eject --output-dir {dir}`");
+            problems.push(Problem::new(Code::FK0504, message).help(help));
+            return Ok(templates);
+        }
+        for below in opened.walk(Path::new(""))? {
+            let name = below.to_string_lossy().replace('\\', "/");
+            if !name.ends_with(ENDING) {
+                continue;
+            }
+            let path = dir.join(&below);
+            if name.contains(|c: char| c.is_control()) {
+                let message = "the name of the template contains a control character";
+                let problem = Problem::new(Code::FK0504, message).at(&Place::file(&path));
+                problems.push(problem.help("rename it"));
+                continue;
+            }
+            opened.check_type(&below)?;
+            let Ok(text) = String::from_utf8(opened.read(&below)?.unwrap_or_default()) else {
+                problems.push(
+                    Problem::new(Code::FK0501, "the template is not UTF-8 text")
+                        .at(&Place::file(&path)),
+                );
+                continue;
+            };
+            let template = Template {
+                name: name.clone(),
+                text,
+                origin: Origin::User(path.clone()),
+            };
+            if template.scope().is_none() && !template.is_partial() {
+                let known: Vec<&str> = ScopeKind::ALL.iter().map(|kind| kind.folder()).collect();
+                problems.push(
+                    Problem::new(
+                        Code::FK0504,
+                        format!(
+                            "the template `{name}` is never rendered, because it is not in a \
+                             known folder"
+                        ),
+                    )
+                    .at(&Place::file(&path))
+                    .help(format!(
+                        "move it to one of the folders `{}`, or start its name with `_` if other \
+                         templates include it",
+                        known.join("`, `")
+                    )),
+                );
+            }
+            templates.files.insert(name, template);
+        }
+        Ok(templates)
+    }
+
+    /// Every template, by name.
+    pub fn iter(&self) -> impl Iterator<Item = &Template> {
+        self.files.values()
+    }
+
+    /// The user's templates, by name.
+    pub fn users(&self) -> impl Iterator<Item = &Template> {
+        self.iter()
+            .filter(|template| matches!(template.origin, Origin::User(_)))
+    }
+
+    /// One template.
+    pub fn get(&self, name: &str) -> Option<&Template> {
+        self.files.get(name)
+    }
+
+    /// The templates that are rendered in a scope, by name.
+    pub fn of(&self, scope: ScopeKind) -> impl Iterator<Item = &Template> {
+        let folder = format!("{}/", scope.folder());
+        self.files
+            .range(folder.clone()..)
+            .map(|(_, template)| template)
+            .take_while(move |template| template.name.starts_with(&folder))
+            .filter(|template| !template.is_partial())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_embedded_template_is_a_partial_or_has_a_scope() {
+        let templates = Templates::built_in();
+        assert!(templates.iter().count() > 10);
+        assert!(
+            templates
+                .iter()
+                .all(|template| template.is_partial() || template.scope().is_some())
+        );
+        assert!(
+            templates
+                .iter()
+                .all(|template| template.name.ends_with(ENDING))
+        );
+    }
+
+    #[test]
+    fn user_files_replace_and_add_templates() {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, text) in [
+            ("peer/service.yaml.j2", "one"),
+            ("peer/own.yaml.j2", "two"),
+            ("README.md", "three"),
+        ] {
+            fs::named::write(&dir.path().join(name), text.as_bytes(), fs::Mode::Public).unwrap();
+        }
+        let mut problems = Problems::new();
+        let templates = Templates::load(Some(dir.path()), &mut problems).unwrap();
+        assert!(problems.is_empty());
+        assert_eq!(templates.get("peer/service.yaml.j2").unwrap().text, "one");
+        assert_eq!(templates.get("peer/own.yaml.j2").unwrap().text, "two");
+        assert_eq!(
+            templates.iter().count(),
+            Templates::built_in().iter().count() + 1
+        );
+    }
+}

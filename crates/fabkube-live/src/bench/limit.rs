@@ -1,0 +1,396 @@
+//! Names what limits a network: refusals and conflicts if they are common, and otherwise the place
+//! where calls spend most of their time.
+
+use super::Tally;
+use fabkube_generate::channel::Outline;
+use fabric_client::Metrics;
+use serde::Serialize;
+
+/// The shares of all calls from which refusals and conflicts are the limit.
+const MANY_REFUSALS: f64 = 0.01;
+const MANY_CONFLICTS: f64 = 0.1;
+
+/// What is known besides the outcomes of calls.
+#[derive(Clone, Debug, Default)]
+pub struct Evidence {
+    pub channel: String,
+    pub config: Outline,
+    /// Of the peers that have answered both times, and have not restarted in between.
+    pub peers: Vec<PeerMetrics>,
+}
+
+/// A peer's metrics before and after the benchmark.
+#[derive(Clone, Debug)]
+pub struct PeerMetrics {
+    before: Metrics,
+    after: Metrics,
+}
+
+/// What limits the network, with the evidence and the remedy.
+#[derive(Clone, Debug, Serialize)]
+pub struct Limit {
+    pub cause: Cause,
+    pub message: String,
+    pub help: String,
+}
+
+/// The kinds of limits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Cause {
+    BatchTimeout,
+    ConcurrencyLimit,
+    KeyConflicts,
+    StateDatabase,
+    Chaincode,
+    Connection,
+    /// The work of peers and orderers that no setting avoids, such as checking signatures.
+    Nodes,
+}
+
+impl PeerMetrics {
+    /// `None` if the peer has restarted, which resets its counters.
+    pub fn new(before: Metrics, after: Metrics) -> Option<Self> {
+        let start = |metrics: &Metrics| metrics.total("process_start_time_seconds", &[]);
+        ((start(&before) - start(&after)).abs() < 1.0).then_some(Self { before, after })
+    }
+}
+
+impl Evidence {
+    /// How much a metric has grown, at all peers together.
+    fn growth(&self, metric: &str, labels: &[(&str, &str)]) -> f64 {
+        let growth = |peer: &PeerMetrics| {
+            peer.after.total(metric, labels) - peer.before.total(metric, labels)
+        };
+        self.peers.iter().map(growth).sum()
+    }
+
+    /// The seconds that a histogram has gained for the channel.
+    fn seconds(&self, histogram: &str) -> f64 {
+        self.growth(&format!("{histogram}_sum"), &[("channel", &self.channel)])
+    }
+
+    /// The total seconds and the number of successful requests to a method of the gateway.
+    fn gateway(&self, method: &str) -> Requests {
+        let labels = [
+            ("service", "gateway_Gateway"),
+            ("method", method),
+            ("code", "OK"),
+        ];
+        Requests {
+            seconds: self.growth("grpc_server_unary_request_duration_sum", &labels),
+            count: self.growth("grpc_server_unary_request_duration_count", &labels),
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Requests {
+    seconds: f64,
+    count: f64,
+}
+
+impl Requests {
+    fn mean(self) -> f64 {
+        ratio(self.seconds, self.count)
+    }
+}
+
+impl Limit {
+    /// `None` if no call has ended, or if the peers' metrics would be needed and are missing.
+    pub(super) fn find(tally: &Tally, evidence: &Evidence) -> Option<Self> {
+        let calls = (tally.valid + tally.failed()) as f64;
+        if let Some(limit) = tally.exceeded
+            && tally.refusals as f64 >= calls * MANY_REFUSALS
+        {
+            return Some(Self {
+                cause: Cause::ConcurrencyLimit,
+                message: format!(
+                    "`{}: {}` of a peer, which has refused {} requests",
+                    limit.key, limit.requests, tally.refusals
+                ),
+                help: format!(
+                    "send fewer calls at once; or, if the peers have CPU to spare, set \
+                     `peer.config.peer.limits.concurrency.{}` to {} in values.yaml",
+                    limit.key,
+                    limit.requests.saturating_mul(4)
+                ),
+            });
+        }
+        let conflicts = ratio(tally.conflicts as f64, calls);
+        if conflicts >= MANY_CONFLICTS {
+            return Some(Self::new(Cause::KeyConflicts, conflicts, evidence));
+        }
+
+        let total = tally.total.mean() / 1e6;
+        let all = times(tally, evidence).into_iter();
+        let (cause, seconds) = all.max_by(|one, other| one.1.total_cmp(&other.1))?;
+        (seconds > 0.0).then(|| Self::new(cause, ratio(seconds, total), evidence))
+    }
+
+    fn new(cause: Cause, share: f64, evidence: &Evidence) -> Self {
+        let config = &evidence.config;
+        let percent = format!("{:.0}%", share.min(1.0) * 100.0);
+        let slow = |what: &str| format!("{what}, where calls spend {percent} of their time");
+        let (message, help) = match cause {
+            Cause::BatchTimeout => (
+                slow("the batch timeout"),
+                format!(
+                    "the channel has `{}: {}`; halve it in configtx.yaml, and run `fabkube apply`",
+                    config.batch_timeout_key(),
+                    config.batch_timeout
+                ),
+            ),
+            Cause::KeyConflicts => (
+                format!("key conflicts, which invalidate {percent} of the calls"),
+                "spread the calls over more keys; `fabkube ledger blocks --invalid` lists the \
+                 conflicts"
+                    .to_owned(),
+            ),
+            Cause::StateDatabase
+                if evidence.growth("couchdb_processing_time_count", &[]) == 0.0 =>
+            {
+                (
+                    slow("the state database"),
+                    "write less in each call, or choose faster disks with `peer.storage.className`"
+                        .to_owned(),
+                )
+            }
+            Cause::StateDatabase => (
+                slow("the state database"),
+                "give CouchDB more CPU (`couchdb.resources`) or a faster disk; for a new network \
+                 without rich queries, set `peer.stateDatabase` to `leveldb` in values.yaml"
+                    .to_owned(),
+            ),
+            Cause::Chaincode => (
+                slow("the chaincode"),
+                "profile the function; if pods lack CPU, raise `chaincode.resources` and \
+                 `peer.resources` in values.yaml"
+                    .to_owned(),
+            ),
+            Cause::Connection => (
+                slow("this command's connection through the API server"),
+                "applications in the cluster do not have this delay; run `fabkube bench` closer \
+                 to it, on an idle machine"
+                    .to_owned(),
+            ),
+            Cause::Nodes | Cause::ConcurrencyLimit => (
+                slow("the work of peers and orderers"),
+                "give them more CPU with `peer.resources` and `orderer.resources` in values.yaml, \
+                 or faster disks"
+                    .to_owned(),
+            ),
+        };
+        Self {
+            cause,
+            message,
+            help,
+        }
+    }
+}
+
+/// Divides the seconds of a mean call among their causes. The metrics are those of Fabric's
+/// `docs/source/metrics_reference.rst`.
+fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
+    let total = tally.total.mean() / 1e6;
+    let batch = batch_wait(tally, evidence);
+    let endorsements = evidence.gateway(if tally.blocks.is_empty() {
+        "Evaluate"
+    } else {
+        "Endorse"
+    });
+    if endorsements.count < tally.total.len() as f64 / 2.0 {
+        // The gateway's metrics are missing, so only an obvious cause can be named.
+        return (batch > total / 2.0)
+            .then_some((Cause::BatchTimeout, batch))
+            .into_iter()
+            .collect();
+    }
+
+    // Endorsers can work side by side, so their times can add up to more than the gateway's.
+    let proposals = evidence.seconds("endorser_proposal_duration");
+    let endorsing = proposals.min(endorsements.seconds) / endorsements.count;
+    let in_shim = ratio(
+        evidence.seconds("chaincode_shim_request_duration"),
+        proposals,
+    )
+    .min(1.0);
+    // A proposal also waits while its peer writes a block to the database (fabric
+    // `lockbased_txmgr.go`, commitRWLock).
+    let storing = evidence.seconds("ledger_statedb_commit_time");
+    let locked = ratio(
+        storing,
+        evidence.peers.len() as f64 * tally.elapsed.as_secs_f64(),
+    )
+    .min(1.0);
+    let reading = endorsing * (in_shim + (1.0 - in_shim) * locked);
+
+    // A block also waits for those before it, which are slow for the same reasons.
+    let waiting = evidence.gateway("CommitStatus").mean();
+    let batch = batch.min(waiting);
+    let versions = [("function_name", "BatchRetrieveDocumentMetadata")];
+    let in_database = storing + evidence.growth("couchdb_processing_time_sum", &versions);
+    let committing = evidence.seconds("gossip_state_commit_duration");
+    let writing = (waiting - batch) * ratio(in_database, committing).min(1.0);
+
+    let in_gateway = endorsements.mean() + evidence.gateway("Submit").mean() + waiting;
+    vec![
+        (Cause::BatchTimeout, batch),
+        (Cause::StateDatabase, reading + writing),
+        (Cause::Chaincode, endorsing - reading),
+        (Cause::Connection, total - in_gateway),
+        (Cause::Nodes, in_gateway - batch - writing - endorsing),
+    ]
+}
+
+/// The seconds that a mean transaction waits for the timeout of its block.
+fn batch_wait(tally: &Tally, evidence: &Evidence) -> f64 {
+    let timeout =
+        fabkube_model::network::duration(&evidence.config.batch_timeout).unwrap_or(0) as f64 / 1e9;
+    let blocks = tally.blocks.len() as f64;
+    let is_full = |size: &&u64| **size >= evidence.config.batch_size.into();
+    let in_full_blocks: u64 = tally.blocks.values().filter(is_full).sum();
+    // Blocks that follow each other faster are full by their bytes.
+    if blocks == 0.0 || (blocks - 1.0) * timeout > tally.elapsed.as_secs_f64() * 1.1 {
+        return 0.0;
+    }
+    let share = 1.0 - ratio(in_full_blocks as f64, tally.total.len() as f64);
+    share * timeout.min(tally.commit.mean() / 1e6)
+}
+
+/// Divides two numbers. Returns 0 unless the divisor is positive.
+fn ratio(part: f64, whole: f64) -> f64 {
+    if whole > 0.0 { part / whole } else { 0.0 }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::bench::Times;
+    use fabric_client::{Commit, Error};
+    use fabric_proto::ValidationCode;
+    use std::time::Duration;
+
+    /// The seconds of one call at the peer.
+    #[derive(Clone, Copy, Default)]
+    struct Seconds {
+        proposal: f64,
+        shim: f64,
+        commit: f64,
+        database: f64,
+    }
+
+    /// One call of 10 seconds.
+    fn tally(code: ValidationCode) -> Tally {
+        let (mut tally, ended) = (Tally::default(), Duration::from_secs(10));
+        let times = Times {
+            endorsed: Duration::ZERO,
+            submitted: Duration::ZERO,
+            ended,
+        };
+        tally.complete(times, Some(Commit { block: 1, code }), ended);
+        tally
+    }
+
+    fn evidence(batch_timeout: &str, seconds: Seconds) -> Evidence {
+        let mut text = String::new();
+        for (method, seconds) in [
+            ("Endorse", seconds.proposal),
+            ("CommitStatus", seconds.commit),
+        ] {
+            for (part, value) in [("sum", seconds), ("count", 1.0)] {
+                text += &format!(
+                    "grpc_server_unary_request_duration_{part}{{code=\"OK\",method=\"{method}\",\
+                     service=\"gateway_Gateway\"}} {value}\n"
+                );
+            }
+        }
+        for (metric, seconds) in [
+            ("endorser_proposal_duration", seconds.proposal),
+            ("chaincode_shim_request_duration", seconds.shim),
+            ("gossip_state_commit_duration", seconds.commit),
+            ("ledger_statedb_commit_time", seconds.database),
+        ] {
+            text += &format!("{metric}_sum{{channel=\"c\"}} {seconds}\n");
+        }
+        Evidence {
+            channel: "c".into(),
+            config: Outline {
+                batch_timeout: batch_timeout.into(),
+                batch_size: 500,
+                ..Outline::default()
+            },
+            peers: PeerMetrics::new(Metrics::default(), Metrics(text))
+                .into_iter()
+                .collect(),
+        }
+    }
+
+    fn cause(tally: &Tally, evidence: &Evidence) -> Option<Cause> {
+        Limit::find(tally, evidence).map(|limit| limit.cause)
+    }
+
+    #[test]
+    fn limit_is_where_calls_spend_most_time() {
+        for (batch_timeout, [proposal, shim, commit, database], expected) in [
+            ("8s", [1.0, 0.0, 9.0, 0.0], Cause::BatchTimeout),
+            ("1s", [9.0, 1.0, 1.0, 0.0], Cause::Chaincode),
+            ("1s", [9.0, 8.0, 1.0, 0.0], Cause::StateDatabase),
+            ("1s", [1.0, 0.0, 9.0, 7.0], Cause::StateDatabase),
+            ("1s", [1.0, 0.0, 9.0, 1.0], Cause::Nodes),
+            ("1s", [1.0, 0.0, 1.0, 0.0], Cause::Connection),
+        ] {
+            let evidence = evidence(
+                batch_timeout,
+                Seconds {
+                    proposal,
+                    shim,
+                    commit,
+                    database,
+                },
+            );
+            assert_eq!(
+                cause(&tally(ValidationCode::VALID), &evidence),
+                Some(expected)
+            );
+        }
+    }
+
+    #[test]
+    fn full_blocks_do_not_wait_for_the_timeout() {
+        let mut evidence = evidence(
+            "8s",
+            Seconds {
+                commit: 10.0,
+                ..Seconds::default()
+            },
+        );
+        evidence.config.batch_size = 1;
+        assert_eq!(
+            cause(&tally(ValidationCode::VALID), &evidence),
+            Some(Cause::Nodes)
+        );
+    }
+
+    #[test]
+    fn refusals_and_conflicts_need_no_metrics() {
+        let evidence = Evidence::default();
+        assert_eq!(cause(&tally(ValidationCode::VALID), &evidence), None);
+        let mut tally = tally(ValidationCode::MVCC_READ_CONFLICT);
+        assert_eq!(cause(&tally, &evidence), Some(Cause::KeyConflicts));
+
+        let text = "too many requests for /gateway.Gateway, exceeding concurrency limit (500)";
+        tally.fail(&Error::Unavailable(text.into()));
+        let help = Limit::find(&tally, &evidence).unwrap().help;
+        assert!(
+            help.contains("concurrency.gatewayService` to 2000"),
+            "{help}"
+        );
+    }
+
+    #[test]
+    fn metrics_of_a_restarted_peer_are_dropped() {
+        let started = |at| Metrics(format!("process_start_time_seconds {at}\n"));
+        assert!(PeerMetrics::new(started(100), started(160)).is_none());
+    }
+}

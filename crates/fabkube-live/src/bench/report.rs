@@ -1,0 +1,161 @@
+//! The result of a benchmark. Its JSON is the output of `bench -o json`.
+
+use super::tally::Failures;
+use super::{Evidence, Limit, Tally};
+use hdrhistogram::Histogram;
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// The most bars of the histogram.
+const BARS: u64 = 8;
+
+/// What a benchmark has measured. Latencies are in milliseconds, and `None` without a sample.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Report {
+    /// Valid transactions, or answered queries.
+    pub valid: u64,
+    /// From the first call to the last valid one.
+    pub seconds: f64,
+    /// Valid calls per second.
+    pub rate: f64,
+    pub failed: u64,
+    /// By cause.
+    pub failures: BTreeMap<String, Failures>,
+    /// Requests that exceeded a concurrency limit, including those that were repeated.
+    pub refused_requests: u64,
+    pub endorsement: Option<Latency>,
+    /// Until the orderers have accepted a transaction.
+    pub ordering: Option<Latency>,
+    /// From then until the peer has committed its block.
+    pub commit: Option<Latency>,
+    pub total: Option<Latency>,
+    /// Of the total.
+    pub histogram: Vec<Bar>,
+    pub blocks: Option<Blocks>,
+    pub limit: Option<Limit>,
+}
+
+/// The distribution of one phase, in milliseconds.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct Latency {
+    pub mean: f64,
+    pub p50: f64,
+    pub p90: f64,
+    pub p99: f64,
+    pub max: f64,
+}
+
+/// The calls that took longer than those of the previous bar, and at most `up_to` milliseconds.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Bar {
+    pub up_to: f64,
+    pub calls: u64,
+}
+
+/// The blocks with transactions of the benchmark. Sizes count only these transactions.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Blocks {
+    pub count: usize,
+    pub mean_size: f64,
+    pub max_size: u64,
+}
+
+impl Report {
+    pub fn new(tally: &Tally, evidence: &Evidence) -> Self {
+        let seconds = tally.elapsed.as_secs_f64();
+        Self {
+            valid: tally.valid,
+            seconds,
+            rate: tally.valid as f64 / seconds.max(f64::EPSILON),
+            failed: tally.failed(),
+            failures: tally.failures.clone(),
+            refused_requests: tally.refusals,
+            endorsement: Latency::of(&tally.endorsement),
+            ordering: Latency::of(&tally.ordering),
+            commit: Latency::of(&tally.commit),
+            total: Latency::of(&tally.total),
+            histogram: bars(&tally.total),
+            blocks: tally.blocks.values().max().map(|&max_size| Blocks {
+                count: tally.blocks.len(),
+                mean_size: tally.total.len() as f64 / tally.blocks.len() as f64,
+                max_size,
+            }),
+            limit: Limit::find(tally, evidence),
+        }
+    }
+}
+
+impl Latency {
+    fn of(histogram: &Histogram<u64>) -> Option<Self> {
+        let at = |quantile| milliseconds(histogram.value_at_quantile(quantile));
+        (!histogram.is_empty()).then(|| Self {
+            mean: milliseconds(histogram.mean() as u64),
+            p50: at(0.5),
+            p90: at(0.9),
+            p99: at(0.99),
+            max: at(1.0),
+        })
+    }
+}
+
+/// Bars of equal width from the fastest to the slowest call.
+fn bars(histogram: &Histogram<u64>) -> Vec<Bar> {
+    let min = histogram.min();
+    let width = histogram.max().saturating_sub(min) / BARS + 1;
+    let mut bars = Vec::new();
+    for value in histogram.iter_recorded() {
+        let index = (value.value_iterated_to() - min) / width;
+        bars.extend((bars.len() as u64..=index).map(|index| Bar {
+            up_to: milliseconds(min + (index + 1) * width),
+            calls: 0,
+        }));
+        bars[index as usize].calls += value.count_at_value();
+    }
+    bars
+}
+
+fn milliseconds(microseconds: u64) -> f64 {
+    microseconds as f64 / 1000.0
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::bench::Times;
+    use fabric_client::Commit;
+    use fabric_proto::ValidationCode;
+    use std::time::Duration;
+
+    #[test]
+    fn only_valid_transactions_count_for_the_rate() {
+        let mut tally = Tally::default();
+        for (block, code, milliseconds) in [(5, 0, 100), (5, 11, 100), (6, 0, 900)] {
+            let times = Times {
+                endorsed: Duration::from_millis(10),
+                submitted: Duration::from_millis(30),
+                ended: Duration::from_millis(milliseconds),
+            };
+            let code = ValidationCode(code);
+            tally.complete(times, Some(Commit { block, code }), Duration::from_secs(4));
+        }
+        tally.lose("ab", None);
+
+        let report = Report::new(&tally, &Evidence::default());
+        assert_eq!((report.valid, report.rate, report.failed), (2, 0.5, 2));
+        assert_eq!(report.failures["MVCC_READ_CONFLICT"].calls, 1);
+        assert_eq!(report.ordering.unwrap().p50.round(), 20.0);
+        assert_eq!(report.blocks.unwrap().mean_size, 1.5);
+        let bars: Vec<_> = report.histogram.iter().map(|bar| bar.calls).collect();
+        assert_eq!(bars, [2, 0, 0, 0, 0, 0, 0, 1]);
+    }
+
+    #[test]
+    fn run_without_an_answer_has_no_figures() {
+        let report = Report::new(&Tally::default(), &Evidence::default());
+        assert_eq!(report.rate, 0.0);
+        assert!(report.total.is_none() && report.histogram.is_empty() && report.limit.is_none());
+    }
+}

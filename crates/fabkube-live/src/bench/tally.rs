@@ -1,0 +1,144 @@
+//! Counts the outcomes of calls while a benchmark runs.
+
+use fabric_client::{Commit, ConcurrencyLimit, Error};
+use fabric_proto::ValidationCode;
+use hdrhistogram::Histogram;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// When each phase of a call ended, since the call was due. A query has only the first phase, so
+/// its times are equal.
+#[derive(Clone, Copy, Debug)]
+pub struct Times {
+    pub endorsed: Duration,
+    pub submitted: Duration,
+    pub ended: Duration,
+}
+
+/// The outcomes so far. Histograms are in microseconds, and also cover invalid transactions.
+#[derive(Clone, Debug)]
+pub struct Tally {
+    /// Valid transactions, or answered queries.
+    pub valid: u64,
+    /// The time from the start to the last of them.
+    pub elapsed: Duration,
+    pub(super) endorsement: Histogram<u64>,
+    pub(super) ordering: Histogram<u64>,
+    pub(super) commit: Histogram<u64>,
+    pub(super) total: Histogram<u64>,
+    /// The number of these transactions in each block.
+    pub(super) blocks: BTreeMap<u64, u64>,
+    pub(super) failures: BTreeMap<String, Failures>,
+    pub(super) conflicts: u64,
+    /// Requests that exceeded a concurrency limit, including those that were repeated.
+    pub(super) refusals: u64,
+    pub(super) exceeded: Option<ConcurrencyLimit>,
+}
+
+/// The calls that failed for one cause.
+#[derive(Clone, Debug, Default, serde::Serialize)]
+pub struct Failures {
+    pub calls: u64,
+    /// The first error; empty if the cause says everything.
+    pub example: String,
+}
+
+impl Default for Tally {
+    #[expect(clippy::expect_used, reason = "the precision is a valid constant")]
+    fn default() -> Self {
+        let histogram = Histogram::new(3).expect("at most 5 digits");
+        Self {
+            valid: 0,
+            elapsed: Duration::ZERO,
+            endorsement: histogram.clone(),
+            ordering: histogram.clone(),
+            commit: histogram.clone(),
+            total: histogram,
+            blocks: BTreeMap::new(),
+            failures: BTreeMap::new(),
+            conflicts: 0,
+            refusals: 0,
+            exceeded: None,
+        }
+    }
+}
+
+impl Tally {
+    /// Counts an answered query, or a transaction with its commit. `elapsed` is the time since the
+    /// start of the benchmark.
+    pub fn complete(&mut self, times: Times, commit: Option<Commit>, elapsed: Duration) {
+        record(&mut self.total, times.ended);
+        let Some(Commit { block, code }) = commit else {
+            return self.succeed(elapsed);
+        };
+        record(&mut self.endorsement, times.endorsed);
+        record(&mut self.ordering, times.submitted - times.endorsed);
+        record(&mut self.commit, times.ended - times.submitted);
+        *self.blocks.entry(block).or_default() += 1;
+        match code {
+            ValidationCode::VALID => return self.succeed(elapsed),
+            ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {
+                self.conflicts += 1;
+            }
+            _ => {}
+        }
+        self.count_failure(&code.to_string(), String::new);
+    }
+
+    fn succeed(&mut self, elapsed: Duration) {
+        self.valid += 1;
+        self.elapsed = elapsed;
+    }
+
+    /// Counts a call that no orderer has accepted.
+    pub fn fail(&mut self, error: &Error) {
+        self.note(error);
+        let cause = match error {
+            _ if error.exceeded_limit().is_some() => "refused by a concurrency limit",
+            Error::Chaincode(_) => "error of the chaincode",
+            Error::Crashed(_) => "crash of the chaincode",
+            Error::Disagreement(_) => "endorsers disagree",
+            Error::NoRoute(_) | Error::Connection(_) => "no connection",
+            Error::Timeout(_) => "timeout",
+            Error::Unavailable(_) | Error::NoEndorsers(_) => "nodes unavailable",
+            _ => "other error",
+        };
+        self.count_failure(cause, || error.to_string());
+    }
+
+    /// Counts a transaction that was sent, and may or may not be committed. `error` is the last
+    /// one of its requests.
+    pub fn lose(&mut self, id: &str, error: Option<Error>) {
+        let reason = error.map_or("no block has it".to_owned(), |error| error.to_string());
+        self.count_failure("commit not seen", || format!("transaction {id}: {reason}"));
+    }
+
+    /// Notes the error of a request, which may be repeated.
+    pub fn note(&mut self, error: &Error) {
+        if let Some(limit) = error.exceeded_limit() {
+            self.refusals += 1;
+            self.exceeded = Some(limit);
+        }
+    }
+
+    /// The number of calls that failed, or ended as invalid transactions.
+    pub fn failed(&self) -> u64 {
+        self.failures.values().map(|failures| failures.calls).sum()
+    }
+
+    fn count_failure(&mut self, cause: &str, example: impl FnOnce() -> String) {
+        let failures = self
+            .failures
+            .entry(cause.to_owned())
+            .or_insert_with(|| Failures {
+                calls: 0,
+                example: example(),
+            });
+        failures.calls += 1;
+    }
+}
+
+fn record(histogram: &mut Histogram<u64>, time: Duration) {
+    // It grows as needed, and so fails only for thousands of years.
+    let _ = histogram.record(time.as_micros() as u64);
+}

@@ -1,0 +1,85 @@
+//! Finds out whether a cluster would refuse the pods of a workload. A dry run of the workload
+//! itself does not show that.
+
+use super::manifests::collection;
+use super::{Cluster, Error};
+use fabkube_generate::desired::ObjectKey;
+use kube::api::PostParams;
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
+
+/// Parts of the messages of ResourceQuota, LimitRanger, PodSecurity and Priority (kubernetes
+/// `plugin/pkg/admission`). Any other refusal may concern only the trial: it has no owner, and the
+/// user may lack the right to create pods.
+const REFUSALS: [&str; 5] = [
+    "failed quota",
+    " usage per ",
+    " request ratio per ",
+    POD_SECURITY,
+    "no PriorityClass",
+];
+
+/// The refusal that depends on the labels of the namespace.
+pub(super) const POD_SECURITY: &str = "violates PodSecurity";
+
+/// This only counts for a new workload. The pod of an existing one replaces another.
+const EXCEEDED: &str = "exceeded quota";
+
+/// Whether a workload is in the cluster.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Existence {
+    New,
+    Existing,
+}
+
+impl Cluster {
+    /// Why a dry run cannot create a pod from the manifest of a workload.
+    pub(super) async fn refusal_of_pod(
+        &self,
+        workload: &ObjectKey,
+        manifest: &Value,
+        existence: Existence,
+    ) -> Result<Option<String>, Error> {
+        let options = PostParams {
+            dry_run: true,
+            field_manager: None,
+        };
+        let pods = collection("v1", "Pod", &workload.key.namespace);
+        let body = pod(&workload.key.name, &manifest["spec"]).to_string();
+        let request = pods.create(&options, body.into_bytes());
+        Ok(match self.send::<IgnoredAny>(request).await {
+            Err(Error::Forbidden(message)) => {
+                let reason = message.split_once("is forbidden: ");
+                let reason = reason.map_or(&*message, |(_, reason)| reason);
+                let is_certain = REFUSALS.iter().any(|part| reason.contains(part))
+                    || existence == Existence::New && reason.contains(EXCEEDED);
+                is_certain.then(|| reason.to_owned())
+            }
+            Err(error) if error.is_passing() => return Err(error),
+            _ => None,
+        })
+    }
+}
+
+/// A pod that needs no other object: its ServiceAccount and its claims may not exist yet.
+fn pod(name: &str, workload: &Value) -> Value {
+    let template = &workload["template"];
+    let mut spec = template["spec"].as_object().cloned().unwrap_or_default();
+    spec.remove("serviceAccountName");
+    let items = |list: &Value| list.as_array().cloned().unwrap_or_default();
+    let mut volumes = items(&template["spec"]["volumes"]);
+    for claim in items(&workload["volumeClaimTemplates"]) {
+        volumes.push(json!({"name": claim["metadata"]["name"], "emptyDir": {}}));
+    }
+    spec.insert("volumes".to_owned(), volumes.into());
+    json!({
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {
+            "generateName": format!("{name}-"),
+            "labels": template["metadata"]["labels"],
+            "annotations": template["metadata"]["annotations"],
+        },
+        "spec": spec,
+    })
+}

@@ -1,0 +1,87 @@
+//! The bundles of agents, and the Events of the operator.
+
+use super::manifests::collection;
+use super::{Cluster, Error, objects};
+use fabkube_generate::desired::{Key, digest};
+use fabkube_model::network::names;
+use kube::api::{GetParams, PostParams};
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+/// The type of an Event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+pub enum EventKind {
+    Normal,
+    Warning,
+}
+
+impl Cluster {
+    /// The text of a bundle. `None` until all its ConfigMaps have the content with this checksum.
+    pub async fn bundle(&self, bundle: &Key, checksum: &str) -> Result<Option<String>, Error> {
+        let maps = collection("v1", "ConfigMap", &bundle.namespace);
+        let mut text = String::new();
+        for number in 0.. {
+            let name = names::bundle_part(&bundle.name, number);
+            let part: objects::Data = match self.send(maps.get(&name, &GetParams::default())).await
+            {
+                Err(Error::NotFound(_)) => break,
+                part => part?,
+            };
+            text.extend(part.data.into_values());
+            // Parts of a larger, older bundle may follow.
+            if digest(text.as_bytes()) == checksum {
+                return Ok(Some(text));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The checksum of a bundle, if it exists.
+    pub async fn bundle_checksum(&self, bundle: &Key) -> Result<Option<String>, Error> {
+        let maps = collection("v1", "ConfigMap", &bundle.namespace);
+        let request =
+            maps.get_metadata(&names::bundle_part(&bundle.name, 0), &GetParams::default());
+        match self.send::<objects::Data>(request).await {
+            Err(Error::NotFound(_)) => Ok(None),
+            found => Ok(found?.metadata.annotations.remove(names::BUNDLE_CHECKSUM)),
+        }
+    }
+
+    /// Adds an Event to a Deployment.
+    pub async fn event(
+        &self,
+        deployment: &Key,
+        kind: EventKind,
+        reason: &str,
+        message: &str,
+    ) -> Result<(), Error> {
+        let Key { namespace, name } = deployment;
+        // `kubectl describe` finds Events by the UID.
+        let request = collection("apps/v1", "Deployment", namespace)
+            .get_metadata(name, &GetParams::default());
+        let found: Value = self.send(request).await?;
+        let now = OffsetDateTime::now_utc()
+            .format(&Rfc3339)
+            .unwrap_or_default();
+        let event = json!({
+            "apiVersion": "v1",
+            "kind": "Event",
+            "metadata": {"generateName": format!("{name}-")},
+            "involvedObject": {
+                "apiVersion": "apps/v1", "kind": "Deployment", "namespace": namespace, "name": name, "uid": found["metadata"]["uid"],
+            },
+            "type": kind,
+            "reason": reason,
+            "message": format!("{message:.1000}"),
+            "source": {"component": "fabkube"},
+            "firstTimestamp": now,
+            "lastTimestamp": now,
+            "count": 1,
+        });
+        let events = collection("v1", "Event", namespace);
+        let request = events.create(&PostParams::default(), event.to_string().into_bytes());
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+}

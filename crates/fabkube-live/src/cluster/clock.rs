@@ -1,0 +1,53 @@
+//! Compares this machine's clock with that of the API server.
+
+use super::Cluster;
+use fabkube_model::diag::{Code, Problem, count};
+use http::header::DATE;
+use kube::client::Body;
+use time::format_description::well_known::Rfc2822;
+use time::{Duration, OffsetDateTime};
+
+/// New certificates begin at least 4.5 minutes in the past.
+const TOLERANCE: Duration = Duration::minutes(4);
+
+/// The command's own requests report a cluster that does not answer.
+const DEADLINE: std::time::Duration = std::time::Duration::from_secs(2);
+
+impl Cluster {
+    /// Asks the API server for its time. If that fails, the clocks count as equal.
+    pub async fn compare_clocks(&mut self) {
+        let date = async {
+            let request = http::Request::get("/version").body(Body::empty()).ok()?;
+            let answer = self.client.send(request).await.ok()?;
+            OffsetDateTime::parse(answer.headers().get(DATE)?.to_str().ok()?, &Rfc2822).ok()
+        };
+        if let Ok(Some(date)) = tokio::time::timeout(DEADLINE, date).await {
+            self.clock_lead = OffsetDateTime::now_utc() - date;
+        }
+    }
+
+    /// The time in the cluster, up to a second early.
+    pub fn now(&self) -> OffsetDateTime {
+        OffsetDateTime::now_utc() - self.clock_lead
+    }
+
+    /// The error, if the clocks differ too much.
+    pub fn wrong_clock(&self) -> Option<Problem> {
+        let (lead, rounded) = (
+            self.clock_lead,
+            self.clock_lead.abs() + Duration::seconds(30),
+        );
+        let message = format!(
+            "this machine's clock is {} {} the cluster's",
+            count(usize::try_from(rounded.whole_minutes()).ok()?, "minute"),
+            if lead.is_positive() {
+                "ahead of"
+            } else {
+                "behind"
+            }
+        );
+        let help = "correct this machine's clock; if it is right, correct the cluster's, or \
+                    restart the virtual machine of a local cluster";
+        (lead.abs() > TOLERANCE).then(|| Problem::new(Code::FK0933, message).help(help))
+    }
+}

@@ -1,0 +1,198 @@
+//! Runs programs in containers: for backups, and for the few tasks that Fabric has no call for.
+
+use super::{Cluster, Error, REQUEST_DEADLINE};
+use fabkube_generate::desired::Key;
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, Shared};
+use k8s_openapi::api::core::v1::Pod;
+use kube::Api;
+use kube::api::{AttachParams, AttachedProcess};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::time::timeout;
+
+/// The size of the buffers between two pods.
+const BUFFER: usize = 1 << 20;
+
+/// A shell script in a container. Its arguments are `$1` and following.
+#[derive(Clone, Copy)]
+pub struct Script<'a> {
+    pub pod: &'a Key,
+    pub container: &'static str,
+    pub text: &'static str,
+    pub arguments: &'a [&'a str],
+}
+
+/// How long a stream may stall. Disks can be slow, and a restore first deletes all files.
+const STALL_LIMIT: Duration = Duration::from_secs(600);
+
+/// The input or the output of a running script.
+pub struct Stream<'a, T> {
+    script: Script<'a>,
+    process: AttachedProcess,
+    /// Resolves to whether the script has succeeded, or to `None` if the connection breaks first.
+    /// kube does not close the pipes in that case.
+    ended: Shared<BoxFuture<'static, Option<bool>>>,
+    pipe: T,
+}
+
+impl<T: AsyncRead + Unpin> Stream<'_, T> {
+    /// The next `size` bytes; fewer only at the end.
+    pub async fn read(&mut self, size: usize) -> Result<Vec<u8>, Error> {
+        let mut bytes = Vec::with_capacity(size);
+        let mut limited = (&mut self.pipe).take(size as u64);
+        let broken = async {
+            // After a regular end, the pipe still has its last bytes.
+            if self.ended.clone().await.is_some() {
+                std::future::pending().await
+            }
+        };
+        tokio::select! {
+            Ok(Ok(_)) = timeout(STALL_LIMIT, limited.read_to_end(&mut bytes)) => Ok(bytes),
+            _ = timeout(STALL_LIMIT, broken) => Err(Error::Disconnected(self.script.pod.clone())),
+        }
+    }
+}
+
+impl<T: AsyncWrite + Unpin> Stream<'_, T> {
+    /// Returns whether the script still reads. If not, [`Self::finish`] says why.
+    pub async fn write(&mut self, bytes: &[u8]) -> bool {
+        tokio::select! {
+            biased;
+            _ = self.ended.clone() => false,
+            written = timeout(STALL_LIMIT, self.pipe.write_all(bytes)) => matches!(written, Ok(Ok(()))),
+        }
+    }
+}
+
+impl<'a, T> Stream<'a, T> {
+    fn new(
+        script: Script<'a>,
+        mut process: AttachedProcess,
+        pipe: Option<T>,
+    ) -> Result<Self, Error> {
+        let (status, pipe) = (process.take_status().zip(pipe))
+            .ok_or_else(|| super::unexpected("a stream is missing"))?;
+        let ended = status.map(|status| Some(status?.status.as_deref() == Some("Success")));
+        Ok(Self {
+            script,
+            process,
+            ended: ended.boxed().shared(),
+            pipe,
+        })
+    }
+
+    /// Waits until the script has succeeded. Its input stays open, because before Kubernetes 1.30,
+    /// the end of the input ends the connection.
+    pub async fn finish(mut self) -> Result<(), Error> {
+        let pod = self.script.pod;
+        match timeout(STALL_LIMIT, self.ended).await {
+            Ok(Some(true)) => return Ok(()),
+            Ok(Some(false)) => {}
+            Ok(None) | Err(_) => return Err(Error::Disconnected(pod.clone())),
+        }
+
+        let mut reason = String::new();
+        if let Some(stderr) = self.process.stderr() {
+            let _ = timeout(
+                REQUEST_DEADLINE,
+                stderr.take(500).read_to_string(&mut reason),
+            )
+            .await;
+        }
+        Err(Error::Rejected(format!(
+            "a command in `{pod}` failed: {}",
+            reason.trim()
+        )))
+    }
+}
+
+impl Cluster {
+    /// Starts a script, for its output.
+    pub async fn output_of<'a>(
+        &self,
+        script: Script<'a>,
+    ) -> Result<Stream<'a, impl AsyncRead + Unpin + use<>>, Error> {
+        let options = AttachParams::default().max_stdout_buf_size(BUFFER);
+        let mut process = self.start(script, options).await?;
+        let pipe = process.stdout();
+        Stream::new(script, process, pipe)
+    }
+
+    /// Starts a script, for its input. It must know how much to read.
+    pub async fn input_of<'a>(
+        &self,
+        script: Script<'a>,
+    ) -> Result<Stream<'a, impl AsyncWrite + Unpin + use<>>, Error> {
+        let options = AttachParams::default()
+            .stdin(true)
+            .max_stdin_buf_size(BUFFER);
+        let mut process = self.start(script, options).await?;
+        let pipe = process.stdin();
+        Stream::new(script, process, pipe)
+    }
+
+    /// Starts a script, and waits for its first byte. Its input ends when the stream is dropped, or
+    /// when this process dies.
+    pub async fn hold<'a>(
+        &self,
+        script: Script<'a>,
+    ) -> Result<Stream<'a, impl Sized + use<>>, Error> {
+        let mut process = self
+            .start(script, AttachParams::default().stdin(true))
+            .await?;
+        let pipe = process.stdout();
+        let mut stream = Stream::new(script, process, pipe)?;
+        if stream.read(1).await?.is_empty() {
+            stream.finish().await?;
+            return Err(Error::Disconnected(script.pod.clone()));
+        }
+        Ok(stream)
+    }
+
+    /// Returns the output of a short script.
+    pub async fn exec(&self, script: Script<'_>) -> Result<String, Error> {
+        let run = async {
+            let mut stream = self.output_of(script).await?;
+            let output = stream.read(BUFFER).await?;
+            stream
+                .finish()
+                .await
+                .map(|()| String::from_utf8_lossy(&output).into_owned())
+        };
+        let late = |_| self.unreachable(format!("no answer from `{}`", script.pod));
+        timeout(REQUEST_DEADLINE * 3, run).await.map_err(late)?
+    }
+
+    /// Passes the output of one script to another. It has no deadline, because its data has no
+    /// limit.
+    pub async fn pipe(&self, from: Script<'_>, to: Script<'_>) -> Result<(), Error> {
+        let (mut sender, mut receiver) = (self.output_of(from).await?, self.input_of(to).await?);
+        loop {
+            let bytes = sender.read(BUFFER).await?;
+            if bytes.is_empty() {
+                sender.finish().await?;
+                break;
+            }
+            if !receiver.write(&bytes).await {
+                break;
+            }
+        }
+        receiver.finish().await
+    }
+
+    pub(super) async fn start(
+        &self,
+        script: Script<'_>,
+        options: AttachParams,
+    ) -> Result<AttachedProcess, Error> {
+        let pods = Api::<Pod>::namespaced(self.client.clone(), &script.pod.namespace);
+        let command = [&["sh", "-ec", script.text, "sh"], script.arguments].concat();
+        let options = options
+            .container(script.container)
+            .max_stderr_buf_size(BUFFER);
+        let what = format!("starting a command in {}", script.pod);
+        self.in_time(&what, pods.exec(&script.pod.name, command, &options))
+            .await
+    }
+}

@@ -1,0 +1,89 @@
+//! Keeps the last runs of a namespace in a ConfigMap. Each has its own key, so that a run can note
+//! its end without the Lease.
+
+use super::labels::MANAGER;
+use super::manifests::collection;
+use super::{Cluster, Error, objects, unexpected};
+use crate::reconcile::history::{Entry, Outcome};
+use fabkube_generate::desired::Key;
+use fabkube_model::network::names;
+use kube::api::{GetParams, Patch, PatchParams};
+use serde::de::IgnoredAny;
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+
+/// Begins the key of each entry.
+const PREFIX: &str = "run-";
+
+const MOST_ENTRIES: usize = 30;
+
+impl Cluster {
+    /// The oldest first. Entries that cannot be read are left out: no decision depends on them.
+    pub async fn history(&self, network: &str, namespace: &str) -> Result<Vec<Entry>, Error> {
+        let texts = self
+            .history_texts(network, namespace)
+            .await?
+            .unwrap_or_default();
+        Ok(texts
+            .values()
+            .filter_map(|text| serde_json::from_str(text).ok())
+            .collect())
+    }
+
+    /// Adds an entry, or replaces the one with the same time. Drops the oldest ones.
+    pub async fn write_history(
+        &self,
+        network: &str,
+        namespace: &str,
+        entry: &Entry,
+    ) -> Result<(), Error> {
+        let key = Key::new(namespace, &names::history(network));
+        let mut known = self.history_texts(network, namespace).await?;
+        if known.is_none() {
+            self.write_note(network, &key, "network", &network).await?;
+        }
+
+        let file = format!("{PREFIX}{:020}", entry.time.unix_timestamp_nanos());
+        let known = known.get_or_insert_default();
+        known.remove(&file);
+        // The operator has such an entry after each start and each wait. They must not displace
+        // others.
+        let is_empty = |text: &String| {
+            serde_json::from_str(text)
+                .is_ok_and(|old: Entry| old.outcome == Outcome::Done && old.changes.is_empty())
+        };
+        let (empty, others): (Vec<_>, Vec<_>) = known.iter().partition(|(_, text)| is_empty(text));
+        let dropped = others.into_iter().rev().skip(MOST_ENTRIES - 1).chain(empty);
+        let mut data: Map<_, _> = dropped
+            .map(|(file, _)| (file.clone(), Value::Null))
+            .collect();
+        data.insert(
+            file,
+            serde_json::to_string(entry).map_err(unexpected)?.into(),
+        );
+
+        let options = PatchParams {
+            field_manager: Some(MANAGER.to_owned()),
+            ..PatchParams::default()
+        };
+        let maps = collection("v1", "ConfigMap", namespace);
+        let request = maps.patch(&key.name, &options, &Patch::Merge(json!({"data": data})));
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+
+    /// By key; `None` if the ConfigMap does not exist.
+    async fn history_texts(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Option<BTreeMap<String, String>>, Error> {
+        let maps = collection("v1", "ConfigMap", namespace);
+        let request = maps.get(&names::history(network), &GetParams::default());
+        let mut texts = match self.send::<objects::Data>(request).await {
+            Err(Error::NotFound(_)) => return Ok(None),
+            found => found?.data,
+        };
+        texts.retain(|file, _| file.starts_with(PREFIX));
+        Ok(Some(texts))
+    }
+}

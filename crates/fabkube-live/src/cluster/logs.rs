@@ -1,0 +1,308 @@
+//! The logs of pods: whole, or the few lines that explain a problem.
+
+use super::manifests::collection;
+use super::{Cluster, Error, objects};
+use fabkube_generate::desired::Key;
+use fabkube_model::network::Labels;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{AsyncBufReadExt, StreamExt};
+use kube::api::{ListParams, LogParams};
+use kube::core::Request;
+use std::collections::BTreeSet;
+use std::io;
+use std::time::Duration;
+
+/// How often `follow` looks for new pods.
+const POLL_PERIOD: Duration = Duration::from_secs(1);
+
+/// The pods with these labels in a namespace.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Pods<'a> {
+    pub namespace: &'a str,
+    pub selector: Labels,
+}
+
+/// The logs of the main containers of some pods.
+pub struct Logs<'a> {
+    pub pods: &'a BTreeSet<Pods<'a>>,
+    /// Whether to wait for new lines, also those of restarted and new pods.
+    pub follow: bool,
+    /// How many of each pod's earlier lines to print; `None` for all.
+    pub tail: Option<u32>,
+    /// Gets the name of a pod, and a line without its end.
+    pub print: &'a dyn Fn(&str, &str) -> io::Result<()>,
+}
+
+/// One run of a pod's main container.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Process {
+    namespace: String,
+    pod: String,
+    uid: String,
+    container: String,
+    restarts: u32,
+    /// When the run before it has failed, in RFC 3339, if that run's log is not this one's.
+    crash: Option<String>,
+}
+
+impl Process {
+    fn without_crash(self) -> Self {
+        Self {
+            crash: None,
+            ..self
+        }
+    }
+}
+
+/// A run of a container.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Run {
+    Current,
+    Previous,
+}
+
+impl Cluster {
+    /// Prints logs, and returns how many pods have one. It ends early if `print` fails.
+    pub async fn logs(&self, logs: &Logs<'_>) -> Result<usize, Error> {
+        let first = self.processes(logs.pods).await?;
+        let mut known: BTreeSet<_> = first.iter().cloned().map(Process::without_crash).collect();
+        let first = first
+            .into_iter()
+            .map(|process| self.print_log(process, logs.tail, logs));
+        if !logs.follow {
+            for log in first {
+                if log.await?.is_err() {
+                    break;
+                }
+            }
+            return Ok(known.len());
+        }
+
+        let mut streams: FuturesUnordered<_> = first.collect();
+        loop {
+            let mut next = std::pin::pin!(async {
+                tokio::time::sleep(POLL_PERIOD).await;
+                self.processes(logs.pods).await.unwrap_or_default()
+            });
+            let found = loop {
+                tokio::select! {
+                    found = &mut next => break found,
+                    Some(ended) = streams.next() => match ended {
+                        Ok(Err(_)) => return Ok(known.len()),
+                        Err(error @ Error::Forbidden(_)) => return Err(error),
+                        // The pod has gone.
+                        _ => {}
+                    },
+                }
+            };
+            // The log of a run that crashes now has been followed.
+            let found = found.into_iter().map(Process::without_crash);
+            let new = found.filter(|process| known.insert(process.clone()));
+            streams.extend(new.map(|process| self.print_log(process, None, logs)));
+        }
+    }
+
+    /// Those that have started.
+    async fn processes(&self, wanted: &BTreeSet<Pods<'_>>) -> Result<BTreeSet<Process>, Error> {
+        let mut all = BTreeSet::new();
+        for namespace in wanted
+            .iter()
+            .map(|pods| pods.namespace)
+            .collect::<BTreeSet<_>>()
+        {
+            // Not only fabkube's own pods, because peers can start chaincodes.
+            let selection = ListParams::default().labels("app.kubernetes.io/component");
+            let path = collection("v1", "Pod", namespace).url_path;
+            let pods: Vec<objects::Pod> = self.list(path, &selection).await?;
+            let is_wanted = |pod: &&objects::Pod| {
+                wanted
+                    .iter()
+                    .any(|pods| pods.namespace == namespace && pod.has_labels(&pods.selector))
+            };
+            all.extend(pods.iter().filter(is_wanted).filter_map(|pod| {
+                // As for kubectl: service meshes set this when they put their container first.
+                let named = pod
+                    .metadata
+                    .annotations
+                    .get("kubectl.kubernetes.io/default-container");
+                let container = named.unwrap_or(&pod.spec.containers.first()?.name);
+                let mut all = pod.status.container_statuses.iter();
+                let status = all.find(|status| status.name == *container)?;
+                let has_log =
+                    status.state.waiting.is_none() || status.last_state.terminated.is_some();
+                has_log.then(|| Process {
+                    namespace: namespace.to_owned(),
+                    pod: pod.metadata.name.clone(),
+                    uid: pod.metadata.uid.clone(),
+                    container: container.clone(),
+                    restarts: status.restart_count,
+                    crash: (status.last_state.terminated.as_ref())
+                        .filter(|end| end.exit_code != 0 && status.state.running.is_some())
+                        .map(|end| end.finished_at.clone().unwrap_or_default()),
+                })
+            }));
+        }
+        Ok(all)
+    }
+
+    /// The inner error is that of printing.
+    async fn print_log(
+        &self,
+        process: Process,
+        tail: Option<u32>,
+        logs: &Logs<'_>,
+    ) -> Result<io::Result<()>, Error> {
+        if let Some(time) = &process.crash {
+            let mut lines = self
+                .log_of(&process, Run::Previous, tail.map(i64::from))
+                .await;
+            lines.push(format!(
+                "--- the container crashed at {time}, and was restarted ---"
+            ));
+            let printed = lines
+                .iter()
+                .try_for_each(|line| (logs.print)(&process.pod, line));
+            if printed.is_err() {
+                return Ok(printed);
+            }
+        }
+
+        let selection = LogParams {
+            container: Some(process.container),
+            follow: logs.follow,
+            tail_lines: tail.map(i64::from),
+            ..LogParams::default()
+        };
+        let request = collection("v1", "Pod", &process.namespace).logs(&process.pod, &selection);
+        let stream = self
+            .client
+            .request_stream(request.map_err(super::unexpected)?);
+        let (mut stream, mut line) = (
+            std::pin::pin!(self.in_time("reading a log", stream).await?),
+            Vec::new(),
+        );
+        while stream
+            .read_until(b'\n', &mut line)
+            .await
+            .is_ok_and(|length| length > 0)
+        {
+            let printed = (logs.print)(&process.pod, String::from_utf8_lossy(&line).trim_end());
+            if printed.is_err() {
+                return Ok(printed);
+            }
+            line.clear();
+        }
+        Ok(Ok(()))
+    }
+}
+
+/// For lines that explain a problem, which are optional. Their machine may be the one that is down.
+const LOG_DEADLINE: Duration = Duration::from_secs(3);
+
+/// Enough for a panic with its stack traces.
+const LAST_LINES: Option<i64> = Some(100);
+
+/// Enough for a fatal error, which has the traces of all goroutines.
+const TRACE_LINES: i64 = 1000;
+
+impl Cluster {
+    /// The last warning or error of a peer or an orderer.
+    pub async fn last_warning(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+    ) -> Option<String> {
+        let lines = self.log(namespace, pod, container, LAST_LINES).await;
+        lines.into_iter().rfind(|line| {
+            [" WARN ", " ERRO "]
+                .iter()
+                .any(|level| line.contains(level))
+        })
+    }
+
+    /// The first line of a Go panic, or else the last lines.
+    pub(super) async fn last_words(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+    ) -> Vec<String> {
+        let mut lines = self.log(namespace, pod, container, LAST_LINES).await;
+        match lines.iter().find(|line| line.starts_with("panic: ")) {
+            Some(panic) => vec![panic.clone()],
+            None => lines.split_off(lines.len().saturating_sub(3)),
+        }
+    }
+
+    /// The stack trace of the Go program that has crashed last in these pods; empty if there is
+    /// none.
+    pub async fn last_trace(&self, pods: &BTreeSet<Pods<'_>>) -> Vec<String> {
+        let mut all: Vec<_> = self.processes(pods).await.into_iter().flatten().collect();
+        all.sort_by(|one, other| other.crash.cmp(&one.crash));
+        // Until its restart, the crashed run is the current one.
+        let current = all.iter().map(|process| (process, Run::Current));
+        let previous = all.first().map(|process| (process, Run::Previous));
+        for (process, run) in current.chain(previous) {
+            let mut lines = self.log_of(process, run, Some(TRACE_LINES)).await;
+            let is_start = |line: &String| {
+                ["panic: ", "fatal error: "]
+                    .iter()
+                    .any(|start| line.starts_with(start))
+            };
+            if let Some(start) = lines.iter().rposition(is_start) {
+                return lines.split_off(start);
+            }
+        }
+        Vec::new()
+    }
+
+    async fn log_of(&self, process: &Process, run: Run, tail_lines: Option<i64>) -> Vec<String> {
+        let selection = LogParams {
+            container: Some(process.container.clone()),
+            previous: run == Run::Previous,
+            tail_lines,
+            ..LogParams::default()
+        };
+        self.lines(&process.namespace, &process.pod, &selection)
+            .await
+    }
+
+    /// What a container has written at its start.
+    pub async fn first_lines(&self, pod: &Key, container: &str) -> Vec<String> {
+        self.log(&pod.namespace, &pod.name, container, None).await
+    }
+
+    async fn log(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+        tail_lines: Option<i64>,
+    ) -> Vec<String> {
+        let selection = LogParams {
+            container: Some(container.to_owned()),
+            tail_lines,
+            limit_bytes: Some(1 << 20),
+            ..LogParams::default()
+        };
+        self.lines(namespace, pod, &selection).await
+    }
+
+    async fn lines(&self, namespace: &str, pod: &str, selection: &LogParams) -> Vec<String> {
+        let Ok(request) =
+            Request::new(format!("/api/v1/namespaces/{namespace}/pods")).logs(pod, selection)
+        else {
+            return Vec::new();
+        };
+        let Ok(Ok(text)) =
+            tokio::time::timeout(LOG_DEADLINE, self.client.request_text(request)).await
+        else {
+            return Vec::new();
+        };
+        let lines = text.lines().filter(|line| !line.trim().is_empty());
+        lines
+            .map(|line| anstream::adapter::strip_str(line).to_string())
+            .collect()
+    }
+}

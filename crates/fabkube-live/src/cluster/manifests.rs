@@ -1,0 +1,196 @@
+//! The rendered objects as Kubernetes' API takes them, and the paths of their kinds.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_generate::crypto::FormerKeys;
+use fabkube_generate::desired::{Key, Node, ObjectKey};
+use fabkube_generate::render::{self, Object};
+use fabkube_model::network::names;
+use kube::core::{ApiResource, GroupVersionKind, Request};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// kubectl keeps the last manifest here. fabkube does the same, so that each of them knows which
+/// fields to remove after the other.
+pub(super) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+
+/// All annotations together may have 256 KiB.
+const LARGEST_COPY: usize = 200 * 1024;
+
+/// The kinds that every user needs. Others may never have been permitted.
+pub(super) const ESSENTIAL: [&str; 5] = [
+    "ConfigMap",
+    "Deployment",
+    "Secret",
+    "Service",
+    "StatefulSet",
+];
+
+/// Only `destroy` deletes this kind. `apply` never renders it, and its Secret would go with it.
+pub(super) const EXTERNAL_SECRET: &str = "ExternalSecret";
+
+/// The kinds that are deleted when the files no longer have them, with their API versions.
+pub(super) const PRUNED: [(&str, &str); 18] = [
+    ("ConfigMap", "v1"),
+    ("CronJob", "batch/v1"),
+    ("Deployment", "apps/v1"),
+    ("EndpointSlice", "discovery.k8s.io/v1"),
+    (EXTERNAL_SECRET, "external-secrets.io/v1"),
+    ("Ingress", "networking.k8s.io/v1"),
+    ("LimitRange", "v1"),
+    ("NetworkPolicy", "networking.k8s.io/v1"),
+    ("PodDisruptionBudget", "policy/v1"),
+    ("PrometheusRule", "monitoring.coreos.com/v1"),
+    ("Role", "rbac.authorization.k8s.io/v1"),
+    ("RoleBinding", "rbac.authorization.k8s.io/v1"),
+    ("Secret", "v1"),
+    ("Service", "v1"),
+    ("ServiceAccount", "v1"),
+    ("ServiceMonitor", "monitoring.coreos.com/v1"),
+    ("StatefulSet", "apps/v1"),
+    ("TLSRoute", "gateway.networking.k8s.io/v1"),
+];
+
+/// Manifests by their object. They contain private keys, and cannot be printed.
+#[derive(Clone, Default)]
+pub struct Manifests {
+    pub(super) all: BTreeMap<ObjectKey, Value>,
+    /// See [`render::digest`].
+    pub(super) digest: String,
+}
+
+impl From<BTreeMap<ObjectKey, Value>> for Manifests {
+    fn from(all: BTreeMap<ObjectKey, Value>) -> Self {
+        Self {
+            all,
+            digest: String::new(),
+        }
+    }
+}
+
+impl Manifests {
+    /// Those of `objects` that `is_wanted` accepts. It gets the namespace and the label `org`.
+    pub fn new(objects: &[Object], is_wanted: impl Fn(&str, Option<&str>) -> bool) -> Self {
+        let all = objects.iter().filter_map(|object| {
+            let manifest = serde_json::to_value(object.value()).ok()?;
+            let key = Key {
+                namespace: object.namespace.clone().unwrap_or_default(),
+                name: object.name.clone(),
+            };
+            let namespace = object.namespace.as_ref().unwrap_or(&object.name);
+            let kind = object.kind.clone();
+            is_wanted(namespace, manifest["metadata"]["labels"]["org"].as_str())
+                .then_some((ObjectKey { kind, key }, manifest))
+        });
+        Self {
+            all: all.collect(),
+            digest: render::digest(objects),
+        }
+    }
+
+    /// The checksum of the agents' bundle among some objects; empty if there is none.
+    pub fn bundle_checksum(objects: &[Object]) -> String {
+        let mut parts = objects
+            .iter()
+            .filter(|object| object.template.starts_with("agent/") && object.kind == "ConfigMap");
+        let part = parts.next().map(Object::value).unwrap_or_default();
+        let checksum = part["metadata"]["annotations"][names::BUNDLE_CHECKSUM].as_str();
+        checksum.unwrap_or_default().to_owned()
+    }
+
+    /// Sorted by kind, namespace and name.
+    pub fn keys(&self) -> Vec<ObjectKey> {
+        self.all.keys().cloned().collect()
+    }
+
+    /// Gives an orderer keys that it had before. Its pod template changes too, so that a plan
+    /// replaces them like any old keys.
+    pub fn use_former_keys(&mut self, orderer: &Node, keys: &FormerKeys) {
+        let is_own = |object: &ObjectKey| object.key.namespace == orderer.key.namespace;
+        for (object, manifest) in self.all.iter_mut().filter(|(object, _)| is_own(object)) {
+            if object.kind == "Secret" && orderer.secrets.contains_key(&object.key.name) {
+                for (file, content) in keys.files() {
+                    if let Some(value) = manifest["data"].get_mut(file) {
+                        *value = BASE64_STANDARD.encode(content).into();
+                    }
+                }
+            } else if object.kind == "StatefulSet" && object.key == orderer.key {
+                let template = &mut manifest["spec"]["template"];
+                template["metadata"]["annotations"]["checksum/material"] = "restored".into();
+                // An orderer does not start with a certificate that its own MSP revokes.
+                let volumes = template["spec"]["volumes"]
+                    .as_array_mut()
+                    .into_iter()
+                    .flatten();
+                let lists = volumes
+                    .filter_map(|volume| volume.pointer_mut("/secret/items")?.as_array_mut());
+                for items in lists.filter(|_| keys.has_identity()) {
+                    items.retain(|item| {
+                        !item["path"]
+                            .as_str()
+                            .is_some_and(|path| path.starts_with("crls/"))
+                    });
+                }
+            }
+        }
+    }
+
+    /// The collection that contains an object.
+    pub(super) fn collection(&self, object: &ObjectKey) -> Request {
+        let own = self
+            .all
+            .get(object)
+            .and_then(|manifest| manifest["apiVersion"].as_str());
+        let known = PRUNED
+            .iter()
+            .find(|(kind, _)| *kind == object.kind)
+            .map(|(_, version)| *version);
+        collection(
+            own.or(known).unwrap_or("v1"),
+            &object.kind,
+            &object.key.namespace,
+        )
+    }
+}
+
+/// The objects of a kind in a namespace, which is empty for cluster-wide kinds.
+pub(super) fn collection(api_version: &str, kind: &str, namespace: &str) -> Request {
+    let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
+    let plural = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind)).plural;
+    let root = if group.is_empty() { "api" } else { "apis" };
+    Request::new(match namespace {
+        "" => format!("/{root}/{api_version}/{plural}"),
+        _ => format!("/{root}/{api_version}/namespaces/{namespace}/{plural}"),
+    })
+}
+
+/// A manifest with the copy of itself. Secrets get none, because tools show annotations.
+pub(super) fn annotated(manifest: &Value) -> Value {
+    let (mut manifest, copy) = (manifest.clone(), manifest.to_string());
+    let annotations = &manifest["metadata"]["annotations"];
+    if manifest["kind"] != "Secret"
+        && copy.len() < LARGEST_COPY
+        && (annotations.is_null() || annotations.is_object())
+    {
+        manifest["metadata"]["annotations"][LAST_APPLIED] = copy.into();
+    }
+    manifest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabkube_generate::render::Templates;
+
+    #[test]
+    fn every_rendered_kind_is_pruned_or_exempt() {
+        // These hold data, or run once; `destroy` deletes Jobs and Workflows by their labels.
+        let exempt = ["Namespace", "PersistentVolumeClaim", "Job", "Workflow"];
+        for template in Templates::built_in().iter() {
+            let lines = template.text.lines();
+            for kind in lines.filter_map(|line| line.strip_prefix("kind: ")) {
+                let is_pruned = PRUNED.iter().any(|(pruned, _)| *pruned == kind);
+                assert!(is_pruned || exempt.contains(&kind), "{kind}");
+            }
+        }
+    }
+}

@@ -1,0 +1,443 @@
+//! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline,
+//! and is repeated after a failure that can pass.
+
+mod admission;
+mod agents;
+mod backoff;
+mod claims;
+mod clock;
+mod diff;
+mod exec;
+mod forward;
+mod history;
+mod inventory;
+mod labels;
+mod lease;
+mod logs;
+mod manifests;
+mod objects;
+mod proxy;
+mod records;
+mod relay;
+mod tools;
+mod tunnel;
+mod volumes;
+mod workloads;
+mod write;
+
+pub use agents::EventKind;
+pub use backoff::Backoff;
+pub use exec::{Script, Stream};
+pub use inventory::{Found, Searched};
+pub use logs::{Logs, Pods};
+pub use manifests::Manifests;
+pub use records::Restore;
+pub use relay::{Relay, RelayEvent};
+pub use tunnel::Tunnel;
+pub use volumes::{HELPER, StatefulSet};
+pub use write::Mode;
+
+use crate::reconcile::retry::RETRY_LIMIT;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use fabkube_generate::desired::Key;
+use futures_util::{StreamExt, stream};
+use kube::api::{GetParams, ListParams};
+use kube::client::AuthError;
+use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
+use kube::core::Request;
+use kube::{Client, Config};
+use rand_core::{OsRng, RngCore};
+use serde::de::DeserializeOwned;
+use std::collections::BTreeMap;
+use std::env;
+use std::io::IsTerminal;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::time::Instant;
+use tracing::debug;
+
+/// The limit for each request to Kubernetes, and for each question to a node.
+pub const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
+
+/// How many pods or nodes are asked at once.
+pub const CONCURRENCY: usize = 16;
+
+/// The name of the context in a pod without a kubeconfig.
+pub const IN_CLUSTER: &str = "in-cluster";
+
+/// Why a request failed.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Error {
+    #[error("no cluster is configured: {0}")]
+    NoConfig(String),
+    #[error("cannot log in to the cluster: {0}")]
+    Login(String),
+    #[error("cannot use the certificates in the kubeconfig: {0}")]
+    Certificate(String),
+    #[error("cannot reach the cluster at {server}: {reason}")]
+    Unreachable { server: String, reason: String },
+    /// The API server is busy or has failed (429 or 5xx).
+    #[error("the cluster cannot answer now: {0}")]
+    Unavailable(String),
+    #[error("the connection to `{0}` was lost")]
+    Disconnected(Key),
+    #[error("{0}")]
+    Forbidden(String),
+    #[error("{0}")]
+    NotFound(String),
+    /// The object has changed meanwhile.
+    #[error("{0}")]
+    Conflict(String),
+    /// The request is invalid.
+    #[error("{0}")]
+    Rejected(String),
+    #[error("{0}")]
+    Lease(String),
+    #[error("the restore of `{0}` is unfinished, so nodes may have incomplete data")]
+    Restoring(String),
+    #[error("the record in the ConfigMap `{}` is damaged, or from a newer fabkube", .0.qualified())]
+    Record(Key),
+    #[error("unexpected answer from the cluster: {0}")]
+    Unexpected(String),
+}
+
+impl Error {
+    /// Whether the same request may succeed later.
+    pub fn is_passing(&self) -> bool {
+        matches!(
+            self,
+            Self::Unreachable { .. }
+                | Self::Unavailable(_)
+                | Self::Disconnected(_)
+                | Self::Conflict(_)
+        )
+    }
+
+    /// The remedy.
+    pub fn help(&self) -> &'static str {
+        match self {
+            Self::NoConfig(_) => {
+                "set `KUBECONFIG` to the file that kubectl uses, and `--context` or `kubeContext` \
+                 in values.yaml to a name in `kubectl config get-contexts`"
+            }
+            Self::Login(_) => "log in again, until `kubectl get pods` works",
+            Self::Certificate(_) => {
+                "unlike kubectl, fabkube needs a client certificate of X.509 version 3: issue it \
+                 again with an extension, such as `extendedKeyUsage=clientAuth`"
+            }
+            Self::Forbidden(_) => {
+                "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`"
+            }
+            Self::Disconnected(_) => {
+                "run the command again, if possible on a more stable connection"
+            }
+            Self::Conflict(_) | Self::Lease(_) => {
+                "run the command again; it continues where it stopped"
+            }
+            Self::Restoring(_) => {
+                "finish it with `fabkube backup restore NAME`, or restore another backup of the \
+                 same nodes"
+            }
+            Self::Record(_) => {
+                "use the fabkube that has last changed this network; if the record is damaged, \
+                 make sure that your files are the newest, and delete the ConfigMap"
+            }
+            Self::Unreachable { .. }
+            | Self::Unavailable(_)
+            | Self::NotFound(_)
+            | Self::Rejected(_)
+            | Self::Unexpected(_) => {
+                "check that `kubectl get pods` works, or select another cluster with `--context`"
+            }
+        }
+    }
+}
+
+/// A request, unless its name is invalid.
+type Prepared = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
+
+/// A Kubernetes cluster. Clones share their connections.
+#[derive(Clone)]
+pub struct Cluster {
+    /// The name of the context, or [`IN_CLUSTER`].
+    pub context: String,
+    /// The same, if it was selected by its name, and not as the current one.
+    pub selected: Option<String>,
+    /// Who runs this process: the name of a user, or of a pod.
+    pub user: String,
+    server: String,
+    client: Client,
+    /// The name of this process in Leases.
+    holder: String,
+    /// Until the API server has answered once, its address may simply be wrong.
+    has_answered: Arc<AtomicBool>,
+    /// How far this machine's clock is ahead. Zero before [`Self::compare_clocks`].
+    clock_lead: time::Duration,
+}
+
+impl Cluster {
+    /// Reads the kubeconfig, or uses the pod's own account if there is none. Does not connect yet.
+    pub async fn new(context: Option<&str>) -> Result<Self, Error> {
+        let (file, selected) = (kubeconfig().map_err(no_config)?, context.map(str::to_owned));
+        let (context, mut config) = match selected.clone().or(file.current_context.clone()) {
+            Some(context) if !context.is_empty() => {
+                let options = KubeConfigOptions {
+                    context: Some(context.clone()),
+                    ..KubeConfigOptions::default()
+                };
+                let configured = proxy::in_kubeconfig(&file, &context);
+                let config = Config::from_custom_kubeconfig(file, &options).await;
+                let mut config = config.map_err(no_config)?;
+                let variable = |name: &str| env::var(name).ok();
+                config.proxy_url = proxy::choose(&config.cluster_url, configured, variable)?;
+                (context, config)
+            }
+            _ => {
+                let missing =
+                    Error::NoConfig("no kubeconfig with a current context was found".to_owned());
+                (
+                    IN_CLUSTER.to_owned(),
+                    Config::incluster().map_err(|_| missing)?,
+                )
+            }
+        };
+        config.default_retry = false;
+        // Without a password that the URL may contain.
+        let mut server = without_user(&config.cluster_url);
+        if let Some(proxy) = &config.proxy_url {
+            server += &format!(" through the proxy {}", without_user(proxy));
+        }
+        Ok(Self {
+            selected,
+            ..Self::with_client(context, server, log_in(config).await?)
+        })
+    }
+
+    /// `server` is the address in messages.
+    pub fn with_client(context: String, server: String, client: Client) -> Self {
+        let variables = [
+            "GITHUB_ACTOR",
+            "GITLAB_USER_LOGIN",
+            "USER",
+            "USERNAME",
+            "HOSTNAME",
+        ];
+        let user = variables.into_iter().find_map(|name| env::var(name).ok());
+        let user = user.unwrap_or("fabkube".to_owned());
+        Self {
+            context,
+            selected: None,
+            holder: format!("{user}-{:08x}", OsRng.next_u32()),
+            user,
+            server,
+            client,
+            has_answered: Arc::default(),
+            clock_lead: time::Duration::ZERO,
+        }
+    }
+
+    /// The values in a Secret, by key.
+    pub async fn secret(&self, key: &Key) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+        let request = Request::new(format!("/api/v1/namespaces/{}/secrets", key.namespace));
+        let secret: objects::Data = self
+            .send(request.get(&key.name, &GetParams::default()))
+            .await?;
+        let values = secret.data.into_iter();
+        Ok(values
+            .filter_map(|(key, value)| Some((key, STANDARD.decode(value).ok()?)))
+            .collect())
+    }
+
+    async fn list<T: DeserializeOwned>(
+        &self,
+        path: String,
+        selection: &ListParams,
+    ) -> Result<Vec<T>, Error> {
+        let list: objects::List<T> = self.send(Request::new(path).list(selection)).await?;
+        Ok(list.items)
+    }
+
+    /// Sends a request that has the same effect if it arrives twice.
+    async fn send<T: DeserializeOwned>(&self, request: Prepared) -> Result<T, Error> {
+        parse(&self.repeat(request, Error::is_passing).await?)
+    }
+
+    /// The same for a request with a precondition. [`Error::Conflict`] then says that this does not
+    /// hold, possibly because of an earlier attempt whose answer was lost.
+    async fn send_conditional<T: DeserializeOwned>(&self, request: Prepared) -> Result<T, Error> {
+        let is_passing = |error: &Error| error.is_passing() && !matches!(error, Error::Conflict(_));
+        parse(&self.repeat(request, is_passing).await?)
+    }
+
+    async fn repeat(
+        &self,
+        request: Prepared,
+        is_passing: fn(&Error) -> bool,
+    ) -> Result<String, Error> {
+        let request = request.map_err(unexpected)?;
+        let what = format!("{} {}", request.method(), request.uri());
+        let (backoff, mut is_first) = (Backoff::new(RETRY_LIMIT), true);
+        loop {
+            let answer = self
+                .in_time(&what, Box::pin(self.client.request_text(request.clone())))
+                .await;
+            let is_worth_it = is_first || self.has_answered.load(Ordering::Relaxed);
+            if !answer.as_ref().is_err_and(is_passing) || !is_worth_it || !backoff.pause().await {
+                return answer;
+            }
+            is_first = false;
+        }
+    }
+
+    /// Waits for one answer, and logs it as `what`. The log has no bodies, because they can contain
+    /// keys.
+    async fn in_time<T>(
+        &self,
+        what: &str,
+        request: impl Future<Output = kube::Result<T>>,
+    ) -> Result<T, Error> {
+        let begun = Instant::now();
+        let answer = tokio::time::timeout(REQUEST_DEADLINE, request).await;
+        let result = match &answer {
+            Ok(Ok(_)) => "ok".to_owned(),
+            Ok(Err(kube::Error::Api(status))) => format!("status {}", status.code),
+            Ok(Err(_)) => "no connection".to_owned(),
+            Err(_) => "no answer".to_owned(),
+        };
+        debug!(
+            "{}: {result} after {:.0?}",
+            what.trim_end_matches('?'),
+            begun.elapsed()
+        );
+        if let Ok(Ok(_) | Err(kube::Error::Api(_))) = answer {
+            self.has_answered.store(true, Ordering::Relaxed);
+        }
+
+        match answer {
+            Ok(answer) => answer.map_err(|error| self.error(error)),
+            Err(_) => Err(self.unreachable(format!("no answer within {REQUEST_DEADLINE:?}"))),
+        }
+    }
+
+    fn error(&self, error: kube::Error) -> Error {
+        match error {
+            kube::Error::Api(status) => match status.code {
+                401 => Error::Login(status.message),
+                403 => Error::Forbidden(status.message),
+                404 => Error::NotFound(format!("{:.200}", status.message.trim())),
+                409 => Error::Conflict(status.message),
+                400 | 422 => Error::Rejected(format!("{:.500}", status.message)),
+                code @ (429 | 500..) => {
+                    Error::Unavailable(format!("{:.200} (status {code})", status.message))
+                }
+                code => unexpected(format!("{:.200} (status {code})", status.message)),
+            },
+            // Tokens are renewed within the client's stack of services.
+            kube::Error::Service(error) if error.is::<AuthError>() => login_error(&*error),
+            kube::Error::Auth(error) => login_error(&error),
+            error => {
+                let causes =
+                    std::iter::successors(Some(&error as &dyn std::error::Error), |cause| {
+                        cause.source()
+                    });
+                self.unreachable(causes.last().unwrap_or(&error).to_string())
+            }
+        }
+    }
+
+    fn unreachable(&self, reason: String) -> Error {
+        Error::Unreachable {
+            server: self.server.clone(),
+            reason,
+        }
+    }
+}
+
+/// The results in the order of the tasks. A slow task does not delay the start of others.
+pub async fn concurrently<F: Future>(tasks: impl Iterator<Item = F>) -> Vec<F::Output> {
+    let numbered = tasks
+        .enumerate()
+        .map(|(index, task)| async move { (index, task.await) });
+    let results: BTreeMap<_, _> = stream::iter(numbered)
+        .buffer_unordered(CONCURRENCY)
+        .collect()
+        .await;
+    results.into_values().collect()
+}
+
+fn without_user(url: &http::Uri) -> String {
+    let authority = url.authority().map_or("", |authority| authority.as_str());
+    let host = authority.rsplit('@').next().unwrap_or_default();
+    format!("{}://{host}", url.scheme_str().unwrap_or("https"))
+}
+
+/// Runs the exec plug-in, if there is one. In a terminal, it may wait for the user.
+async fn log_in(config: Config) -> Result<Client, Error> {
+    let limit = REQUEST_DEADLINE
+        * if std::io::stdin().is_terminal() {
+            30
+        } else {
+            2
+        };
+    let client = tokio::task::spawn_blocking(|| {
+        Client::try_from(config).map_err(|error| match &error {
+            kube::Error::Auth(error) => login_error(error),
+            kube::Error::RustlsTls(error) => Error::Certificate(error.to_string()),
+            kube::Error::ProxyProtocolUnsupported { .. }
+            | kube::Error::ProxyProtocolDisabled { .. } => Error::NoConfig(
+                "its `proxy-url` must begin with `http://` or `socks5://`".to_owned(),
+            ),
+            error => login_error(error),
+        })
+    });
+    match tokio::time::timeout(limit, client).await {
+        Ok(client) => client.map_err(unexpected)?,
+        Err(_) => Err(Error::Login(format!(
+            "the exec plug-in did not end within {limit:?}"
+        ))),
+    }
+}
+
+/// kube's own texts contain the arguments, the variables and the output of exec plug-ins.
+fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
+    Error::Login(match error.downcast_ref() {
+        Some(AuthError::AuthExecRun { out, .. }) => {
+            format!("the exec plug-in failed ({})", out.status)
+        }
+        Some(AuthError::AuthExecStart(error)) => {
+            format!("cannot start the program in `exec.command` of the kubeconfig: {error}")
+        }
+        Some(AuthError::AuthExecParse(_)) => {
+            "the exec plug-in printed no valid credentials".to_owned()
+        }
+        _ => error.to_string(),
+    })
+}
+
+/// Like kubectl, but unlike [`Kubeconfig::read`], this skips files that do not exist.
+fn kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
+    fabkube_model::input::kubeconfig::files()
+        .iter()
+        .try_fold(Kubeconfig::default(), |all, path| {
+            all.merge(Kubeconfig::read_from(path)?)
+        })
+}
+
+fn no_config(error: KubeconfigError) -> Error {
+    Error::NoConfig(match error {
+        KubeconfigError::LoadContext(name) => format!("unknown context `{name}`"),
+        // The parser's error quotes the file, which contains credentials.
+        KubeconfigError::Parse(_) => "the kubeconfig is not valid".to_owned(),
+        error => error.to_string(),
+    })
+}
+
+fn parse<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
+    serde_json::from_str(text).map_err(unexpected)
+}
+
+fn unexpected(reason: impl ToString) -> Error {
+    Error::Unexpected(reason.to_string())
+}

@@ -1,0 +1,233 @@
+//! What fabkube notes in ConfigMaps: the record of each channel, the signatures of agents, and the
+//! markers of backups and restores.
+
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, NOTE};
+use super::manifests::collection;
+use super::{Cluster, Error, objects, unexpected};
+use crate::reconcile::observed::Revision;
+use crate::reconcile::record::{Record, Signature};
+use fabkube_generate::desired::Key;
+use fabkube_model::network::{check_channel_name, names};
+use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams};
+use serde::Serialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Raise it when an older fabkube would misread a note, or lose a part of it.
+const FORMAT: &str = "1";
+
+const RECORD: &str = "record.json";
+const SIGNATURES: &str = "signatures.json";
+const STOPPED: &str = "stopped.json";
+const RESTORE: &str = "restore";
+
+/// A restore that has begun.
+#[derive(serde::Serialize, serde::Deserialize)]
+pub struct Restore {
+    pub backup: String,
+    /// The StatefulSets whose volumes it replaces.
+    pub sets: BTreeSet<Key>,
+}
+
+/// What fabkube has noted in one namespace, each with the name of its network.
+#[derive(Default)]
+pub struct Notes {
+    /// The networks that have any note here.
+    pub networks: BTreeSet<String>,
+    pub records: Vec<(String, Record)>,
+    pub signatures: Vec<(String, Vec<Signature>)>,
+    /// See [`crate::reconcile::observed::Inventory::stopped`].
+    pub stopped: BTreeMap<Key, Revision>,
+}
+
+/// The content of a ConfigMap's file; `None` if it is damaged, or from a newer fabkube.
+fn parse<T: DeserializeOwned>(found: &objects::Data, file: &str) -> Option<T> {
+    let is_known = found
+        .data
+        .get("format")
+        .is_none_or(|format| format == FORMAT);
+    serde_json::from_str(found.data.get(file).filter(|_| is_known)?).ok()
+}
+
+impl Cluster {
+    /// The records and signatures in a namespace. Fails with [`Error::Record`] if a record cannot
+    /// be read: without it, old files could undo revocations.
+    pub async fn notes(&self, namespace: &str) -> Result<Notes, Error> {
+        let selector = format!("{MANAGED_BY}={MANAGER},app.kubernetes.io/component={NOTE}");
+        let path = collection("v1", "ConfigMap", namespace).url_path;
+        let selection = ListParams::default().labels(&selector);
+
+        let mut notes = Notes::default();
+        for found in self.list::<objects::Data>(path, &selection).await? {
+            let network = found
+                .metadata
+                .labels
+                .get(NETWORK)
+                .cloned()
+                .unwrap_or_default();
+            notes.networks.insert(network.clone());
+            if found.data.contains_key(SIGNATURES) {
+                // Its agent signs again.
+                let signatures = parse(&found, SIGNATURES).unwrap_or_default();
+                notes.signatures.push((network, signatures));
+            } else if found.data.contains_key(STOPPED) {
+                // Without it, the nodes only stay stopped until `apply` starts them.
+                let stopped: BTreeMap<String, Revision> =
+                    parse(&found, STOPPED).unwrap_or_default();
+                let stopped = stopped
+                    .into_iter()
+                    .map(|(name, revision)| (Key::new(namespace, &name), revision));
+                notes.stopped.extend(stopped);
+            } else if found.data.contains_key(RECORD) {
+                // The channel becomes part of the name of a ConfigMap that fabkube deletes.
+                let record = parse::<Record>(&found, RECORD)
+                    .filter(|record| check_channel_name(&record.channel).is_ok())
+                    .ok_or_else(|| Error::Record(Key::new(namespace, &found.metadata.name)))?;
+                notes.records.push((network, record));
+            }
+        }
+        Ok(notes)
+    }
+
+    /// Creates or replaces a record.
+    pub async fn write_record(
+        &self,
+        network: &str,
+        namespace: &str,
+        record: &Record,
+    ) -> Result<(), Error> {
+        let key = Key::new(namespace, &names::record(network, &record.channel));
+        self.write_note(network, &key, RECORD, record).await
+    }
+
+    /// Replaces the signatures that the agent of a namespace has for a channel.
+    pub async fn write_signatures(
+        &self,
+        network: &str,
+        namespace: &str,
+        channel: &str,
+        signatures: &[Signature],
+    ) -> Result<(), Error> {
+        let key = Key::new(namespace, &names::signatures(network, channel));
+        self.write_note(network, &key, SIGNATURES, &signatures)
+            .await
+    }
+
+    pub(super) async fn write_note(
+        &self,
+        network: &str,
+        key: &Key,
+        file: &str,
+        content: &impl Serialize,
+    ) -> Result<(), Error> {
+        let manifest = json!({
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": key.name, "labels": names::labels(network, "fabkube", NOTE, None)},
+            "data": {"format": FORMAT, file: serde_json::to_string(content).map_err(unexpected)?},
+        });
+        let options = PatchParams::apply(MANAGER).force();
+        let maps = collection("v1", "ConfigMap", &key.namespace);
+        let request = maps.patch(&key.name, &options, &Patch::Apply(manifest));
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+
+    /// Deletes the record and the signatures of a channel, if a namespace has them.
+    pub async fn delete_record(
+        &self,
+        network: &str,
+        namespace: &str,
+        channel: &str,
+    ) -> Result<(), Error> {
+        let maps = collection("v1", "ConfigMap", namespace);
+        // Only the record tells the next run that there is such a channel.
+        for name in [
+            names::signatures(network, channel),
+            names::record(network, channel),
+        ] {
+            self.remove(&maps, &name, DeleteParams::default()).await?;
+        }
+        Ok(())
+    }
+
+    /// Notes the StatefulSets of a namespace that a backup is about to stop, by name.
+    pub async fn mark_stopped(
+        &self,
+        network: &str,
+        namespace: &str,
+        sets: &BTreeMap<&str, Revision>,
+    ) -> Result<(), Error> {
+        let key = Key::new(namespace, &names::stop_marker(network));
+        // Those of a dead backup of other nodes stay.
+        let known = self.notes(namespace).await?.stopped;
+        let mut all: BTreeMap<_, _> = known
+            .iter()
+            .map(|(set, revision)| (&*set.name, revision))
+            .collect();
+        all.extend(sets.iter().map(|(name, revision)| (*name, revision)));
+        self.write_note(network, &key, STOPPED, &all).await
+    }
+
+    /// Deletes what a namespace has besides records: the history, and the markers.
+    pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
+        let maps = collection("v1", "ConfigMap", namespace);
+        for name in [names::history, names::stop_marker, names::restore_marker] {
+            self.remove(&maps, &name(network), DeleteParams::default())
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Notes in each namespace that a restore has begun, or with `None` that it has ended. Unlike a
+    /// Lease, this does not expire.
+    pub async fn mark_restore(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+        restore: Option<&Restore>,
+    ) -> Result<(), Error> {
+        for namespace in namespaces {
+            let key = Key::new(namespace, &names::restore_marker(network));
+            let maps = collection("v1", "ConfigMap", namespace);
+            match restore {
+                Some(restore) => self.write_note(network, &key, RESTORE, restore).await?,
+                None => {
+                    self.remove(&maps, &key.name, DeleteParams::default())
+                        .await?
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The note in one of these namespaces.
+    pub async fn unfinished_restore(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<Option<Restore>, Error> {
+        for namespace in namespaces {
+            let maps = collection("v1", "ConfigMap", namespace);
+            let request = maps.get(&names::restore_marker(network), &GetParams::default());
+            match self.send::<objects::Data>(request).await {
+                Err(Error::NotFound(_)) => {}
+                found => {
+                    let key = Key::new(namespace, &names::restore_marker(network));
+                    return parse(&found?, RESTORE).map(Some).ok_or(Error::Record(key));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Fails with [`Error::Restoring`] if there is such a note.
+    pub async fn check_no_restore(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<(), Error> {
+        let found = self.unfinished_restore(network, namespaces).await?;
+        found.map_or(Ok(()), |restore| Err(Error::Restoring(restore.backup)))
+    }
+}

@@ -1,0 +1,113 @@
+//! Recognizes changes by Helm, overlays and autoscalers, so that plans do not report them.
+
+use super::labels::{MANAGED_BY, MANAGER, NETWORK, PART_OF, label};
+use super::manifests::LAST_APPLIED;
+use fabkube_model::network::names;
+use serde_json::Value;
+use std::borrow::Cow;
+
+/// The label `managed-by` on the objects of a chart, but not in their pod templates.
+pub(super) const HELM: &str = "Helm";
+
+/// The tool that has applied an object, if that shows.
+pub(super) fn applier(live: &Value) -> Option<&'static str> {
+    match label(live, MANAGED_BY) {
+        HELM => Some(HELM),
+        _ => (!label(live, names::RENDERED).is_empty()).then_some("Kustomize"),
+    }
+}
+
+/// Whether an object is a network's, and fabkube's to delete. Helm deletes its own, except the
+/// servers of chaincodes, which answer until their successors are approved.
+pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
+    let owners = [NETWORK, PART_OF].map(|name| label(live, name));
+    match label(live, MANAGED_BY) {
+        MANAGER => owners.contains(&network),
+        HELM => {
+            owners == [network; 2]
+                && label(live, names::COMPONENT) == names::CHAINCODE
+                && live["metadata"]["annotations"]["helm.sh/resource-policy"] == "keep"
+        }
+        _ => false,
+    }
+}
+
+/// What kubectl, Argo CD or fabkube has last applied; null if it is unknown.
+pub(super) fn last_applied(live: &Value) -> Value {
+    let json = live["metadata"]["annotations"][LAST_APPLIED].as_str();
+    json.and_then(|json| serde_json::from_str(json).ok())
+        .unwrap_or_default()
+}
+
+/// What Helm or an overlay has made of a manifest.
+#[derive(Debug, PartialEq)]
+pub(super) enum Applied {
+    Known(Value),
+    /// An overlay of the same files, whose result a server-side apply has not recorded.
+    Unrecorded,
+}
+
+/// `None` unless Helm has applied the object, or an overlay of the folder with this digest.
+pub(super) fn applied(manifest: &Value, live: &Value, digest: &str) -> Option<Applied> {
+    if applier(live)? == HELM {
+        let mut manifest = manifest.clone();
+        let labels = manifest.pointer_mut("/metadata/labels")?.as_object_mut()?;
+        labels.insert(MANAGED_BY.to_owned(), HELM.into());
+        return Some(Applied::Known(manifest));
+    }
+    let is_current = |object: &Value| label(object, names::RENDERED) == digest;
+    let last = Some(last_applied(live)).filter(is_current);
+    // The digest does not cover Secrets.
+    (is_current(live) && manifest["kind"] != "Secret")
+        .then(|| last.map_or(Applied::Unrecorded, Applied::Known))
+}
+
+/// The manifest of a Deployment, with the number of pods that an autoscaler has chosen.
+pub(super) fn autoscaled<'a>(manifest: &'a Value, live: &Value) -> Cow<'a, Value> {
+    let mut entries = live["metadata"]["managedFields"]
+        .as_array()
+        .into_iter()
+        .flatten();
+    let is_autoscaler = |entry: &Value| {
+        let manager = entry["manager"].as_str().unwrap_or_default();
+        entry["subresource"] == "scale" && manager != MANAGER && !manager.starts_with("kubectl")
+    };
+    let (mut manifest, replicas) = (Cow::Borrowed(manifest), &live["spec"]["replicas"]);
+    if manifest["kind"] == "Deployment"
+        && [replicas, &manifest["spec"]["replicas"]]
+            .iter()
+            .all(|count| count.as_u64() > Some(0))
+        && entries.any(is_autoscaler)
+    {
+        manifest.to_mut()["spec"]["replicas"] = replicas.clone();
+    }
+    manifest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_an_autoscaler_decides_the_number_of_pods() {
+        let manifest = json!({"kind": "Deployment", "spec": {"replicas": 1}});
+        let replicas = |manager| {
+            let entry = json!({"manager": manager, "subresource": "scale"});
+            let live = json!({"metadata": {"managedFields": [entry]}, "spec": {"replicas": 3}});
+            autoscaled(&manifest, &live)["spec"]["replicas"].clone()
+        };
+        assert_eq!(["kube-controller-manager", "kubectl"].map(replicas), [3, 1]);
+    }
+
+    #[test]
+    fn an_overlay_counts_only_for_the_same_files() {
+        let mut live = json!({"metadata": {"labels": {names::RENDERED: "a1"}}});
+        let of = |live: &Value, digest| applied(&json!({}), live, digest);
+        assert_eq!(of(&live, "a1"), Some(Applied::Unrecorded));
+        let last = live.clone();
+        live["metadata"]["annotations"][LAST_APPLIED] = last.to_string().into();
+        assert_eq!(of(&live, "a1"), Some(Applied::Known(last)));
+        assert_eq!(of(&live, "b2"), None);
+    }
+}

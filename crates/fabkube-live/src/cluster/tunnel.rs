@@ -1,0 +1,112 @@
+//! Forwards connections from a port on localhost to pods. Each connection selects its pod when it
+//! begins, so clients can reconnect after a restart.
+
+use super::manifests::collection;
+use super::{Cluster, REQUEST_DEADLINE, objects};
+use fabkube_model::network::Upstream;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use kube::api::GetParams;
+use std::convert::Infallible;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+
+/// One port on localhost.
+pub struct Tunnel<'a> {
+    pub listener: TcpListener,
+    /// For connections that ask for no host of `named`.
+    pub usual: &'a [Upstream],
+    /// SDKs with `asLocalhost` dial all nodes at the same port, and name the node only for TLS.
+    pub named: &'a [&'a Upstream],
+}
+
+impl Cluster {
+    /// Runs until it is dropped. `report` gets the reason for each connection that cannot be made.
+    pub async fn serve(&self, tunnel: Tunnel<'_>, report: &dyn Fn(String)) -> Infallible {
+        let mut connections = FuturesUnordered::new();
+        loop {
+            tokio::select! {
+                accepted = tunnel.listener.accept() => match accepted {
+                    Ok((client, _)) => connections.push(self.carry(client, &tunnel)),
+                    // The process has run out of files.
+                    Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+                },
+                Some(ended) = connections.next() => ended.unwrap_or_else(report),
+            }
+        }
+    }
+
+    async fn carry(&self, mut client: TcpStream, tunnel: &Tunnel<'_>) -> Result<(), String> {
+        let _ = client.set_nodelay(true);
+        let mut first = Vec::new();
+        let host =
+            tokio::time::timeout(REQUEST_DEADLINE, server_name(&mut client, &mut first)).await;
+        if first.is_empty() {
+            return Ok(());
+        }
+        let host = host.ok().flatten().unwrap_or_default();
+        let is_named = |upstream: &Upstream| {
+            upstream
+                .hosts
+                .iter()
+                .any(|name| name.eq_ignore_ascii_case(&host))
+        };
+        let candidates = match tunnel.named.iter().find(|upstream| is_named(upstream)) {
+            Some(named) => std::slice::from_ref(*named),
+            None => tunnel.usual,
+        };
+        let Some(Upstream {
+            namespace,
+            pod,
+            port,
+            ..
+        }) = self.first_ready(candidates).await
+        else {
+            return Ok(());
+        };
+
+        let dialer = self.forward(namespace, pod.clone(), *port);
+        let dialled = tokio::time::timeout(REQUEST_DEADLINE, dialer.dial()).await;
+        let mut server = dialled
+            .map_err(|_| format!("no answer from the pod `{pod}`"))?
+            .map_err(|error| error.to_string())?;
+        if server.write_all(&first).await.is_ok() {
+            let _ = tokio::io::copy_bidirectional(&mut client, &mut server).await;
+        }
+        Ok(())
+    }
+
+    /// If none is ready, the first: a peer without a chaincode is not ready, but answers.
+    async fn first_ready<'a>(&self, candidates: &'a [Upstream]) -> Option<&'a Upstream> {
+        for candidate in candidates.iter().filter(|_| candidates.len() > 1) {
+            let pods = collection("v1", "Pod", &candidate.namespace);
+            let request = pods.get(&candidate.pod, &GetParams::default());
+            let pod = self.send::<objects::Pod>(request).await;
+            if pod.is_ok_and(|pod| pod.is_ready() && pod.metadata.deletion_timestamp.is_none()) {
+                return Some(candidate);
+            }
+        }
+        candidates.first()
+    }
+}
+
+/// The host in a TLS ClientHello. Adds the bytes that it reads to `read`.
+async fn server_name(client: &mut TcpStream, read: &mut Vec<u8>) -> Option<String> {
+    let mut acceptor = rustls::server::Acceptor::default();
+    loop {
+        let known = read.len();
+        client
+            .read_buf(read)
+            .await
+            .ok()
+            .filter(|length| *length > 0)?;
+        let mut new = &read[known..];
+        while !new.is_empty() {
+            acceptor.read_tls(&mut new).ok()?;
+        }
+        if let Some(hello) = acceptor.accept().ok()? {
+            return hello.client_hello().server_name().map(str::to_owned);
+        }
+    }
+}

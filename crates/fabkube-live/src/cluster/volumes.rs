@@ -1,0 +1,249 @@
+//! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user
+//! and the placement of the container that owns the volume, so it needs no other image.
+
+use super::labels::{NETWORK, selector};
+use super::manifests::collection;
+use super::{Backoff, Cluster, Error, objects};
+use crate::reconcile::observed::Revision;
+use fabkube_generate::desired::Key;
+use fabkube_model::network::names;
+use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams, PostParams};
+use kube::core::Request;
+use rand_core::{OsRng, RngCore};
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// The name of a helper's container, and its component. It mounts its volume at `/volume`.
+pub const HELPER: &str = "volume";
+
+/// Ends after `$0` seconds without another process, so that a killed run does not hold a volume.
+const IDLE: &str = r#"trap exit TERM; n=0; while [ $n -lt $0 ]; do sleep 1; set -- /proc/[0-9]*; n=$(($# > 1 ? 0 : n + 1)); done"#;
+
+/// A StatefulSet as the cluster has it.
+pub struct StatefulSet {
+    pub key: Key,
+    found: Value,
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+fn stateful_sets(namespace: &str) -> Request {
+    collection("apps/v1", "StatefulSet", namespace)
+}
+
+impl StatefulSet {
+    /// How many pods it should have.
+    pub fn replicas(&self) -> u64 {
+        self.found["spec"]["replicas"].as_u64().unwrap_or(1)
+    }
+
+    /// Its generation grows with each change.
+    pub fn revision(&self) -> Revision {
+        let metadata = &self.found["metadata"];
+        Revision {
+            uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
+            generation: metadata["generation"].as_u64().unwrap_or(0),
+        }
+    }
+
+    /// The names of its claim templates, without that of Docker, which only caches images.
+    pub fn volumes(&self) -> impl Iterator<Item = &str> {
+        let templates = items(&self.found["spec"]["volumeClaimTemplates"]);
+        let names = templates.filter_map(|template| template["metadata"]["name"].as_str());
+        names.filter(|name| ["data", "couchdb"].contains(name))
+    }
+
+    /// The claim of one of its pods.
+    pub fn claim(&self, volume: &str, ordinal: usize) -> Key {
+        Key::new(
+            &self.key.namespace,
+            &format!("{volume}-{}-{ordinal}", self.key),
+        )
+    }
+
+    fn helper(&self, name: &str, volume: &str, claim: &str, idle: Duration) -> Value {
+        let (metadata, template) = (
+            &self.found["metadata"],
+            &self.found["spec"]["template"]["spec"],
+        );
+        let mut containers =
+            items(&template["containers"]).chain(items(&template["initContainers"]));
+        let owner = containers.find(|container| {
+            items(&container["volumeMounts"]).any(|mount| mount["name"] == volume)
+        });
+        let owner = owner.unwrap_or(&template["containers"][0]);
+        let network = metadata["labels"][NETWORK].as_str().unwrap_or_default();
+        json!({
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {
+                "name": name,
+                "labels": names::labels(network, "fabkube", HELPER, None),
+                "annotations": {"sidecar.istio.io/inject": "false", "linkerd.io/inject": "disabled"},
+                "ownerReferences": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": metadata["name"], "uid": metadata["uid"]}],
+            },
+            "spec": {
+                "restartPolicy": "Never",
+                "terminationGracePeriodSeconds": 1,
+                "automountServiceAccountToken": false,
+                "enableServiceLinks": false,
+                "securityContext": template["securityContext"],
+                "imagePullSecrets": template["imagePullSecrets"],
+                "priorityClassName": template["priorityClassName"],
+                "nodeSelector": template["nodeSelector"],
+                "tolerations": template["tolerations"],
+                "affinity": {"nodeAffinity": template["affinity"]["nodeAffinity"]},
+                "containers": [{
+                    "name": HELPER,
+                    "image": owner["image"],
+                    "imagePullPolicy": owner["imagePullPolicy"],
+                    "securityContext": owner["securityContext"],
+                    "resources": owner["resources"],
+                    "command": ["sh", "-c", IDLE, idle.as_secs().to_string()],
+                    "volumeMounts": [{"name": HELPER, "mountPath": "/volume"}],
+                }],
+                "volumes": [{"name": HELPER, "persistentVolumeClaim": {"claimName": claim}}],
+            },
+        })
+    }
+}
+
+impl Cluster {
+    /// Fails with [`Error::NotFound`] if it is not deployed.
+    pub async fn stateful_set(&self, key: &Key) -> Result<StatefulSet, Error> {
+        let request = stateful_sets(&key.namespace).get(&key.name, &GetParams::default());
+        Ok(StatefulSet {
+            key: key.clone(),
+            found: self.send(request).await?,
+        })
+    }
+
+    /// Sets the number of a StatefulSet's pods.
+    pub async fn scale(&self, key: &Key, replicas: usize) -> Result<(), Error> {
+        let patch = Patch::Merge(json!({"spec": {"replicas": replicas}}));
+        let sets = stateful_sets(&key.namespace);
+        let request = sets.patch_subresource("scale", &key.name, &PatchParams::default(), &patch);
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+
+    /// Waits until a pod is gone.
+    pub async fn wait_until_gone(&self, pod: &Key, limit: Duration) -> Result<(), Error> {
+        self.wait_for_pod(pod, limit, |found| found.is_none()).await
+    }
+
+    async fn wait_for_pod(
+        &self,
+        pod: &Key,
+        limit: Duration,
+        is_done: impl Fn(Option<&objects::Pod>) -> bool,
+    ) -> Result<(), Error> {
+        let (pods, backoff) = (collection("v1", "Pod", &pod.namespace), Backoff::new(limit));
+        loop {
+            let found = match self
+                .send::<objects::Pod>(pods.get(&pod.name, &GetParams::default()))
+                .await
+            {
+                Err(Error::NotFound(_)) => None,
+                found => Some(found?),
+            };
+            if is_done(found.as_ref()) {
+                return Ok(());
+            }
+            if !backoff.pause().await {
+                let event = self
+                    .last_event(&pod.namespace, &pod.name, ",type=Warning")
+                    .await;
+                let reason = event
+                    .map(|event| format!(": {}", event.message))
+                    .unwrap_or_default();
+                return Err(Error::Conflict(format!(
+                    "the pod `{pod}` has not started or stopped within {limit:?}{reason}"
+                )));
+            }
+        }
+    }
+
+    /// Starts a helper that mounts a claim like the container with this `volume`, and returns its
+    /// pod. It may take `limit` to start, and ends when nothing has run in it for `idle`.
+    pub async fn mount(
+        &self,
+        set: &StatefulSet,
+        volume: &str,
+        claim: &str,
+        limit: Duration,
+        idle: Duration,
+    ) -> Result<Key, Error> {
+        let namespace = &set.key.namespace;
+        let claims = self.claims(namespace, &[]).await?;
+        if !claims.contains_key(&Key::new(namespace, claim)) {
+            return Err(Error::NotFound(format!(
+                "the claim `{namespace}/{claim}` was not found"
+            )));
+        }
+
+        // With a generated name, a repeated request would start a second pod.
+        let pod = Key::new(namespace, &format!("{claim:.50}-{:08x}", OsRng.next_u32()));
+        let manifest = set
+            .helper(&pod.name, volume, claim, idle)
+            .to_string()
+            .into_bytes();
+        let request = collection("v1", "Pod", namespace).create(&PostParams::default(), manifest);
+        match self.send_conditional::<IgnoredAny>(request).await {
+            Ok(_) | Err(Error::Conflict(_)) => {}
+            Err(error) => return Err(error),
+        }
+        let has_started = |found: Option<&objects::Pod>| {
+            found.is_none_or(|found| found.status.phase != "Pending")
+        };
+        if let Err(error) = self.wait_for_pod(&pod, limit, has_started).await {
+            let _ = self.unmount(&pod, Duration::ZERO).await;
+            return Err(error);
+        }
+        Ok(pod)
+    }
+
+    /// Deletes a helper, and waits until it is gone.
+    pub async fn unmount(&self, pod: &Key, limit: Duration) -> Result<(), Error> {
+        let pods = collection("v1", "Pod", &pod.namespace);
+        self.remove(&pods, &pod.name, DeleteParams::default())
+            .await?;
+        self.wait_until_gone(pod, limit).await
+    }
+
+    /// Deletes the helpers that mount one of these claims. Even one that has ended keeps its claim
+    /// from being deleted.
+    pub async fn unmount_all(
+        &self,
+        network: &str,
+        claims: &BTreeSet<Key>,
+        limit: Duration,
+    ) -> Result<(), Error> {
+        let labels = format!("{},{}={HELPER}", selector(network), names::COMPONENT);
+        for namespace in claims
+            .iter()
+            .map(|claim| &claim.namespace)
+            .collect::<BTreeSet<_>>()
+        {
+            let path = collection("v1", "Pod", namespace).url_path;
+            for pod in self
+                .list::<objects::Pod>(path, &ListParams::default().labels(&labels))
+                .await?
+            {
+                let mut mounted = pod
+                    .spec
+                    .volumes
+                    .iter()
+                    .flat_map(|volume| &volume.persistent_volume_claim);
+                if mounted.any(|source| claims.contains(&Key::new(namespace, &source.claim_name))) {
+                    self.unmount(&Key::new(namespace, &pod.metadata.name), limit)
+                        .await?;
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,290 @@
+//! Changes and deletes objects.
+
+use super::labels::{FORMER_OWNER, MANAGER, NETWORK, is_kubectl, label, selector};
+use super::manifests::{Manifests, annotated, collection};
+use super::tools::autoscaled;
+use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects};
+use fabkube_generate::desired::{Key, ObjectKey};
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
+use kube::core::Request;
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Whether a request has an effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Mode {
+    Write,
+    DryRun,
+}
+
+impl Cluster {
+    /// Creates or updates an object with a server-side apply.
+    pub async fn apply(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
+        let Some(manifest) = manifests.all.get(object) else {
+            return Ok(());
+        };
+        let live = self.get(manifests, object).await?.unwrap_or_default();
+        if let Some(managers) = adopted(&live) {
+            let version = &live["metadata"]["resourceVersion"];
+            let patch =
+                json!({"metadata": {"managedFields": managers, "resourceVersion": version}});
+            let request = manifests.collection(object);
+            let request = request.patch(
+                &object.key.name,
+                &PatchParams::default(),
+                &Patch::Merge(patch),
+            );
+            self.send_conditional::<IgnoredAny>(request).await?;
+        }
+        self.patch(manifests, object, &autoscaled(manifest, &live), Mode::Write)
+            .await
+            .map(drop)
+    }
+
+    /// Applies a StatefulSet without pods, and the objects that its pods mount. Does nothing if the
+    /// manifests lack it.
+    pub async fn apply_stopped(&self, manifests: &Manifests, set: &Key) -> Result<(), Error> {
+        let mut own = manifests.all.clone();
+        own.retain(|object, manifest| {
+            object.key.namespace == set.namespace
+                && label(manifest, "app") == set.name
+                && ["ConfigMap", "Secret", "StatefulSet"].contains(&&*object.kind)
+        });
+        for (_, manifest) in own.iter_mut().filter(|(object, _)| object.is_workload()) {
+            manifest["spec"]["replicas"] = 0.into();
+        }
+        let own = Manifests::from(own);
+        for object in own.keys() {
+            self.apply(&own, &object).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the object after a server-side apply.
+    pub(super) async fn patch(
+        &self,
+        manifests: &Manifests,
+        object: &ObjectKey,
+        manifest: &Value,
+        mode: Mode,
+    ) -> Result<Value, Error> {
+        let mut options = PatchParams::apply(MANAGER).force();
+        options.dry_run = mode == Mode::DryRun;
+        let patch = Patch::Apply(annotated(manifest));
+        self.send(
+            manifests
+                .collection(object)
+                .patch(&object.key.name, &options, &patch),
+        )
+        .await
+    }
+
+    /// Deletes a StatefulSet without its pod, and creates it again.
+    pub async fn recreate(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
+        self.remove(
+            &manifests.collection(object),
+            &object.key.name,
+            DeleteParams::orphan(),
+        )
+        .await?;
+        let backoff = Backoff::new(REQUEST_DEADLINE);
+        while self.get(manifests, object).await?.is_some() {
+            if !backoff.pause().await {
+                return Err(Error::Conflict(format!(
+                    "`{}` is still being deleted",
+                    object.key
+                )));
+            }
+        }
+        self.apply(manifests, object).await
+    }
+
+    /// Deletes an object of a built-in template, or a volume claim.
+    pub async fn delete(&self, object: &ObjectKey) -> Result<(), Error> {
+        if object.kind == "StatefulSet" {
+            match self.label_claims(object).await {
+                // `destroy` then leaves them, and says so.
+                Err(Error::Forbidden(_)) => {}
+                labelled => labelled?,
+            }
+        }
+        let request = Manifests::default().collection(object);
+        self.remove(&request, &object.key.name, DeleteParams::background())
+            .await
+    }
+
+    /// Gives the claims of a StatefulSet the label [`FORMER_OWNER`], because they outlive it.
+    async fn label_claims(&self, set: &ObjectKey) -> Result<(), Error> {
+        let Some(live) = self.get(&Manifests::default(), set).await? else {
+            return Ok(());
+        };
+        let patch = json!({"metadata": {"labels": {FORMER_OWNER: label(&live, NETWORK)}}});
+        let claims = collection("v1", "PersistentVolumeClaim", &set.key.namespace);
+        let selection = ListParams::default().labels(&format!("app={}", set.key));
+        for claim in self
+            .list::<objects::Claim>(claims.url_path.clone(), &selection)
+            .await?
+        {
+            let name = &claim.metadata.name;
+            if set.key.is_owner_of(name) {
+                let request = claims.patch(name, &PatchParams::default(), &Patch::Merge(&patch));
+                self.send::<IgnoredAny>(request).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes a pod, unless it has been replaced by one with another UID.
+    pub async fn delete_pod(&self, pod: &Key, uid: &str) -> Result<(), Error> {
+        let options = DeleteParams::default().preconditions(Preconditions {
+            uid: Some(uid.to_owned()),
+            resource_version: None,
+        });
+        let request = collection("v1", "Pod", &pod.namespace).delete(&pod.name, &options);
+        match self.send_conditional::<IgnoredAny>(request).await {
+            Err(Error::Conflict(_) | Error::NotFound(_)) => Ok(()),
+            deleted => deleted.map(drop),
+        }
+    }
+
+    /// Requests a larger size for a volume claim.
+    pub async fn grow(&self, claim: &Key, size: &str, mode: Mode) -> Result<(), Error> {
+        let options = PatchParams {
+            dry_run: mode == Mode::DryRun,
+            field_manager: Some(MANAGER.to_owned()),
+            ..PatchParams::default()
+        };
+        let patch = Patch::Merge(json!({"spec": {"resources": {"requests": {"storage": size}}}}));
+        let claims = collection("v1", "PersistentVolumeClaim", &claim.namespace);
+        self.send::<IgnoredAny>(claims.patch(&claim.name, &options, &patch))
+            .await
+            .map(drop)
+    }
+
+    /// Deletes a network's Jobs and Workflows.
+    pub async fn delete_jobs(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<(), Error> {
+        for namespace in namespaces {
+            self.remove_all(collection("batch/v1", "Job", namespace), selector(network))
+                .await?;
+            let workflows = collection("argoproj.io/v1alpha1", "Workflow", namespace);
+            match self.remove_all(workflows, selector(network)).await {
+                // Most clusters do not have this kind. If a Workflow stays, so do its pods.
+                Err(Error::NotFound(_) | Error::Forbidden(_)) => {}
+                deleted => deleted?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until a network has no pods in a namespace. Deletes those that have no owner to do so.
+    pub async fn wait_for_no_pods(
+        &self,
+        network: &str,
+        namespace: &str,
+        limit: Duration,
+    ) -> Result<(), Error> {
+        let (pods, backoff) = (collection("v1", "Pod", namespace), Backoff::new(limit));
+        let selection = ListParams::default().labels(&selector(network));
+        loop {
+            let left: Vec<objects::Data> = self.list(pods.url_path.clone(), &selection).await?;
+            let Some(first) = left.first() else {
+                return Ok(());
+            };
+            for objects::Data { metadata, .. } in &left {
+                if metadata.owner_references.is_empty() && metadata.deletion_timestamp.is_none() {
+                    self.remove(&pods, &metadata.name, DeleteParams::default())
+                        .await?;
+                }
+            }
+            if !backoff.pause().await {
+                let name = &first.metadata.name;
+                return Err(Error::Conflict(format!(
+                    "the pod `{namespace}/{name}` has not stopped within {limit:?}"
+                )));
+            }
+        }
+    }
+
+    async fn remove_all(&self, collection: Request, selector: String) -> Result<(), Error> {
+        let selection = ListParams::default().labels(&selector);
+        let request = collection.delete_collection(&DeleteParams::background(), &selection);
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+
+    pub(super) async fn remove(
+        &self,
+        collection: &Request,
+        name: &str,
+        options: DeleteParams,
+    ) -> Result<(), Error> {
+        match self
+            .send::<IgnoredAny>(collection.delete(name, &options))
+            .await
+        {
+            Err(Error::NotFound(_)) => Ok(()),
+            deleted => deleted.map(drop),
+        }
+    }
+}
+
+/// An object's `managedFields`, with those of kubectl given to fabkube; `None` if kubectl has none.
+/// Otherwise, fields that the files no longer have would stay (client-go `util/csaupgrade`).
+fn adopted(live: &Value) -> Option<Vec<Value>> {
+    fn unite(all: &mut Value, more: &Value) {
+        for (key, below) in more.as_object().into_iter().flatten() {
+            if let Some(all) = all.as_object_mut() {
+                unite(all.entry(key).or_insert(json!({})), below);
+            }
+        }
+    }
+
+    let entries = live["metadata"]["managedFields"].as_array()?;
+    entries.iter().find(|entry| is_kubectl(entry))?;
+    let is_own = |entry: &Value| {
+        is_kubectl(entry) || entry["manager"] == MANAGER && entry["operation"] == "Apply"
+    };
+    let (own, mut others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(is_own);
+    let mut fields = json!({});
+    own.iter()
+        .for_each(|entry| unite(&mut fields, &entry["fieldsV1"]));
+    others.push(json!({
+        "manager": MANAGER,
+        "operation": "Apply",
+        "apiVersion": live["apiVersion"],
+        "fieldsType": "FieldsV1",
+        "fieldsV1": fields,
+    }));
+    Some(others)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn adoption_takes_only_fields_owned_by_kubectl() {
+        let entry = |manager, operation, field: &str| json!({"manager": manager, "operation": operation, "fieldsV1": {"f:spec": {field: {}}}});
+        let other = entry("autoscaler", "Update", "f:replicas");
+        let entries = [
+            entry("kubectl-client-side-apply", "Update", "f:a"),
+            other.clone(),
+            entry(MANAGER, "Apply", "f:b"),
+        ];
+        let managers = adopted(&json!({"metadata": {"managedFields": entries}})).unwrap();
+        assert_eq!(managers[0], other);
+        assert_eq!(
+            managers[1]["fieldsV1"],
+            json!({"f:spec": {"f:a": {}, "f:b": {}}})
+        );
+        assert_eq!(
+            adopted(&json!({"metadata": {"managedFields": managers}})),
+            None
+        );
+    }
+}

@@ -1,0 +1,308 @@
+//! Answers questions about one channel: from single blocks where that is enough, and otherwise from
+//! the index, which it builds and repairs.
+
+use super::conflict::Search;
+use super::explanation::Explanation;
+use super::index::Index;
+use super::policy;
+use super::source::{Error, Source};
+use super::transaction::{Summary, Transaction};
+use super::value::Value;
+use fabkube_generate::channel;
+use fabkube_model::diag::{Progress, first};
+use fabkube_model::fs::Dir;
+use fabric_proto::common::Block;
+use fabric_proto::configtx::Config;
+use fabric_proto::{BlockTransaction, Height, ValidationCode};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+/// How far the search for a conflict goes back, in blocks.
+const SEARCH_DEPTH: u64 = 1000;
+
+/// Blocks are saved when they have this many bytes, or after this time.
+const BATCH_BYTES: usize = 16 << 20;
+const BATCH_TIME: Duration = Duration::from_secs(2);
+
+/// The length of a transaction's ID.
+pub const ID_LENGTH: usize = 64;
+
+/// Reads `BLOCK.POSITION`.
+pub fn parse_height(text: &str) -> Option<Height> {
+    let (block, index) = text.split_once('.')?;
+    Some(Height {
+        block: block.parse().ok()?,
+        index: index.parse().ok()?,
+    })
+}
+
+/// The ledger of one channel.
+pub struct Ledger<S> {
+    pub channel: String,
+    pub source: S,
+    /// The folder for the indexes of its network.
+    pub cache: Dir,
+}
+
+impl<S: Source> Ledger<S> {
+    /// One block.
+    pub async fn block(&self, number: u64) -> Result<Block, Error> {
+        if let Some(block) = self.source.block(number).await? {
+            return Ok(block);
+        }
+        let (channel, newest) = (&self.channel, self.source.height().await?.saturating_sub(1));
+        Err(Error::Unknown(match number > newest {
+            true => format!("block {number} does not exist: the newest of `{channel}` is {newest}"),
+            false => format!("the peers began from a snapshot, and do not have block {number}"),
+        }))
+    }
+
+    /// A transaction by its ID, or by a unique prefix. Only a prefix needs the index. Config
+    /// transactions have no ID, so `BLOCK.POSITION` is accepted too.
+    pub async fn find(&self, id: &str, progress: &dyn Progress) -> Result<Transaction, Error> {
+        if let Some(height) = parse_height(id) {
+            return self.transaction(height, progress).await;
+        }
+        if id.len() >= ID_LENGTH {
+            let Some(block) = self.source.block_with(id).await? else {
+                return Err(self.unknown(id).await);
+            };
+            let all = block.transactions();
+            let found = all.iter().find(|transaction| transaction.id == id);
+            return match found {
+                Some(found) => self.describe(&block, &all, found, progress).await,
+                None => Err(self.unknown(id).await),
+            };
+        }
+
+        match &self.indexed(progress, |index| index.with_id(id)).await?[..] {
+            [] => Err(self.unknown(id).await),
+            [only] => self.transaction(only.height, progress).await,
+            all => Err(Error::Unknown(format!(
+                "several transactions begin with `{id}`: {}",
+                first(3, all.iter().map(|one| format!("{:.16}", one.id)))
+            ))),
+        }
+    }
+
+    async fn unknown(&self, id: &str) -> Error {
+        let limit = match self.source.block(0).await {
+            Ok(None) => " since the snapshot that its peers began from",
+            _ => "",
+        };
+        Error::Unknown(format!(
+            "`{}` has no transaction `{id}`{limit}",
+            self.channel
+        ))
+    }
+
+    /// A transaction by its place.
+    pub async fn transaction(
+        &self,
+        height: Height,
+        progress: &dyn Progress,
+    ) -> Result<Transaction, Error> {
+        let block = self.block(height.block).await?;
+        let all = block.transactions();
+        let found = all.iter().find(|transaction| transaction.height == height);
+        let found = found.ok_or_else(|| {
+            Error::Unknown(format!(
+                "block {} has no transaction {}",
+                height.block, height.index
+            ))
+        })?;
+        self.describe(&block, &all, found, progress).await
+    }
+
+    /// `all` are the transactions of the block.
+    async fn describe(
+        &self,
+        block: &Block,
+        all: &[BlockTransaction],
+        transaction: &BlockTransaction,
+        progress: &dyn Progress,
+    ) -> Result<Transaction, Error> {
+        let mut described = Transaction::new(transaction);
+        match transaction.code {
+            ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {
+                described.explanation = Some(self.conflict(all, transaction).await?);
+            }
+            // Any older transaction can have given a key a policy of its own.
+            ValidationCode::ENDORSEMENT_POLICY_FAILURE => {
+                let config = self.config_at(block).await?.unwrap_or_default();
+                let explain = |index: &Index| policy::explain(transaction, &config, index);
+                described.explanation = Some(self.indexed(progress, explain).await?);
+            }
+            ValidationCode::DUPLICATE_TXID => {
+                let first = self.source.block_with(&transaction.id).await?;
+                let all = first.iter().flat_map(Block::transactions);
+                let first = all.into_iter().find(|other| other.id == transaction.id);
+                if let Some(explanation) = &mut described.explanation {
+                    explanation.winner = first.as_ref().map(Summary::new);
+                }
+            }
+            _ => {}
+        }
+        if transaction.is_config {
+            described.changes = self.changes(block).await?;
+        }
+        // They are an extra, for which nobody should wait.
+        let before = self.values_before(block, transaction).unwrap_or_default();
+        for (written, before) in described.writes.iter_mut().zip(before) {
+            written.before = Some(before);
+        }
+        Ok(described)
+    }
+
+    async fn conflict(
+        &self,
+        block: &[BlockTransaction],
+        loser: &BlockTransaction,
+    ) -> Result<Explanation, Error> {
+        let mut search = Search::new(loser);
+        let mut found = search.look_at(block);
+        let mut depth = 0;
+        while found.is_none()
+            && !search.is_over()
+            && depth < SEARCH_DEPTH.min(loser.height.block)
+            && let Some(block) = self.source.block(loser.height.block - depth - 1).await?
+        {
+            found = search.look_at(&block.transactions());
+            depth += 1;
+        }
+        Ok(found.unwrap_or_else(|| search.give_up(depth)))
+    }
+
+    async fn config_at(&self, block: &Block) -> Result<Option<Config>, Error> {
+        let Ok(number) = block.last_config() else {
+            return Ok(None);
+        };
+        let block = self.source.block(number).await?;
+        Ok(block.and_then(|block| block.config().ok()))
+    }
+
+    /// What a config block has changed; nothing if the configuration before it is unknown.
+    async fn changes(&self, block: &Block) -> Result<Vec<String>, Error> {
+        if let Some(number) = block.number().checked_sub(1)
+            && let Some(previous) = self.source.block(number).await?
+            && let Some(old) = self.config_at(&previous).await?
+            && let Some(old) = old.channel_group
+            && let Some(new) = block.config().ok().and_then(|config| config.channel_group)
+        {
+            let changes = channel::between(&old, &new);
+            return Ok(changes.iter().map(channel::Change::as_in_plan).collect());
+        }
+        Ok(Vec::new())
+    }
+
+    /// For each write, if the index already has this block and all before it.
+    fn values_before(
+        &self,
+        block: &Block,
+        transaction: &BlockTransaction,
+    ) -> Result<Vec<Option<Value>>, Error> {
+        if !self.cache.exists(&self.file())? {
+            return Ok(Vec::new());
+        }
+        let index = Index::open(&self.cache.real().join(self.file()), block.number())?;
+        let is_known = index.has(block)? && index.first()? == 0;
+        let writes = transaction.effects.writes.iter().filter(|_| is_known);
+        let values = writes.map(|write| {
+            let value = index.value_before(&write.key, transaction.height)?;
+            Ok(value.map(|value| Value::of(&write.key, &value)))
+        });
+        values.collect()
+    }
+
+    /// The number in the name changes with the tables.
+    fn file(&self) -> PathBuf {
+        format!("{}.1.sqlite", self.channel).into()
+    }
+
+    /// About how many blocks the index lacks, if the ledger has this height.
+    pub fn missing(&self, height: u64) -> u64 {
+        let known = self.open(height).and_then(|index| index.blocks());
+        height.saturating_sub(known.map_or(0, |known| known.end))
+    }
+
+    fn open(&self, height: u64) -> Result<Index, Error> {
+        self.cache.make_private()?;
+        Index::open(&self.cache.real().join(self.file()), height)
+    }
+
+    /// Brings the index up to date, and reads it. An index that is damaged, or belongs to another
+    /// ledger, is built again.
+    pub async fn indexed<T>(
+        &self,
+        progress: &dyn Progress,
+        read: impl Fn(&Index) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let attempt = async || {
+            let index = self.update(progress).await;
+            progress.end();
+            read(&index?)
+        };
+        match attempt().await {
+            Err(Error::Index(_) | Error::DamagedIndex | Error::BrokenChain(_)) => {
+                self.cache.remove(&self.file())?;
+                attempt().await
+            }
+            result => result,
+        }
+    }
+
+    async fn update(&self, progress: &dyn Progress) -> Result<Index, Error> {
+        let height = self.source.height().await?;
+        let index = self.open(height)?;
+        let known = index.blocks()?;
+        let (first, next) = match known.is_empty() {
+            true => self.first_block(height).await.map(|first| (first, first))?,
+            false => (known.start, known.end),
+        };
+        if !known.is_empty() {
+            let common = known.end.min(height).saturating_sub(1);
+            let last = self.source.block(common).await?;
+            let has_older = first > 0 && matches!(self.source.block(first - 1).await, Ok(Some(_)));
+            if has_older || !last.map_or(Ok(false), |block| index.has(&block))? {
+                return Err(Error::BrokenChain(common));
+            }
+        }
+        if next >= height {
+            return Ok(index);
+        }
+
+        let missing = usize::try_from(height - next).unwrap_or(usize::MAX);
+        progress.begin(
+            &format!("reading the blocks of `{}`", self.channel),
+            missing,
+        );
+        let (mut batch, mut bytes, mut saved) = (Vec::new(), 0, Instant::now());
+        let add = |block: Block| {
+            progress.step();
+            bytes += block.size();
+            batch.push(block);
+            if bytes > BATCH_BYTES || saved.elapsed() > BATCH_TIME {
+                index.append(&std::mem::take(&mut batch), first)?;
+                (bytes, saved) = (0, Instant::now());
+            }
+            Ok(())
+        };
+        self.source.stream(next..height, add).await?;
+        index.append(&batch, first)?;
+        Ok(index)
+    }
+
+    /// The oldest block that the peers have.
+    async fn first_block(&self, height: u64) -> Result<u64, Error> {
+        let mut unknown = 0..height;
+        let mut number = 0;
+        while !unknown.is_empty() {
+            match self.source.block(number).await? {
+                Some(_) => unknown.end = number,
+                None => unknown.start = number + 1,
+            }
+            number = unknown.start.midpoint(unknown.end);
+        }
+        Ok(unknown.start)
+    }
+}

@@ -1,0 +1,137 @@
+//! Finds the write that has made a transaction's reads stale (fabric
+//! `core/ledger/kvledger/txmgmt/validation/validator.go`).
+//!
+//! The search goes backwards from the transaction. Something that it has read has changed since its
+//! endorsement, so the newest change of anything that it has read is such a write.
+
+use super::explanation::Explanation;
+use super::key::{self, Key};
+use super::transaction::Summary;
+use fabric_proto::{BlockTransaction, Height, RangeRead, StateKey, Update, ValidationCode, Write};
+use std::collections::BTreeMap;
+
+/// A search for the cause of `MVCC_READ_CONFLICT` or `PHANTOM_READ_CONFLICT`.
+pub(super) struct Search<'a> {
+    loser: &'a BlockTransaction,
+    /// The reads that can still be the cause, with their versions.
+    reads: BTreeMap<&'a StateKey, Option<Height>>,
+    ranges: &'a [RangeRead],
+}
+
+impl<'a> Search<'a> {
+    pub fn new(loser: &'a BlockTransaction) -> Self {
+        let is_phantom = loser.code == ValidationCode::PHANTOM_READ_CONFLICT;
+        let reads = loser.effects.reads.iter().filter(|_| !is_phantom);
+        Self {
+            loser,
+            reads: reads.map(|read| (&read.key, read.version)).collect(),
+            ranges: if is_phantom {
+                &loser.effects.ranges
+            } else {
+                &[]
+            },
+        }
+    }
+
+    /// Whether older blocks cannot contain the cause.
+    pub fn is_over(&self) -> bool {
+        self.reads.is_empty() && self.ranges.is_empty()
+    }
+
+    /// Looks at the transactions of the next older block.
+    pub fn look_at(&mut self, block: &[BlockTransaction]) -> Option<Explanation> {
+        for earlier in block.iter().rev() {
+            if earlier.code != ValidationCode::VALID || earlier.height >= self.loser.height {
+                continue;
+            }
+            for write in &earlier.effects.writes {
+                let found = self.stale_read(earlier.height, write);
+                if let Some(explanation) = found.or_else(|| self.phantom(write)) {
+                    return Some(Explanation {
+                        key: Some(Key::new(&write.key)),
+                        winner: Some(Summary::new(earlier)),
+                        ..explanation
+                    });
+                }
+            }
+        }
+        None
+    }
+
+    fn stale_read(&mut self, height: Height, write: &Write) -> Option<Explanation> {
+        let version = *self.reads.get(&write.key)?;
+        let verb = match (version, &write.update) {
+            (None, Update::Keep) => return None,
+            (None, Update::Put(_)) => Some("created"),
+            // Within a block, even the deletion of a missing key is a conflict.
+            (None, Update::Delete) => {
+                (height.block == self.loser.height.block).then_some("deleted")
+            }
+            (Some(version), _) if version >= height => None,
+            (Some(_), Update::Delete) => Some("deleted"),
+            (Some(_), _) => Some("changed"),
+        };
+        let Some(verb) = verb else {
+            self.reads.remove(&write.key);
+            return None;
+        };
+        let name = Key::new(&write.key).name_in(&self.loser.chaincode);
+        Some(Explanation::new(
+            format!("it read `{name}`, and another transaction {verb} that key before the commit"),
+            "repeat the call; if this is frequent, let concurrent calls write different keys",
+        ))
+    }
+
+    fn phantom(&self, write: &Write) -> Option<Explanation> {
+        let was_found = |range: &RangeRead| {
+            let found = range.found.as_ref();
+            found.map(|found| found.contains(&write.key.key))
+        };
+        let range = self.ranges.iter().find(|range| {
+            range.contains(&write.key)
+                && (matches!(write.update, Update::Put(_)) || was_found(range) != Some(false))
+        })?;
+        let verb = match (&write.update, was_found(range)) {
+            (Update::Delete, _) => "deleted",
+            (_, Some(false)) => "added",
+            _ => "wrote",
+        };
+        let name = Key::new(&write.key).name_in(&self.loser.chaincode);
+        Some(Explanation::new(
+            format!(
+                "it read {}, and another transaction {verb} `{name}` before the commit",
+                describe(range)
+            ),
+            "repeat the call; if this is frequent, read a smaller range in calls that write",
+        ))
+    }
+
+    /// If the search has found nothing in this many blocks.
+    pub fn give_up(&self, blocks: u64) -> Explanation {
+        match self.is_over() {
+            true => Explanation::new(
+                "it read a version of a key that the ledger does not have: private data has \
+                 expired, or the state of an endorser was altered",
+                "repeat the call; `fabkube status` finds peers that have forked",
+            ),
+            false => Explanation::new(
+                format!(
+                    "its reads were stale, but the {blocks} blocks before it do not change them"
+                ),
+                "repeat the call, and submit it soon after the endorsement",
+            ),
+        }
+    }
+}
+
+/// A range for people: ``the keys from `a` to `c` ``.
+pub(super) fn describe(range: &RangeRead) -> String {
+    let (start, end) = (key::bound(&range.start), key::bound(&range.end));
+    match (&*start, &*end) {
+        ("", "") => "all keys".to_owned(),
+        _ if start == end => format!("the keys that begin with `{start}`"),
+        ("", _) => format!("the keys up to `{end}`"),
+        (_, "") => format!("the keys from `{start}` on"),
+        _ => format!("the keys from `{start}` to `{end}`"),
+    }
+}

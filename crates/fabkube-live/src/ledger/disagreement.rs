@@ -1,0 +1,218 @@
+//! Why endorsers have computed different results for the same call.
+
+use super::key::Key;
+use super::transaction::policy_text;
+use super::value::Value;
+use fabric_proto::{Effects, StateKey, Update};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How many characters of a value are shown.
+const WIDTH: usize = 200;
+
+/// What one peer has computed.
+#[derive(Clone, Debug, Default)]
+pub struct Answer {
+    pub peer: String,
+    pub result: Vec<u8>,
+    /// The payload of its event.
+    pub event: Vec<u8>,
+    pub effects: Effects,
+    /// Whether the peer has computed the same a second time.
+    pub is_stable: bool,
+}
+
+/// The differences between answers, and their likely cause.
+#[derive(Clone, Debug)]
+pub struct Disagreement {
+    pub differences: Vec<Difference>,
+    pub cause: String,
+    pub help: String,
+}
+
+/// One thing that differs, such as ``the write of `car` ``.
+#[derive(Clone, Debug)]
+pub struct Difference {
+    pub subject: String,
+    /// For each value, cut for display, the peers that have it.
+    pub sides: Vec<Side>,
+}
+
+/// Peers that agree.
+#[derive(Clone, Debug)]
+pub struct Side {
+    pub peers: Vec<String>,
+    pub value: String,
+}
+
+impl Disagreement {
+    /// Compares the answers to a call of `chaincode`.
+    pub fn new(chaincode: &str, answers: &[Answer]) -> Self {
+        let name = |key: &StateKey| Key::new(key).name_in(chaincode);
+        let facts = answers.iter().map(|answer| {
+            let mut facts = BTreeMap::from([
+                ("the answer".to_owned(), Value::new(&answer.result)),
+                ("the event".to_owned(), Value::new(&answer.event)),
+            ]);
+            for read in &answer.effects.reads {
+                let version = read.version.map_or("missing".to_owned(), |version| {
+                    format!("block {}, position {}", version.block, version.index)
+                });
+                let subject = format!("the version of `{}`", name(&read.key));
+                facts.insert(subject, Value::new(version.as_bytes()));
+            }
+            for write in &answer.effects.writes {
+                let value = match &write.update {
+                    Update::Put(value) => Value::of(&write.key, value),
+                    Update::Delete => Value::new(b"(deleted)"),
+                    Update::Keep => Value::new(b"(unchanged)"),
+                };
+                facts.insert(format!("the write of `{}`", name(&write.key)), value);
+                facts.extend(write.policy.as_deref().map(|policy| {
+                    let subject = format!("the policy of `{}`", name(&write.key));
+                    (subject, Value::new(policy_text(policy).as_bytes()))
+                }));
+            }
+            facts
+        });
+        let facts: Vec<_> = facts.collect();
+
+        let subjects: BTreeSet<_> = facts.iter().flat_map(BTreeMap::keys).collect();
+        let differences = subjects.into_iter().filter_map(|subject| {
+            let values: Vec<_> = facts.iter().map(|facts| facts.get(subject)).collect();
+            let sides = sides(answers, &values);
+            let subject = subject.clone();
+            (sides.len() > 1).then_some(Difference { subject, sides })
+        });
+        let differences: Vec<_> = differences.collect();
+        let (cause, help) = cause(chaincode, answers, &differences);
+        Self {
+            differences,
+            cause: cause.to_owned(),
+            help: help.to_owned(),
+        }
+    }
+}
+
+/// Groups peers by their value. Long values are shown from shortly before their first difference.
+fn sides(answers: &[Answer], values: &[Option<&Value>]) -> Vec<Side> {
+    let texts = || values.iter().flatten().map(|value| value.text.chars());
+    let shared = texts()
+        .zip(texts().skip(1))
+        .filter_map(|(one, other)| one.zip(other).position(|(one, other)| one != other));
+    let skipped = shared
+        .min()
+        .filter(|same| *same > WIDTH / 2)
+        .map_or(0, |same| same - 40);
+
+    let mut groups: Vec<(Option<&Value>, Vec<String>)> = Vec::new();
+    for (answer, value) in answers.iter().zip(values) {
+        match groups.iter_mut().find(|(known, _)| known == value) {
+            Some((_, peers)) => peers.push(answer.peer.clone()),
+            None => groups.push((*value, vec![answer.peer.clone()])),
+        }
+    }
+    let shown = |value: &Value| match skipped {
+        0 => value.short(WIDTH),
+        _ => format!(
+            "…{}",
+            value
+                .text
+                .chars()
+                .skip(skipped)
+                .take(WIDTH)
+                .collect::<String>()
+        ),
+    };
+    let groups = groups.into_iter();
+    let sides = groups.map(|(value, peers)| Side {
+        peers,
+        value: value.map_or("(none)".to_owned(), shown),
+    });
+    sides.collect()
+}
+
+fn cause(
+    chaincode: &str,
+    answers: &[Answer],
+    differences: &[Difference],
+) -> (&'static str, &'static str) {
+    const NOT_DETERMINISTIC: (&str, &str) = (
+        "the chaincode is not deterministic",
+        "remove its use of clocks, random numbers, host names and the order of maps; \
+         `GetTxTimestamp` is the same at all peers",
+    );
+    let mut pairs = answers.windows(2);
+    let has_other_version = pairs.any(|pair| pair[0].effects.saw_other_state(&pair[1].effects));
+    let reads_state = answers.iter().any(|answer| {
+        let mut reads = answer.effects.reads.iter();
+        !answer.effects.ranges.is_empty()
+            || reads.any(|read| read.key.chaincode == chaincode && read.version.is_some())
+    });
+
+    if answers.iter().any(|answer| !answer.is_stable) {
+        NOT_DETERMINISTIC
+    } else if differences.is_empty() && !has_other_version {
+        (
+            "a peer was behind, or the peer of another company differs",
+            "repeat the call; if it fails again, ask the other companies to run `fabkube status`",
+        )
+    } else if has_other_version {
+        (
+            "a peer is behind the others, or has forked",
+            "repeat the call; if it fails again, run `fabkube status`",
+        )
+    } else if reads_state {
+        (
+            "a peer's state database was altered, unless the chaincode depends on its host",
+            "compare the values with `fabkube ledger state`, which reads only blocks, and run \
+             `fabkube repair PEER` for a peer that differs",
+        )
+    } else {
+        NOT_DETERMINISTIC
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabric_proto::{Height, Read};
+
+    fn answer(peer: &str, block: u64, result: &str) -> Answer {
+        let key = StateKey {
+            chaincode: "assets".into(),
+            collection: String::new(),
+            key: "car".into(),
+        };
+        let version = Some(Height { block, index: 0 });
+        Answer {
+            peer: peer.into(),
+            result: result.into(),
+            effects: Effects {
+                reads: vec![Read { key, version }],
+                ..Effects::default()
+            },
+            is_stable: true,
+            ..Answer::default()
+        }
+    }
+
+    #[test]
+    fn the_cause_follows_from_versions_and_repetition() {
+        let cause = |other| Disagreement::new("assets", &[answer("a", 4, "Ada"), other]).cause;
+        assert!(cause(answer("b", 4, "Eve")).contains("altered"));
+        assert!(cause(answer("b", 3, "Eve")).contains("behind the others"));
+        assert!(cause(answer("b", 4, "Ada")).contains("another company"));
+        let mut unstable = answer("b", 4, "Eve");
+        unstable.is_stable = false;
+        assert!(cause(unstable).contains("not deterministic"));
+    }
+
+    #[test]
+    fn long_values_are_shown_where_they_differ() {
+        let long = |peer, end: &str| answer(peer, 4, &("x".repeat(900) + end));
+        let answers = [long("a", "1"), long("b", "2"), long("c", "1")];
+        let sides = &Disagreement::new("assets", &answers).differences[0].sides;
+        assert_eq!(sides[0].peers, ["a", "c"]);
+        assert!(sides[1].value.ends_with("x2"));
+    }
+}

@@ -1,0 +1,63 @@
+//! Why a transaction is invalid.
+
+use super::key::Key;
+use super::transaction::Summary;
+use fabric_proto::ValidationCode;
+use serde::Serialize;
+
+/// The reason for a validation code, with the facts that apply.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Explanation {
+    pub message: String,
+    pub help: String,
+    /// The key that has changed, or whose policy is not met.
+    pub key: Option<Key>,
+    /// The earlier transaction that has won.
+    pub winner: Option<Summary>,
+    /// The endorsement policy that is not met.
+    pub policy: Option<String>,
+    /// Those in the policy who have not endorsed.
+    pub missing: Vec<String>,
+}
+
+impl Explanation {
+    pub(super) fn new(message: impl Into<String>, help: &str) -> Self {
+        Self {
+            message: message.into(),
+            help: help.to_owned(),
+            ..Self::default()
+        }
+    }
+
+    /// What the code says by itself (fabric `core/committer/txvalidator`).
+    pub(super) fn of_code(code: ValidationCode) -> Self {
+        let (message, help) = match &*code.to_string() {
+            "DUPLICATE_TXID" => (
+                "an earlier transaction has the same ID",
+                "a client has sent it twice, and only the first copy counts",
+            ),
+            "BAD_CREATOR_SIGNATURE" => (
+                "peers did not accept the sender's certificate or signature",
+                "check whether the certificate was revoked, or its CA removed from the channel",
+            ),
+            "EXPIRED_CHAINCODE" | "CHAINCODE_VERSION_CONFLICT" => (
+                "the chaincode was upgraded after the transaction was endorsed",
+                "repeat the call",
+            ),
+            "INVALID_CHAINCODE" => (
+                "the channel has no such chaincode",
+                "check the name of the chaincode in the client",
+            ),
+            "ILLEGAL_WRITESET" | "INVALID_WRITESET" | "BAD_RWSET" => (
+                "it writes to a system chaincode, or a key or value that the database refuses",
+                "check its writes; CouchDB reserves keys and JSON fields that begin with `_`",
+            ),
+            _ => (
+                "it is malformed",
+                "check the client that has built it; the peers' logs have the details",
+            ),
+        };
+        Self::new(message, help)
+    }
+}

@@ -1,0 +1,122 @@
+//! Adds blocks to an index.
+
+use super::keys::checksum;
+use super::{BLOCK, Index, integer, position};
+use crate::ledger::source::Error;
+use crate::ledger::transaction::Summary;
+use fabric_proto::common::Block;
+use fabric_proto::{BlockTransaction, Height, Update, ValidationCode, Write};
+use rusqlite::{OptionalExtension, Statement, Transaction, TransactionBehavior, params};
+
+/// The statements that add rows, prepared once for many blocks.
+struct Inserts<'a> {
+    index: &'a Index,
+    block: Statement<'a>,
+    transaction: Statement<'a>,
+    write: Statement<'a>,
+    counts: Statement<'a>,
+}
+
+impl Index {
+    /// Adds all of these consecutive blocks, or none. An empty index begins with block `first`.
+    /// Blocks that another process has added meanwhile are skipped.
+    pub(in crate::ledger) fn append(&self, blocks: &[Block], first: u64) -> Result<(), Error> {
+        let batch = Transaction::new_unchecked(&self.database, TransactionBehavior::Immediate)?;
+        let query = "SELECT hash FROM blocks ORDER BY number DESC LIMIT 1";
+        let mut last: Option<Vec<u8>> = batch.query_row(query, [], |row| row.get(0)).optional()?;
+        let (known, mut inserts) = (self.blocks()?, Inserts::new(self)?);
+
+        for block in blocks {
+            let fits = match &last {
+                _ if known.contains(&block.number()) => self.has(block)?,
+                Some(hash) => block.previous_hash() == hash,
+                None => block.number() == first,
+            };
+            if !fits || !block.is_intact() {
+                return Err(Error::BrokenChain(block.number()));
+            }
+            if block.number() >= known.end {
+                inserts.add_block(block)?;
+                last = Some(block.hash());
+            }
+        }
+        Ok(batch.commit()?)
+    }
+}
+
+impl<'a> Inserts<'a> {
+    fn new(index: &'a Index) -> Result<Self, Error> {
+        let prepare = |query| index.database.prepare(query);
+        Ok(Self {
+            index,
+            block: prepare("INSERT INTO blocks VALUES (?, ?, ?, ?)")?,
+            transaction: prepare("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")?,
+            write: prepare("INSERT INTO writes VALUES (?, ?, ?, ?, ?, ?, ?, ?)")?,
+            counts: prepare(
+                "INSERT INTO counts SELECT ?1, time, msp_id, chaincode, sum(code = 0), sum(code != 0)
+                 FROM transactions WHERE position >= ?1 * ?2 GROUP BY time, msp_id, chaincode",
+            )?,
+        })
+    }
+
+    fn add_block(&mut self, block: &Block) -> Result<(), Error> {
+        let (number, hashes) = (integer(block.number()), block.hashes());
+        let values = params![number, block.hash(), hashes.codes, hashes.commit_hash];
+        self.block.execute(values)?;
+
+        for transaction in block.transactions() {
+            self.add_transaction(&transaction)?;
+            if transaction.code == ValidationCode::VALID {
+                for write in &transaction.effects.writes {
+                    self.add_write(write, transaction.height)?;
+                }
+            }
+        }
+
+        Ok(self.counts.execute([number, BLOCK]).map(drop)?)
+    }
+
+    fn add_transaction(&mut self, transaction: &BlockTransaction) -> Result<(), Error> {
+        let summary = Summary::new(transaction);
+        self.transaction.execute(params![
+            position(summary.height),
+            summary.id,
+            transaction.time,
+            summary.sender.msp_id,
+            summary.sender.name,
+            transaction.code.0,
+            summary.is_config,
+            summary.chaincode,
+            summary.function,
+        ])?;
+        Ok(())
+    }
+
+    /// Peers drop the policy of a key that does not exist (fabric
+    /// `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
+    fn add_write(&mut self, write: &Write, height: Height) -> Result<(), Error> {
+        let kept;
+        let value = match &write.update {
+            Update::Put(value) => Some(&**value),
+            Update::Delete => None,
+            Update::Keep => {
+                kept = self.index.value_before(&write.key, height)?;
+                if kept.is_none() {
+                    return Ok(());
+                }
+                kept.as_deref()
+            }
+        };
+        self.write.execute(params![
+            write.key.chaincode,
+            write.key.collection,
+            write.key.key,
+            position(height),
+            write.update == Update::Keep,
+            checksum(&write.key.key, position(height), value),
+            value.and(write.policy.as_ref()),
+            value,
+        ])?;
+        Ok(())
+    }
+}

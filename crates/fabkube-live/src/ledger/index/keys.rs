@@ -1,0 +1,274 @@
+//! The state, and the history of keys.
+
+use super::{Index, height, position};
+use crate::ledger::key::{Key, Selection};
+use crate::ledger::source::Error;
+use crate::ledger::transaction::{Summary, policy_text};
+use crate::ledger::value::Value;
+use fabric_proto::{Height, StateKey, StoredDefinition};
+use rusqlite::{OptionalExtension, Row, params};
+use serde::Serialize;
+
+/// Peers note under this key that `Init` was called. Chaincodes do not see it.
+const INITIALIZED: &str = "\0\u{10ffff}initialized";
+
+/// The writes of one key before a position.
+const OF_KEY: &str =
+    "FROM writes WHERE chaincode = ? AND collection = ? AND key = ? AND position < ?";
+
+/// A key with its current value.
+#[derive(Clone, Debug, Serialize)]
+pub struct Entry {
+    #[serde(flatten)]
+    pub key: Key,
+    pub value: Value,
+    /// The transaction that has written it.
+    pub version: Height,
+}
+
+/// One write in the history of a key.
+#[derive(Clone, Debug, Serialize)]
+pub struct Change {
+    pub transaction: Summary,
+    /// `None` for a deletion.
+    pub value: Option<Value>,
+}
+
+/// The endorsement policy of a key, and the transaction that has set it.
+pub(in crate::ledger) struct KeyPolicy {
+    pub height: Height,
+    /// Encoded; empty if it was removed.
+    pub policy: Vec<u8>,
+}
+
+/// A row of `writes`.
+struct Stored {
+    key: Vec<u8>,
+    height: Height,
+    value: Option<Vec<u8>>,
+}
+
+/// SQLite notices damage to its structure, but not to the content of a row.
+pub(super) fn checksum(key: &[u8], position: i64, value: Option<&[u8]>) -> u32 {
+    let mut hasher = crc32fast::Hasher::new();
+    for part in [key, &position.to_le_bytes(), value.unwrap_or_default()] {
+        hasher.update(part);
+    }
+    hasher.finalize()
+}
+
+impl Stored {
+    /// From the columns `key, position, value, checksum`.
+    fn read(row: &Row<'_>) -> Result<Self, Error> {
+        let (key, value): (Vec<u8>, Option<Vec<u8>>) = (row.get(0)?, row.get(2)?);
+        if checksum(&key, row.get(1)?, value.as_deref()) != row.get::<_, u32>(3)? {
+            return Err(Error::DamagedIndex);
+        }
+        let height = height(row.get(1)?);
+        Ok(Self { key, height, value })
+    }
+}
+
+impl Index {
+    /// The transaction that would come next.
+    fn now(&self) -> Height {
+        height(self.end())
+    }
+
+    /// The chaincodes that have written anything.
+    pub fn chaincodes(&self) -> Result<Vec<String>, Error> {
+        self.distinct(
+            "SELECT min(chaincode) FROM writes WHERE chaincode > ?1",
+            &[],
+        )
+    }
+
+    /// The collections that a chaincode has written to.
+    pub fn collections(&self, chaincode: &str) -> Result<Vec<String>, Error> {
+        let query = "SELECT min(collection) FROM writes WHERE collection > ?1 AND chaincode = ?2";
+        self.distinct(query, &[chaincode])
+    }
+
+    /// Repeats a query for the next greater name. `SELECT DISTINCT` would read all rows.
+    fn distinct(&self, query: &str, others: &[&str]) -> Result<Vec<String>, Error> {
+        let mut names: Vec<String> = Vec::new();
+        loop {
+            let last = names.last().map_or("", String::as_str);
+            let values = rusqlite::params_from_iter(std::iter::once(&last).chain(others));
+            match self
+                .database
+                .query_row(query, values, |row| row.get::<_, Option<String>>(0))?
+            {
+                Some(name) if *name > *last => names.push(name),
+                Some(_) => return Err(Error::DamagedIndex),
+                None => return Ok(names),
+            }
+        }
+    }
+
+    /// At most `most` of the selected keys in order, beginning behind `after`. Without a prefix and
+    /// a collection, the keys of all collections follow the public ones.
+    pub fn state(
+        &self,
+        selection: &Selection,
+        after: Option<&Key>,
+        most: usize,
+    ) -> Result<Vec<Entry>, Error> {
+        let chaincode = &selection.chaincode;
+        let mut collections = vec![selection.collection.clone().unwrap_or_default()];
+        if selection.collection.is_none() && selection.text.is_empty() {
+            collections.extend(self.collections(chaincode)?);
+        }
+        let after = after.map(Key::stored).unwrap_or_default();
+        collections.retain(|collection| *collection >= after.collection);
+        let definition = self.definition(chaincode, self.now())?;
+
+        // With `max`, SQLite takes the other columns from the same row.
+        let mut statement = self.database.prepare(
+            "SELECT key, max(position), value, checksum FROM writes
+             WHERE chaincode = ? AND collection = ? AND key >= ? AND key < ? AND position < ?
+             GROUP BY key ORDER BY key",
+        )?;
+        let mut entries = Vec::new();
+        for collection in &collections {
+            let config = definition.collection(collection);
+            let lifetime = config.map_or(0, |config| config.block_to_live);
+            for prefix in selection.prefixes() {
+                let end = [&prefix[..], &[0xff; 33]].concat();
+                let start = match *collection == after.collection && !after.key.is_empty() {
+                    true => prefix.max([&after.key[..], &[0]].concat()),
+                    false => prefix,
+                };
+                let mut rows =
+                    statement.query(params![chaincode, collection, start, end, self.end()])?;
+                while entries.len() < most
+                    && let Some(row) = rows.next()?
+                {
+                    let Stored { key, height, value } = Stored::read(row)?;
+                    // Peers purge it with block `written + blockToLive + 1` (fabric
+                    // `core/ledger/pvtdatapolicy/btlpolicy.go`).
+                    let has_expired = lifetime > 0 && self.height - 1 - height.block > lifetime;
+                    let Some(value) =
+                        value.filter(|_| !has_expired && key != INITIALIZED.as_bytes())
+                    else {
+                        continue;
+                    };
+                    let key = StateKey {
+                        chaincode: chaincode.clone(),
+                        collection: collection.clone(),
+                        key,
+                    };
+                    entries.push(Entry {
+                        key: Key::new(&key),
+                        value: Value::of(&key, &value),
+                        version: height,
+                    });
+                }
+            }
+        }
+        Ok(entries)
+    }
+
+    /// The whole key that a user means, if it was ever written.
+    pub fn key(&self, selection: &Selection) -> Result<Option<Key>, Error> {
+        let (candidates, padding) = match selection.collection {
+            Some(_) => (selection.prefixes(), &[0xff; 33][..]),
+            None => (selection.public_keys().into(), &[][..]),
+        };
+        let query = "SELECT key FROM writes WHERE chaincode = ? AND collection = ?
+                     AND key BETWEEN ? AND ? AND position < ? LIMIT 1";
+        let collection = selection.collection.clone().unwrap_or_default();
+        for start in candidates {
+            let end = [&start, padding].concat();
+            let values = params![selection.chaincode, collection, start, end, self.end()];
+            let found = self.database.query_row(query, values, |row| row.get(0));
+            if let Some(key) = found.optional()? {
+                let chaincode = selection.chaincode.clone();
+                return Ok(Some(Key::new(&StateKey {
+                    chaincode,
+                    collection,
+                    key,
+                })));
+            }
+        }
+        Ok(None)
+    }
+
+    /// At most `most` writes of a key, the newest first. Like `GetHistoryForKey`, it omits those
+    /// that change only the policy.
+    pub fn history(
+        &self,
+        key: &Key,
+        before: Option<Height>,
+        most: u32,
+    ) -> Result<Vec<Change>, Error> {
+        let (key, end) = (
+            key.stored(),
+            before.map_or(i64::MAX, position).min(self.end()),
+        );
+        let mut statement = self.database.prepare(&format!(
+            "SELECT key, position, value, checksum {OF_KEY} AND NOT is_kept
+             ORDER BY position DESC LIMIT ?"
+        ))?;
+        let values = params![key.chaincode, key.collection, key.key, end, most];
+        let changes = statement.query_and_then(values, |row| {
+            let Stored { height, value, .. } = Stored::read(row)?;
+            Ok(Change {
+                transaction: self.summary(height)?,
+                value: value.map(|value| Value::of(&key, &value)),
+            })
+        })?;
+        changes.collect()
+    }
+
+    /// The endorsement policy that a key has now, if it has its own.
+    pub fn policy(&self, key: &Key) -> Result<Option<String>, Error> {
+        let own = self.policy_before(&key.stored(), self.now())?;
+        let text = own.map(|own| policy_text(&own.policy));
+        Ok(text.filter(|text| !text.is_empty()))
+    }
+
+    /// The definition that a chaincode has now.
+    pub fn current_definition(&self, chaincode: &str) -> Result<StoredDefinition, Error> {
+        self.definition(chaincode, self.now())
+    }
+
+    pub(in crate::ledger) fn definition(
+        &self,
+        chaincode: &str,
+        before: Height,
+    ) -> Result<StoredDefinition, Error> {
+        StoredDefinition::read(chaincode, |key| self.value_before(key, before))
+    }
+
+    pub(in crate::ledger) fn value_before(
+        &self,
+        key: &StateKey,
+        before: Height,
+    ) -> Result<Option<Vec<u8>>, Error> {
+        let mut statement = self.database.prepare(&format!(
+            "SELECT key, position, value, checksum {OF_KEY} ORDER BY position DESC LIMIT 1"
+        ))?;
+        let values = params![key.chaincode, key.collection, key.key, position(before)];
+        let last = statement.query_and_then(values, Stored::read)?.next();
+        Ok(last.transpose()?.and_then(|stored| stored.value))
+    }
+
+    /// A policy lasts until it is replaced, or its key is deleted.
+    pub(in crate::ledger) fn policy_before(
+        &self,
+        key: &StateKey,
+        before: Height,
+    ) -> Result<Option<KeyPolicy>, Error> {
+        let query = format!(
+            "SELECT position, policy {OF_KEY} AND (policy IS NOT NULL OR value IS NULL)
+             ORDER BY position DESC LIMIT 1"
+        );
+        let values = params![key.chaincode, key.collection, key.key, position(before)];
+        let last = self.database.query_row(&query, values, |row| {
+            let (height, policy) = (height(row.get(0)?), row.get::<_, Option<_>>(1)?);
+            Ok(policy.map(|policy| KeyPolicy { height, policy }))
+        });
+        Ok(last.optional()?.flatten())
+    }
+}

@@ -1,0 +1,198 @@
+//! The transactions and the valid writes of a ledger, in a SQLite file. It is only a cache.
+//!
+//! Rows are only added, so an answer can be for any height: that of a peer that lags behind, or
+//! that of an old transaction. Several processes can read and extend the file at the same time.
+
+mod append;
+mod keys;
+
+pub use keys::{Change, Entry};
+
+use super::activity::{Activity, BlockCount, Count, Group};
+use super::source::Error;
+use super::transaction::{Identity, Summary, rfc3339};
+use fabric_proto::common::Block;
+use fabric_proto::{Height, ValidationCode};
+use rusqlite::{Connection, OptionalExtension, Row, params};
+use std::path::Path;
+use std::time::Duration;
+
+/// A `position` is a [`Height`] as one number. A `value` is NULL after a deletion. A write that
+/// changes only the key's `policy` repeats the value, and has `is_kept`.
+const TABLES: &str = "
+    CREATE TABLE IF NOT EXISTS blocks (
+        number INTEGER PRIMARY KEY, hash BLOB, codes BLOB, commit_hash BLOB);
+    CREATE TABLE IF NOT EXISTS transactions (
+        position INTEGER PRIMARY KEY, id TEXT, time INTEGER, msp_id TEXT, sender TEXT,
+        code INTEGER, is_config INTEGER, chaincode TEXT, function TEXT);
+    CREATE INDEX IF NOT EXISTS ids ON transactions (id);
+    CREATE INDEX IF NOT EXISTS invalid ON transactions (position) WHERE code != 0;
+    CREATE TABLE IF NOT EXISTS counts (
+        block INTEGER, time INTEGER, msp_id TEXT, chaincode TEXT, valid INTEGER, invalid INTEGER);
+    CREATE TABLE IF NOT EXISTS writes (
+        chaincode TEXT, collection TEXT, key BLOB, position INTEGER,
+        is_kept INTEGER, checksum INTEGER, policy BLOB, value BLOB,
+        PRIMARY KEY (chaincode, collection, key, position)) WITHOUT ROWID;";
+
+const SUMMARIES: &str = "SELECT position, id, time, msp_id, sender, code, is_config, chaincode, \
+                         function FROM transactions";
+
+/// More than any block has transactions: Fabric's messages have at most 100 MB.
+const BLOCK: i64 = 1 << 24;
+
+/// An index, as of one height.
+pub struct Index {
+    database: Connection,
+    /// The number of blocks that answers cover.
+    pub(super) height: u64,
+}
+
+fn integer(number: u64) -> i64 {
+    number.try_into().unwrap_or(i64::MAX)
+}
+
+fn position(height: Height) -> i64 {
+    (integer(height.block).saturating_mul(BLOCK)).saturating_add(integer(height.index))
+}
+
+fn height(position: i64) -> Height {
+    Height {
+        block: (position / BLOCK).unsigned_abs(),
+        index: (position % BLOCK).unsigned_abs(),
+    }
+}
+
+/// From two columns, of which the first has this number.
+fn count(row: &Row<'_>, column: usize) -> rusqlite::Result<Count> {
+    Ok(Count {
+        valid: row.get::<_, u32>(column)?.into(),
+        invalid: row.get::<_, u32>(column + 1)?.into(),
+    })
+}
+
+fn summary(row: &Row<'_>) -> rusqlite::Result<Summary> {
+    Ok(Summary {
+        height: height(row.get(0)?),
+        id: row.get(1)?,
+        time: rfc3339(row.get(2)?),
+        sender: Identity {
+            msp_id: row.get(3)?,
+            name: row.get(4)?,
+        },
+        validity: ValidationCode(row.get(5)?).to_string(),
+        is_config: row.get(6)?,
+        chaincode: row.get(7)?,
+        function: row.get(8)?,
+    })
+}
+
+impl Index {
+    /// Opens or creates the file.
+    pub(super) fn open(file: &Path, height: u64) -> Result<Self, Error> {
+        let database = Connection::open(file)?;
+        database.busy_timeout(Duration::from_secs(60))?;
+        // In KiB. It holds the changes of a whole batch, so that readers wait only for its commit.
+        database.execute_batch("PRAGMA cache_size = -32768")?;
+        database.execute_batch(TABLES)?;
+        Ok(Self { database, height })
+    }
+
+    /// The numbers of its blocks. They begin after 0 if the peers began from a snapshot.
+    pub fn blocks(&self) -> Result<std::ops::Range<u64>, Error> {
+        let query = "SELECT (SELECT min(number) FROM blocks), (SELECT max(number) + 1 FROM blocks)";
+        let number = |row: &Row<'_>, column| {
+            let number: Option<i64> = row.get(column)?;
+            Ok::<_, rusqlite::Error>(number.unwrap_or(0).unsigned_abs())
+        };
+        let range = |row: &Row<'_>| Ok(number(row, 0)?..number(row, 1)?);
+        Ok(self.database.query_row(query, [], range)?)
+    }
+
+    /// The first block that its answers cover.
+    pub fn first(&self) -> Result<u64, Error> {
+        Ok(self.blocks()?.next().unwrap_or(self.height))
+    }
+
+    /// Whether it has this very block, and came from a peer with the same verdicts and state.
+    pub(super) fn has(&self, block: &Block) -> Result<bool, Error> {
+        let hashes = block.hashes();
+        let query = "SELECT 1 FROM blocks WHERE number = ?1 AND hash = ?2 AND codes = ?3
+                     AND (commit_hash = ?4 OR commit_hash = x'' OR ?4 = x'')";
+        let number = integer(block.number());
+        let values = params![number, block.hash(), hashes.codes, hashes.commit_hash];
+        let found = self.database.query_row(query, values, |_| Ok(()));
+        Ok(found.optional()?.is_some())
+    }
+
+    /// The position after its last transaction.
+    fn end(&self) -> i64 {
+        integer(self.height).saturating_mul(BLOCK)
+    }
+
+    pub(super) fn summary(&self, height: Height) -> Result<Summary, Error> {
+        let query = format!("{SUMMARIES} WHERE position = ?");
+        let mut statement = self.database.prepare(&query)?;
+        Ok(statement.query_row([position(height)], summary)?)
+    }
+
+    /// The first transaction for each of at most ten IDs that begin with `prefix`.
+    pub fn with_id(&self, prefix: &str) -> Result<Vec<Summary>, Error> {
+        let query = format!(
+            "{SUMMARIES} WHERE position IN (SELECT min(position) FROM transactions
+             WHERE id >= ?1 AND id < ?1 || char(1114111) AND position < ?2 GROUP BY id LIMIT 10)"
+        );
+        let mut statement = self.database.prepare(&query)?;
+        let rows = statement.query_map(params![prefix, self.end()], summary)?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    /// At most `most` invalid transactions, the newest first.
+    pub fn invalid(&self, before: Option<Height>, most: u32) -> Result<Vec<Summary>, Error> {
+        let query =
+            format!("{SUMMARIES} WHERE code != 0 AND position < ? ORDER BY position DESC LIMIT ?");
+        let mut statement = self.database.prepare(&query)?;
+        let end = before.map_or(i64::MAX, position).min(self.end());
+        let rows = statement.query_map(params![end, most], summary)?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    /// At most `most` blocks before block `before`, the newest first.
+    pub fn newest_blocks(&self, before: u64, most: u64) -> Result<Vec<BlockCount>, Error> {
+        let end = before.min(self.height);
+        let mut statement = self.database.prepare(
+            "SELECT block, max(time), sum(valid), sum(invalid),
+             group_concat(DISTINCT nullif(chaincode, '')), group_concat(DISTINCT msp_id)
+             FROM counts WHERE block >= ? AND block < ? GROUP BY block ORDER BY block DESC",
+        )?;
+        let rows = statement.query_map([end.saturating_sub(most), end].map(integer), |row| {
+            let list = |column| {
+                let names: Option<String> = row.get(column)?;
+                Ok::<_, rusqlite::Error>(names.unwrap_or_default().replace(',', ", "))
+            };
+            Ok(BlockCount {
+                number: row.get::<_, i64>(0)?.unsigned_abs(),
+                time: rfc3339(row.get(1)?),
+                count: count(row, 2)?,
+                chaincodes: list(4)?,
+                orgs: list(5)?,
+            })
+        })?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    /// Counts all transactions. `now` is in seconds since 1970.
+    pub fn activity(&self, now: i64) -> Result<Activity, Error> {
+        let query = "SELECT time, msp_id, chaincode, valid, invalid FROM counts WHERE block < ?
+                     ORDER BY rowid";
+        let mut statement = self.database.prepare(query)?;
+        let groups = statement.query_map([integer(self.height)], |row| {
+            Ok(Group {
+                time: row.get(0)?,
+                msp_id: row.get(1)?,
+                chaincode: row.get(2)?,
+                count: count(row, 3)?,
+            })
+        })?;
+        Ok(Activity::new(&groups.collect::<Result<Vec<_>, _>>()?, now))
+    }
+}

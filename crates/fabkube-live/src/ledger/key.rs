@@ -1,0 +1,118 @@
+//! Keys as people read and type them.
+
+use fabric_proto::StateKey;
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+use std::fmt;
+
+/// Separates the parts of a composite key for people. Fabric puts U+0000 around each part.
+const SEPARATOR: &str = " / ";
+
+/// A key in the state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Key {
+    pub chaincode: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub collection: Option<String>,
+    /// Exactly as it is stored. In a collection, it is the key's SHA-256 as hex.
+    pub key: String,
+    /// The type and the attributes of a composite key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub parts: Option<Vec<String>>,
+}
+
+impl Key {
+    pub fn new(key: &StateKey) -> Self {
+        let collection = Some(key.collection.clone()).filter(|name| !name.is_empty());
+        let text = match collection {
+            Some(_) => hex::encode(&key.key),
+            None => String::from_utf8_lossy(&key.key).into_owned(),
+        };
+        let inner = (text.strip_prefix('\0')).and_then(|rest| rest.strip_suffix('\0'));
+        Self {
+            chaincode: key.chaincode.clone(),
+            collection,
+            parts: inner.map(|inner| inner.split('\0').map(str::to_owned).collect()),
+            key: text,
+        }
+    }
+
+    /// The reverse of [`Self::new`].
+    pub(super) fn stored(&self) -> StateKey {
+        StateKey {
+            chaincode: self.chaincode.clone(),
+            collection: self.collection.clone().unwrap_or_default(),
+            key: match self.collection {
+                Some(_) => hex::decode(&self.key).unwrap_or_default(),
+                None => self.key.clone().into(),
+            },
+        }
+    }
+
+    /// With its chaincode, unless that is `called`.
+    pub fn name_in(&self, called: &str) -> String {
+        match self.chaincode == called {
+            true => self.to_string(),
+            false => format!("{}: {self}", self.chaincode),
+        }
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (&self.collection, &self.parts) {
+            (Some(collection), _) => write!(f, "{collection} sha256:{:.12}", self.key),
+            (None, Some(parts)) => f.write_str(&parts.join(SEPARATOR)),
+            (None, None) => f.write_str(&self.key),
+        }
+    }
+}
+
+/// The start or the end of a range query. For partial composite keys, both are the same.
+pub(super) fn bound(key: &[u8]) -> String {
+    let text = String::from_utf8_lossy(key);
+    let text = text.trim_matches(['\0', '\u{1}', char::MAX]);
+    text.replace('\0', SEPARATOR)
+}
+
+/// A key or the start of keys, as a user has typed it.
+#[derive(Clone, Debug, Default)]
+pub struct Selection {
+    pub chaincode: String,
+    pub collection: Option<String>,
+    /// In a collection: a whole key, or the start of its hash.
+    pub text: String,
+}
+
+impl Selection {
+    /// The prefixes that the text can mean, in order. None is the prefix of another.
+    pub(super) fn prefixes(&self) -> Vec<Vec<u8>> {
+        let mut all = match self.collection {
+            _ if self.text.is_empty() => vec![Vec::new()],
+            Some(_) => {
+                let hash = hex::decode(self.text.trim_start_matches("sha256:")).ok();
+                // Short hex is more likely a key, such as `42`.
+                let hash = hash.filter(|hash| hash.len() >= 6);
+                (hash.into_iter())
+                    .chain([Sha256::digest(&self.text).to_vec()])
+                    .collect()
+            }
+            None => vec![self.composite(), self.text.clone().into()],
+        };
+        all.sort();
+        all.dedup_by(|later, earlier| later.starts_with(earlier));
+        all
+    }
+
+    /// The whole public keys that the text can mean, the literal one first.
+    pub(super) fn public_keys(&self) -> [Vec<u8>; 2] {
+        [
+            self.text.clone().into(),
+            [self.composite(), vec![0]].concat(),
+        ]
+    }
+
+    fn composite(&self) -> Vec<u8> {
+        format!("\0{}", self.text.replace(SEPARATOR, "\0")).into()
+    }
+}

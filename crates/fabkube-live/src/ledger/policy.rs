@@ -1,0 +1,163 @@
+//! Finds the endorsement policy that a transaction has not met (fabric
+//! `core/common/validation/statebased`).
+
+use super::explanation::Explanation;
+use super::index::Index;
+use super::key::Key;
+use super::source::Error;
+use fabkube_generate::channel::{endorsement_rule, signature_rule};
+use fabkube_model::diag::first;
+use fabkube_model::network::{Principal, PrincipalRole, Rule};
+use fabric_proto::configtx::Config;
+use fabric_proto::peer::ApplicationPolicy;
+use fabric_proto::{BlockTransaction, StateKey, key_policy};
+use std::collections::BTreeSet;
+
+/// Only this many writes are examined. An invalid transaction can have millions.
+const MOST_KEYS: usize = 1000;
+
+/// Explains `ENDORSEMENT_POLICY_FAILURE`, with the policies and the `config` of that time.
+pub(super) fn explain(
+    transaction: &BlockTransaction,
+    config: &Config,
+    index: &Index,
+) -> Result<Explanation, Error> {
+    if index.first()? > 0 {
+        return Ok(Explanation::new(
+            format!(
+                "{}, which does not meet its endorsement policy; the peers began from a snapshot, \
+                 so that policy is unknown",
+                endorsed(transaction)
+            ),
+            "use `--org` with an organization that has all blocks",
+        ));
+    }
+
+    let called = &transaction.chaincode;
+    let unwritten = StateKey {
+        chaincode: called.clone(),
+        ..StateKey::default()
+    };
+    let mut keys: Vec<_> = transaction
+        .effects
+        .writes
+        .iter()
+        .map(|write| &write.key)
+        .take(MOST_KEYS)
+        .collect();
+    if keys.iter().all(|key| key.chaincode != *called) {
+        keys.push(&unwritten);
+    }
+
+    for key in keys {
+        let name = Key::new(key).name_in(called);
+        let own = index.policy_before(key, transaction.height)?;
+        if let Some(own) = &own
+            && own.height.block == transaction.height.block
+        {
+            let message = format!("the endorsement policy of `{name}` changed in the same block");
+            return Ok(Explanation {
+                key: Some(Key::new(key)),
+                winner: Some(index.summary(own.height)?),
+                ..Explanation::new(message, "repeat the call")
+            });
+        }
+
+        let own = own.and_then(|own| signature_rule(&key_policy(&own.policy)?));
+        let found = match own {
+            Some(rule) => {
+                unmet(transaction, &format!("the key `{name}`"), &rule).map(|found| Explanation {
+                    key: Some(Key::new(key)),
+                    ..found
+                })
+            }
+            None => inherited(key, transaction, config, index)?,
+        };
+        if let Some(explanation) = found {
+            return Ok(explanation);
+        }
+    }
+    Ok(Explanation::new(
+        format!(
+            "{}, but peers did not accept enough of these endorsements",
+            endorsed(transaction)
+        ),
+        "check whether an endorser's certificate was revoked or has the wrong role; the peers' \
+         logs have the details",
+    ))
+}
+
+/// For a key without a policy, that of its collection or of its chaincode applies.
+fn inherited(
+    key: &StateKey,
+    transaction: &BlockTransaction,
+    config: &Config,
+    index: &Index,
+) -> Result<Option<Explanation>, Error> {
+    let collection = format!("the collection `{}`", key.collection);
+    if let Some(msp_id) = key.collection.strip_prefix("_implicit_org_") {
+        let rule = Rule::SignedBy(Principal {
+            msp_id: msp_id.to_owned(),
+            role: PrincipalRole::Member,
+        });
+        return Ok(unmet(transaction, &collection, &rule));
+    }
+
+    let definition = index.definition(&key.chaincode, transaction.height)?;
+    let lifecycle = (key.chaincode == "_lifecycle").then(|| ApplicationPolicy {
+        signature_policy: None,
+        channel_config_policy_reference: Some("/Channel/Application/LifecycleEndorsement".into()),
+    });
+    let of_collection = definition.collection(&key.collection);
+    let (owner, policy) = match of_collection.and_then(|found| found.endorsement_policy.clone()) {
+        Some(policy) => (collection, Some(policy)),
+        None => (
+            format!("the chaincode `{}`", key.chaincode),
+            lifecycle.or(definition.policy),
+        ),
+    };
+    let rule = policy.and_then(|policy| endorsement_rule(config, &policy));
+    Ok(rule.and_then(|rule| unmet(transaction, &owner, &rule)))
+}
+
+/// `None` if the endorsers' organizations satisfy the rule.
+fn unmet(transaction: &BlockTransaction, owner: &str, rule: &Rule) -> Option<Explanation> {
+    let signs = |principal: &Principal| {
+        let mut signers = transaction.signers.iter();
+        principal.role.is_of_peers() && signers.any(|signer| signer.mspid == principal.msp_id)
+    };
+    if rule.holds(&signs) {
+        return None;
+    }
+
+    let mut missing = BTreeSet::new();
+    let mut pending = vec![rule];
+    while let Some(rule) = pending.pop() {
+        match rule {
+            Rule::SignedBy(principal) => drop(missing.insert(principal.to_string())),
+            Rule::OutOf { rules, .. } => {
+                pending.extend(rules.iter().filter(|rule| !rule.holds(&signs)))
+            }
+        }
+    }
+    Some(Explanation {
+        policy: Some(rule.to_string()),
+        missing: missing.into_iter().collect(),
+        ..Explanation::new(
+            format!(
+                "{}, which does not meet the endorsement policy of {owner}",
+                endorsed(transaction)
+            ),
+            "let the client collect the missing endorsements; Fabric's gateway does this \
+             automatically",
+        )
+    })
+}
+
+fn endorsed(transaction: &BlockTransaction) -> String {
+    let orgs = transaction.signers.iter().map(|signer| &signer.mspid);
+    match orgs.collect::<BTreeSet<_>>() {
+        orgs if orgs.is_empty() => "nobody endorsed it".to_owned(),
+        orgs => format!("it was endorsed by {}", first(10, orgs.iter())),
+    }
+}

@@ -1,0 +1,231 @@
+//! Transactions and blocks, as commands and pages show them.
+
+use super::conflict;
+use super::explanation::Explanation;
+use super::key::Key;
+use super::value::Value;
+use fabkube_generate::channel::signature_rule;
+use fabkube_generate::crypto::Certificate;
+use fabkube_model::guard::cut;
+use fabric_proto::common::Block;
+use fabric_proto::msp::SerializedIdentity;
+use fabric_proto::{BlockTransaction, Height, Update, ValidationCode, Write, key_policy};
+use serde::Serialize;
+use std::fmt;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+/// Invalid transactions can have names and IDs of any length.
+const LONGEST_NAME: usize = 200;
+
+/// A sender or a signer. Any CA can issue any name, so only the MSP ID is proven.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Identity {
+    pub msp_id: String,
+    /// The common name; empty without a certificate.
+    pub name: String,
+}
+
+impl Identity {
+    fn new(identity: &SerializedIdentity) -> Self {
+        let certificate = Certificate::parse(&identity.id_bytes);
+        Self {
+            msp_id: cut(&identity.mspid, LONGEST_NAME),
+            name: certificate.map_or(String::new(), |found| cut(&found.common_name, LONGEST_NAME)),
+        }
+    }
+}
+
+impl fmt::Display for Identity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &*self.name {
+            "" => f.write_str(&self.msp_id),
+            name => write!(f, "{}/{name}", self.msp_id),
+        }
+    }
+}
+
+/// A transaction in a list.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Summary {
+    /// Config transactions can have an empty one. See [`Self::label`].
+    pub id: String,
+    #[serde(flatten)]
+    pub height: Height,
+    /// As the sender claims, in RFC 3339; empty if it is out of range.
+    pub time: String,
+    pub sender: Identity,
+    /// `VALID`, `MVCC_READ_CONFLICT` and so on.
+    pub validity: String,
+    pub is_config: bool,
+    pub chaincode: String,
+    pub function: String,
+}
+
+impl Summary {
+    pub fn new(transaction: &BlockTransaction) -> Self {
+        let function = transaction.arguments.first();
+        Self {
+            id: cut(&transaction.id, LONGEST_NAME),
+            height: transaction.height,
+            time: rfc3339(transaction.time),
+            sender: Identity::new(&transaction.creator),
+            validity: transaction.code.to_string(),
+            is_config: transaction.is_config,
+            chaincode: cut(&transaction.chaincode, LONGEST_NAME),
+            function: function.map_or(String::new(), |name| Value::new(name).short(80)),
+        }
+    }
+
+    /// A short name that `ledger tx` accepts: the start of its ID, or else `BLOCK.POSITION`.
+    pub fn label(&self) -> String {
+        match self.id.is_empty() || self.validity == ValidationCode::DUPLICATE_TXID.to_string() {
+            true => format!("{}.{}", self.height.block, self.height.index),
+            false => self.id.chars().take(12).collect(),
+        }
+    }
+}
+
+/// Seconds since 1970 as text; empty if they are out of range.
+pub(super) fn rfc3339(seconds: i64) -> String {
+    let time = OffsetDateTime::from_unix_timestamp(seconds).ok();
+    time.and_then(|time| time.format(&Rfc3339).ok())
+        .unwrap_or_default()
+}
+
+/// A block with its transactions.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct BlockSummary {
+    pub number: u64,
+    /// As hex.
+    pub hash: String,
+    pub previous_hash: String,
+    pub transactions: Vec<Summary>,
+}
+
+impl BlockSummary {
+    pub fn new(block: &Block) -> Self {
+        Self {
+            number: block.number(),
+            hash: hex::encode(block.hash()),
+            previous_hash: hex::encode(block.previous_hash()),
+            transactions: block.transactions().iter().map(Summary::new).collect(),
+        }
+    }
+}
+
+/// Everything about one transaction.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Transaction {
+    #[serde(flatten)]
+    pub summary: Summary,
+    /// `None` if it is valid.
+    pub explanation: Option<Explanation>,
+    /// Without the function.
+    pub arguments: Vec<Value>,
+    /// What the chaincode returned.
+    pub result: Option<Value>,
+    /// Its endorsers, or those who have signed the update of the configuration.
+    pub signers: Vec<Identity>,
+    pub reads: Vec<Read>,
+    /// Its range queries, for people.
+    pub ranges: Vec<String>,
+    /// Those of an invalid transaction had no effect.
+    pub writes: Vec<Written>,
+    pub event: Option<Event>,
+    /// What a config transaction has changed, in the form of a plan.
+    pub changes: Vec<String>,
+}
+
+/// A key that a transaction has read.
+#[derive(Clone, Debug, Serialize)]
+pub struct Read {
+    #[serde(flatten)]
+    pub key: Key,
+    /// The transaction that had written it; `None` if it did not exist.
+    pub version: Option<Height>,
+}
+
+/// A key that a transaction has written.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Written {
+    #[serde(flatten)]
+    pub key: Key,
+    pub is_delete: bool,
+    /// `None` if it is deleted, or if only its policy changes.
+    pub value: Option<Value>,
+    /// Missing unless the index has the transaction's block; `null` if the key did not exist.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<Option<Value>>,
+    /// Its new endorsement policy; empty if that of the chaincode applies again.
+    pub policy: Option<String>,
+}
+
+/// The event of a chaincode.
+#[derive(Clone, Debug, Serialize)]
+pub struct Event {
+    pub name: String,
+    pub payload: Value,
+}
+
+impl Transaction {
+    /// What the transaction says by itself.
+    pub(super) fn new(transaction: &BlockTransaction) -> Self {
+        let effects = &transaction.effects;
+        // Peers add a read of the chaincode's definition to each call.
+        let reads = effects.reads.iter().filter(|read| {
+            read.key.chaincode == transaction.chaincode
+                || !["_lifecycle", "lscc"].contains(&&*read.key.chaincode)
+        });
+        let reads = reads.map(|read| Read {
+            key: Key::new(&read.key),
+            version: read.version,
+        });
+        let arguments = transaction.arguments.iter().skip(1);
+        Self {
+            summary: Summary::new(transaction),
+            explanation: (transaction.code != ValidationCode::VALID)
+                .then(|| Explanation::of_code(transaction.code)),
+            arguments: arguments.map(|argument| Value::new(argument)).collect(),
+            result: (!transaction.result.is_empty()).then(|| Value::new(&transaction.result)),
+            signers: transaction.signers.iter().map(Identity::new).collect(),
+            reads: reads.collect(),
+            ranges: effects.ranges.iter().map(conflict::describe).collect(),
+            writes: effects.writes.iter().map(Written::new).collect(),
+            event: transaction.event.as_ref().map(|event| Event {
+                name: event.event_name.clone(),
+                payload: Value::new(&event.payload),
+            }),
+            changes: Vec::new(),
+        }
+    }
+}
+
+impl Written {
+    fn new(write: &Write) -> Self {
+        Self {
+            key: Key::new(&write.key),
+            is_delete: write.update == Update::Delete,
+            value: match &write.update {
+                Update::Put(value) => Some(Value::of(&write.key, value)),
+                Update::Delete | Update::Keep => None,
+            },
+            before: None,
+            policy: write.policy.as_deref().map(policy_text),
+        }
+    }
+}
+
+/// See [`Written::policy`].
+pub(super) fn policy_text(bytes: &[u8]) -> String {
+    match key_policy(bytes).as_ref().and_then(signature_rule) {
+        Some(rule) => rule.to_string(),
+        None if bytes.is_empty() => String::new(),
+        None => Value::new(bytes).short(64),
+    }
+}

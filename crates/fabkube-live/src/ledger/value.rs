@@ -1,0 +1,80 @@
+//! Bytes in the form that people can read best.
+
+use fabkube_model::guard;
+use fabric_proto::StateKey;
+use serde::Serialize;
+use serde::de::IgnoredAny;
+
+/// A value, an argument or a result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Value {
+    pub format: Format,
+    /// Exactly the bytes, unless they are written as hex.
+    pub text: String,
+}
+
+/// What [`Value::text`] is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Format {
+    /// An object or an array.
+    Json,
+    Text,
+    Hex,
+    /// The SHA-256 of private data, as hex.
+    Hash,
+}
+
+impl Value {
+    pub fn new(bytes: &[u8]) -> Self {
+        let is_binary = |c: char| c.is_control() && !matches!(c, '\n' | '\r' | '\t');
+        let Some(text) = (str::from_utf8(bytes).ok()).filter(|text| !text.contains(is_binary))
+        else {
+            return Self {
+                format: Format::Hex,
+                text: hex::encode(bytes),
+            };
+        };
+        let is_json = text.trim_start().starts_with(['{', '['])
+            && serde_json::from_str::<IgnoredAny>(text).is_ok();
+        Self {
+            format: if is_json { Format::Json } else { Format::Text },
+            text: text.to_owned(),
+        }
+    }
+
+    /// The value of a key. Blocks have only the hashes of private data.
+    pub fn of(key: &StateKey, bytes: &[u8]) -> Self {
+        match key.collection.is_empty() {
+            true => Self::new(bytes),
+            false => Self {
+                format: Format::Hash,
+                text: hex::encode(bytes),
+            },
+        }
+    }
+
+    /// With a prefix that marks hex and hashes, and cut after `most` characters.
+    pub fn short(&self, most: usize) -> String {
+        let prefix = match self.format {
+            Format::Json | Format::Text => "",
+            Format::Hex => "0x",
+            Format::Hash => "sha256:",
+        };
+        format!("{prefix}{}", guard::cut(&self.text, most))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_format_follows_from_the_bytes() {
+        let format = |bytes: &[u8]| Value::new(bytes).format;
+        assert_eq!(format(br#" {"a": 1}"#), Format::Json);
+        assert_eq!(format("{zürich\n".as_bytes()), Format::Text);
+        assert_eq!(Value::new(&[0]).short(9), "0x00");
+        assert_eq!(Value::new(&[0xff, 0x41]).short(3), "0xff4…");
+    }
+}

@@ -1,0 +1,451 @@
+//! The loop in a pod: the operator, which never ends, and flows.
+
+use super::metrics::Metrics;
+use super::{Deployment, Engine, Event, Journal, Live, Route, Run, summary};
+use crate::cluster::{Cluster, EventKind, Manifests};
+use crate::reconcile::Plan;
+use crate::reconcile::action::{Step, Wait};
+use crate::reconcile::history::{Command, Outcome};
+use crate::reconcile::progress::{Consent, Ending, Progress};
+use crate::reconcile::status::Commands;
+use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
+use fabkube_generate::desired::Bundle;
+use fabkube_generate::desired::{Key, Mode, Scope, digest};
+use fabkube_model::diag::{Problems, first};
+use fabkube_model::fs::Dir;
+use fabkube_model::network::agent::KEYS;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+use tokio::net::TcpListener;
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
+
+/// The pause after an ending that can change at any moment.
+const SHORT_PAUSE: Duration = Duration::from_secs(2);
+
+/// The operator's pause while the network equals the files, or only others can change it.
+const IDLE_PAUSE: Duration = Duration::from_secs(10);
+
+/// The operator's pause after a step has failed again and again.
+const FAILURE_PAUSE: Duration = Duration::from_secs(30);
+
+/// Most problems end by themselves within this time, because kubectl applies objects one by one.
+const TIME_TO_SETTLE: Duration = Duration::from_secs(15);
+
+/// The reason of an Event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Reason {
+    Done,
+    Signed,
+    Retrying,
+    Waiting,
+    Blocked,
+    PodFailure,
+    Failed,
+    InSync,
+}
+
+impl Reason {
+    fn kind(self) -> EventKind {
+        match self {
+            Self::Done | Self::Signed | Self::Retrying | Self::Waiting | Self::InSync => {
+                EventKind::Normal
+            }
+            Self::Blocked | Self::PodFailure | Self::Failed => EventKind::Warning,
+        }
+    }
+}
+
+/// A line of the log. The operator also writes it as an Event.
+#[derive(Clone, PartialEq, Eq)]
+struct Line {
+    reason: Reason,
+    message: String,
+}
+
+/// A bundle, and the keys of a pod.
+pub struct Loaded {
+    pub live: Live,
+    pub deployment: Deployment,
+}
+
+impl Loaded {
+    /// Limits it to the orgs in the namespace of its bundle, and to these `chaincodes` if there is
+    /// a selection. Without this, it covers the whole network, as backups do.
+    pub fn for_agent(mut self, bundle: &Key, chaincodes: Option<BTreeSet<String>>) -> Self {
+        let desired = &mut self.live.desired;
+        let own = desired
+            .orgs
+            .iter()
+            .filter(|org| org.secret.namespace == bundle.namespace);
+        desired.scope = Scope {
+            mode: Mode::Agent {
+                bundle: bundle.clone(),
+            },
+            orgs: Some(own.map(|org| org.name.clone()).collect()),
+            chaincodes,
+            ..desired.scope.clone()
+        };
+        self
+    }
+}
+
+/// Reads a bundle, and the administrators' keys that the pod mounts. Fails with the reason why it
+/// has to try again.
+pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loaded, String> {
+    let text = cluster
+        .bundle(bundle, checksum)
+        .await
+        .map_err(|error| error.to_string())?;
+    let text =
+        text.ok_or_else(|| format!("the ConfigMaps of `{bundle}` were rendered from other files"))?;
+    let Bundle { desired, payload } = Bundle::from_text(&text).ok_or(
+        "another version of fabkube has rendered the manifests: set `fabkube.image` to an image \
+         of that version",
+    )?;
+
+    let (mut wallets, mut administrators) = (Vec::new(), Vec::new());
+    for org in &desired.orgs {
+        let mut wallet = Wallet {
+            authorities: org.authorities.clone(),
+            tls_roots: org.tls_roots.clone().into_bytes(),
+            ..Wallet::default()
+        };
+        let dir = Path::new(KEYS).join(&org.admin);
+        if org.secret.namespace == bundle.namespace && dir.is_dir() {
+            let wrong = || {
+                format!(
+                    "the Secrets of `{}` have other keys than the files",
+                    org.admin
+                )
+            };
+            let msp = Dir::named(&dir.join("msp")).map_err(|_| wrong())?;
+            let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new());
+            let identities = identities.map_err(|_| wrong())?;
+            let newest = identities
+                .last()
+                .filter(|identity| digest(&identity.certificate().pem) == org.admin_certificate);
+            let admin = Credentials::mounted(newest.ok_or_else(wrong)?, &dir.join("tls"));
+            wallet
+                .users
+                .insert(org.admin.clone(), admin.map_err(|_| wrong())?.into());
+            administrators.extend(identities);
+        }
+        wallets.push(wallet);
+    }
+
+    let scope = Scope {
+        signers: administrators
+            .iter()
+            .map(|admin| admin.msp_id().to_owned())
+            .collect(),
+        checksum: checksum.to_owned(),
+        ..Scope::default()
+    };
+    Ok(Loaded {
+        live: Live {
+            route: Route::Services,
+            ..Live::new(desired.within(scope), wallets, cluster.clone())
+        },
+        deployment: Deployment {
+            manifests: Manifests::default(),
+            payload,
+            administrators,
+            authorities: BTreeSet::new(),
+        },
+    })
+}
+
+/// The operator or a flow. See [`Loaded::for_agent`].
+pub struct Agent {
+    live: Rc<Live>,
+    deployment: Deployment,
+    command: Command,
+    metrics: Metrics,
+    journal: Journal,
+    /// The lines that are not Events yet.
+    unsent: RefCell<Vec<Line>>,
+    /// What the history should say next: an outcome with its reason.
+    state: Cell<Option<(Outcome, Option<String>)>>,
+    /// Tells [`Self::publish`] that one of these two has changed.
+    news: Notify,
+    /// The lines since the last progress, which are not repeated.
+    said: RefCell<Vec<Line>>,
+    /// When a step last succeeded, or the network last equalled the files.
+    last_progress: Cell<Instant>,
+}
+
+impl Agent {
+    pub fn operator(loaded: Loaded) -> Self {
+        Self::new(loaded, Command::Operator)
+    }
+
+    pub fn flow(loaded: Loaded) -> Self {
+        Self::new(loaded, Command::Flow)
+    }
+
+    fn new(loaded: Loaded, command: Command) -> Self {
+        Self {
+            live: loaded.live.into(),
+            deployment: loaded.deployment,
+            command,
+            metrics: Metrics::default(),
+            journal: Journal::new(command, None),
+            unsent: RefCell::default(),
+            state: Cell::default(),
+            news: Notify::new(),
+            said: RefCell::default(),
+            last_progress: Instant::now().into(),
+        }
+    }
+
+    /// Answers probes and requests for metrics.
+    pub async fn serve(&self, listener: TcpListener) {
+        self.metrics.clone().serve(listener).await;
+    }
+
+    /// Holds the network to the files until `stop` ends.
+    pub async fn operate(&self, stop: impl Future) {
+        let runs = async {
+            loop {
+                let ending = self.run(Duration::MAX, |ending| match ending {
+                    Ending::Refused(_) | Ending::Others(_) => Some(IDLE_PAUSE),
+                    Ending::Broken(_) => Some(SHORT_PAUSE),
+                    _ => None,
+                });
+                let ending = ending.await;
+                let (outcome, reason) = summary(&ending);
+                self.set_state(outcome, reason.clone());
+                if let Some(reason) = reason {
+                    self.say(Reason::Failed, reason);
+                    sleep(FAILURE_PAUSE).await;
+                } else {
+                    self.said
+                        .borrow_mut()
+                        .retain(|line| line.reason == Reason::InSync);
+                    self.last_progress.set(Instant::now());
+                    self.say(Reason::InSync, "the network equals the files".to_owned());
+                    sleep(IDLE_PAUSE).await;
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            _ = stop => {}
+            _ = self.publish() => {}
+            _ = runs => {}
+        }
+        self.live.cluster.release(&self.live.leases()).await;
+        if self.journal.is_unfinished() {
+            self.journal
+                .end(&self.live, Outcome::Interrupted, None)
+                .await;
+        }
+    }
+
+    /// Runs until the network equals the files, or cannot, or `limit` has passed. Returns `None`
+    /// if `stop` ends first.
+    pub async fn run_once(&self, limit: Duration, stop: impl Future) -> Option<Ending> {
+        let has_partners = self.live.desired.partners().next().is_some();
+        let run = self.run(limit, |ending| match ending {
+            Ending::Refused(_) if !self.is_lasting() => Some(SHORT_PAUSE),
+            Ending::Others(_) if has_partners => Some(SHORT_PAUSE),
+            _ => None,
+        });
+        let ending = tokio::select! {
+            ending = run => Some(ending),
+            _ = stop => None,
+        };
+        self.live.cluster.release(&self.live.leases()).await;
+        let (outcome, reason) = ending
+            .as_ref()
+            .map_or((Outcome::Interrupted, None), summary);
+        self.journal.end(&self.live, outcome, reason).await;
+        ending
+    }
+
+    /// One run of the loop. It continues after errors of the cluster, and after each ending for
+    /// which `pause_after` has a pause.
+    async fn run(
+        &self,
+        timeout: Duration,
+        pause_after: impl Fn(&Ending) -> Option<Duration>,
+    ) -> Ending {
+        let run = Run {
+            outside: &Engine {
+                live: &self.live,
+                deployment: &self.deployment,
+                journal: &self.journal,
+            },
+            // An agent's plans hold back what needs consent.
+            consent: &Consent::All,
+            timeout,
+            begun: Instant::now(),
+            commands: &Commands::default(),
+            report: &|event| self.report(event),
+        };
+        let mut progress = Progress::default();
+        while run.begun.elapsed() < timeout {
+            let pause = match run.converge(&mut progress).await {
+                Ok(ending) => match pause_after(&ending) {
+                    Some(pause) => pause,
+                    None => return ending,
+                },
+                Err(error) => {
+                    self.explain_wait(Reason::Waiting, vec![error.to_string()]);
+                    SHORT_PAUSE
+                }
+            };
+            sleep(pause).await;
+        }
+        progress.timed_out()
+    }
+
+    fn report(&self, event: Event<'_>) {
+        match event {
+            Event::Planned(observed, plan) => {
+                self.metrics.update(&self.live.desired, observed, plan);
+                self.explain(plan);
+            }
+            Event::Done(steps) => {
+                for step in steps {
+                    self.last_progress.set(Instant::now());
+                    if step.is_change() {
+                        let reason = if step.only_signs() {
+                            Reason::Signed
+                        } else {
+                            Reason::Done
+                        };
+                        self.said.borrow_mut().clear();
+                        self.set_state(Outcome::Unfinished, None);
+                        self.say(
+                            reason,
+                            match &*step.reason {
+                                "" => step.label(),
+                                why => format!("{} ({why})", step.label()),
+                            },
+                        );
+                    }
+                }
+            }
+            Event::Failed(step, reason) => {
+                let message = format!("{}: {reason}", step.label());
+                if self.is_lasting() {
+                    self.set_state(Outcome::Failed, Some(message.clone()));
+                }
+                self.say(Reason::Retrying, message);
+            }
+            Event::Fault(finding) => {
+                let subjects = first(3, finding.subjects.iter());
+                self.say(
+                    Reason::PodFailure,
+                    format!("{subjects}: {}; {}", finding.message, finding.help),
+                );
+            }
+            Event::Locked(_) | Event::Waiting(_) => {}
+        }
+    }
+
+    /// Says why nothing happens.
+    fn explain(&self, plan: &Plan) {
+        let problems = plan.refusals.iter().chain(&plan.obstacles).map(|problem| {
+            let help = problem.help.as_deref().unwrap_or_default();
+            format!("{}: {}; {help}", problem.code, problem.message)
+        });
+        let problems: Vec<_> = problems.collect();
+        if !problems.is_empty() {
+            return self.explain_wait(Reason::Blocked, problems);
+        }
+        if plan.ready().next().is_some() {
+            return;
+        }
+
+        let reason = |step: &Step| match step.wait.as_ref()? {
+            Wait::Network(reason) => Some(reason.clone()),
+            Wait::Others => Some(format!(
+                "{}: needs {}",
+                step.label(),
+                first(5, step.others.iter())
+            )),
+            Wait::Earlier => None,
+        };
+        let mut reasons: BTreeSet<_> = plan.steps.iter().filter_map(reason).collect();
+        if reasons.is_empty() {
+            reasons.extend(plan.changes().map(Step::label));
+        }
+        if !reasons.is_empty() {
+            self.explain_wait(Reason::Waiting, vec![first(3, reasons.iter())]);
+        }
+    }
+
+    fn is_lasting(&self) -> bool {
+        self.last_progress.get().elapsed() > TIME_TO_SETTLE
+    }
+
+    fn explain_wait(&self, reason: Reason, messages: Vec<String>) {
+        if self.is_lasting() {
+            let outcome = if reason == Reason::Blocked {
+                Outcome::Blocked
+            } else {
+                Outcome::Waiting
+            };
+            self.set_state(outcome, Some(messages.join("\n")));
+            messages
+                .into_iter()
+                .for_each(|message| self.say(reason, message));
+        }
+    }
+
+    fn set_state(&self, outcome: Outcome, reason: Option<String>) {
+        self.state.set(Some((outcome, reason)));
+        self.news.notify_one();
+    }
+
+    /// Logs a line, unless it repeats one since the last progress.
+    fn say(&self, reason: Reason, message: String) {
+        let (line, mut said) = (Line { reason, message }, self.said.borrow_mut());
+        if said.contains(&line) {
+            return;
+        }
+        // Messages can differ in each round, for months.
+        if said.len() >= 100 {
+            said.clear();
+        }
+        said.retain(|line| line.reason != Reason::InSync);
+        said.push(line.clone());
+
+        match reason.kind() {
+            EventKind::Normal => info!("{reason:?}: {}", line.message),
+            EventKind::Warning => warn!("{reason:?}: {}", line.message),
+        }
+        if self.command == Command::Operator {
+            self.unsent.borrow_mut().push(line);
+            self.news.notify_one();
+        }
+    }
+
+    /// Writes the operator's Events and its history, without holding up its steps.
+    async fn publish(&self) -> Infallible {
+        let live = &self.live;
+        loop {
+            self.news.notified().await;
+            if let Some((outcome, reason)) = self.state.take() {
+                self.journal.write(live, outcome, reason).await;
+            }
+            for Line { reason, message } in self.unsent.take() {
+                if let Some(deployment) = live.desired.agent() {
+                    // The log has it too.
+                    let _ = live
+                        .cluster
+                        .event(deployment, reason.kind(), &format!("{reason:?}"), &message)
+                        .await;
+                }
+            }
+        }
+    }
+}

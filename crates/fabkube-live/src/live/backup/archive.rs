@@ -1,0 +1,315 @@
+//! The files of a backup in its store. Only a few parts are in memory at a time.
+
+use super::{Error, INDEX, Report, Store};
+use crate::reconcile::backup::{Index, IndexFile, Part, Volume};
+use fabkube_generate::crypto::BackupKey;
+use fabkube_model::diag::Problem;
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use sha2::{Digest, Sha256};
+use std::io::{Read, Write};
+use tokio::task::spawn_blocking;
+
+/// The size of a part before compression.
+pub(super) const PART: usize = 2 << 20;
+
+/// One part is compressed while another is sent.
+const AT_ONCE: usize = 2;
+
+/// Room for a part. See [`in_worker`].
+pub(super) fn buffer() -> Vec<u8> {
+    Vec::with_capacity(PART + PART / 8)
+}
+
+/// Lends a part to another thread. Only the runtime's thread allocates and frees parts: mimalloc
+/// reuses what another thread has freed so late that a restore would need 600 MB.
+async fn in_worker<T: Send + 'static>(
+    part: Vec<u8>,
+    work: impl FnOnce(&[u8]) -> T + Send + 'static,
+) -> Result<T, Error> {
+    let done = spawn_blocking(move || (work(&part), part)).await;
+    Ok(done.map_err(internal)?.0)
+}
+
+fn path(index: &Index, folder: &str, number: usize) -> String {
+    let extension = if index.is_plain { "gz" } else { "gz.age" };
+    format!("{}/{folder}/{number:06}.{extension}", index.name)
+}
+
+fn internal(error: impl ToString) -> Error {
+    Error::Store(error.to_string())
+}
+
+impl Store {
+    /// The index of a backup, which is not authenticated yet.
+    pub async fn index_file(&self, name: &str) -> Result<IndexFile, Error> {
+        let Some(bytes) = self.get(&format!("{name}/{INDEX}")).await? else {
+            return Err(Index::unusable(name, "was not found, or is incomplete").into());
+        };
+        Ok(IndexFile::parse(name, &bytes)?)
+    }
+
+    /// The index of a backup. See [`Index::is_plain`].
+    pub async fn index(&self, name: &str) -> Result<Index, Error> {
+        Ok(self.index_file(name).await?.open(name, self.key.as_ref())?)
+    }
+
+    /// Writes the index, which completes a backup.
+    pub(super) async fn put_index(&self, index: &Index) -> Result<(), Error> {
+        let bytes = index.to_bytes(self.key_to_write()?).map_err(internal)?;
+        self.put(&format!("{}/{INDEX}", index.name), bytes).await
+    }
+
+    fn key_to_write(&self) -> Result<&BackupKey, Error> {
+        self.key.as_ref().ok_or_else(|| internal("it has no key"))
+    }
+
+    /// All backups by name, in order. Those that are incomplete or damaged have a problem.
+    pub async fn list(&self) -> Result<Vec<(String, Result<IndexFile, Problem>)>, Error> {
+        let mut names = self.folders().await?;
+        names.sort();
+        let mut all = Vec::new();
+        for name in names {
+            let file = match self.index_file(&name).await {
+                Err(Error::Refused(problem)) => Err(*problem),
+                file => Ok(file?),
+            };
+            all.push((name, file));
+        }
+        Ok(all)
+    }
+
+    /// Compresses, encrypts and writes the parts of a volume.
+    pub(super) async fn write_parts(
+        &self,
+        index: &Index,
+        folder: &str,
+        parts: impl Stream<Item = Result<Vec<u8>, Error>>,
+        report: Report<'_>,
+    ) -> Result<Vec<Part>, Error> {
+        let writes = parts.enumerate().map(|(number, raw)| async move {
+            let (raw, key) = (raw?, self.key_to_write()?.clone());
+            let size = raw.len() as u64;
+            let mut encoder = GzEncoder::new(buffer(), Compression::fast());
+            let compress = move |raw: &[u8]| encoder.write_all(raw).and_then(|()| encoder.finish());
+            let compressed = in_worker(raw, compress).await?.map_err(internal)?;
+
+            let output = buffer();
+            let encrypt = move |compressed: &[u8]| {
+                let file = key.encrypt(compressed, output);
+                file.map(|file| (hex::encode(Sha256::digest(&file)), file))
+            };
+            let (sha256, file) = in_worker(compressed, encrypt).await?.map_err(internal)?;
+            self.put(&path(index, folder, number), file).await?;
+            report.advance(size);
+            Ok(Part { size, sha256 })
+        });
+        writes.buffered(AT_ONCE).try_collect().await
+    }
+
+    /// The checked and uncompressed parts of a volume.
+    pub(super) fn read_parts<'a>(
+        &'a self,
+        index: &'a Index,
+        volume: &'a Volume,
+    ) -> impl Stream<Item = Result<Vec<u8>, Error>> {
+        let reads = volume
+            .parts
+            .iter()
+            .enumerate()
+            .map(move |(number, part)| async move {
+                let path = path(index, &volume.folder, number);
+                let damaged = |reason| {
+                    Index::unusable(&index.name, &format!("is damaged: `{path}` {reason}"))
+                };
+                let file = self
+                    .get(&path)
+                    .await?
+                    .ok_or_else(|| damaged("is missing"))?;
+                let part = part.clone();
+                let key = self.key.clone().filter(|_| !index.is_plain);
+                let mut raw = buffer();
+                let unpack = move |file: &[u8]| {
+                    (hex::encode(Sha256::digest(file)) == part.sha256).then_some(())?;
+                    let compressed: Box<dyn Read> = match key {
+                        Some(key) => Box::new(key.decrypt(file).ok()?),
+                        None => Box::new(file),
+                    };
+                    GzDecoder::new(compressed)
+                        .take(PART as u64 + 1)
+                        .read_to_end(&mut raw)
+                        .ok()?;
+                    (raw.len() as u64 == part.size).then_some(raw)
+                };
+                let raw = in_worker(file, unpack).await?;
+                Ok(raw.ok_or_else(|| damaged("has a wrong checksum"))?)
+            });
+        stream::iter(reads).buffered(AT_ONCE)
+    }
+
+    /// Reads all parts of a backup.
+    pub async fn verify(&self, index: &Index, report: Report<'_>) -> Result<(), Error> {
+        // Other folders are never read. Attempts that have failed leave them.
+        let mut files = self.files(&index.name).await?;
+        for volume in &index.volumes {
+            for number in 0..volume.parts.len() {
+                files.remove(&path(index, &volume.folder, number));
+            }
+            let folder = format!("{}/{}/", index.name, volume.folder);
+            if let Some(added) = files.iter().find(|file| file.starts_with(&folder)) {
+                let reason = format!("was changed: `{added}` does not belong to it");
+                return Err(Index::unusable(&index.name, &reason).into());
+            }
+            report.begin(
+                &format!("verifying {} of {}", volume.name, volume.owner),
+                volume.size(),
+            );
+            let parts = self.read_parts(index, volume);
+            parts
+                .map_ok(|part| report.advance(part.len() as u64))
+                .try_collect::<()>()
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes a backup. The index goes first, so that a partly deleted one counts as incomplete.
+    pub async fn remove(&self, name: &str) -> Result<(), Error> {
+        self.delete(&format!("{name}/{INDEX}")).await?;
+        self.delete(name).await
+    }
+
+    /// Deletes the backups whose names begin with `prefix`, except the newest complete ones.
+    /// Returns their names. It needs the Lease, because a running backup is incomplete too.
+    pub async fn prune(&self, prefix: &str, keep: usize) -> Result<Vec<String>, Error> {
+        let all = self
+            .list()
+            .await?
+            .into_iter()
+            .filter(|(name, _)| name.starts_with(prefix));
+        let (mut kept, mut deleted) = (0, Vec::new());
+        for (name, file) in all.rev() {
+            let index = file.ok();
+            let index = index.filter(|file| file.authenticate(&name, self.key.as_ref()).is_ok());
+            let path = format!("{name}/{INDEX}");
+            // Another version of fabkube may be able to read it.
+            let is_unknown = index.is_none() && self.get(&path).await?.is_some();
+            kept += usize::from(index.is_some());
+            if is_unknown || index.is_some() && kept <= keep {
+                continue;
+            }
+            self.remove(&name).await?;
+            deleted.push(name);
+        }
+        Ok(deleted)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::Progress;
+    use super::*;
+    use fabkube_model::fs::testing;
+    use std::fs;
+
+    impl Progress for () {
+        fn begin(&self, _: &str, _: u64) {}
+        fn advance(&self, _: u64) {}
+        fn note(&self, _: &str) {}
+    }
+
+    fn store(dir: &tempfile::TempDir) -> Store {
+        let mut store = Store::folder(dir.path()).unwrap();
+        store.key = Some(BackupKey::random());
+        store
+    }
+
+    async fn save(store: &Store, name: &str) -> Result<Index, Error> {
+        let parts = stream::iter([Ok(b"first".to_vec()), Ok(b"second".to_vec())]);
+        let mut index = Index {
+            name: name.to_owned(),
+            ..Index::default()
+        };
+        index.volumes.push(Volume {
+            folder: "peer".into(),
+            parts: store.write_parts(&index, "peer", parts, &()).await?,
+            ..Volume::default()
+        });
+        store.put_index(&index).await?;
+        store.index(name).await
+    }
+
+    #[tokio::test]
+    async fn swapped_missing_or_added_part_is_detected() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = store(&dir);
+        let index = save(&store, "monday").await.unwrap();
+        store.verify(&index, &()).await.unwrap();
+        let refusal = async || store.verify(&index, &()).await.unwrap_err().to_string();
+
+        let part = |number| dir.path().join(path(&index, "peer", number));
+        let first = testing::read(&part(0)).unwrap();
+        assert!(first.starts_with(b"age-encryption"));
+        fs::copy(part(0), part(1)).unwrap();
+        assert!(refusal().await.ends_with("1.gz.age` has a wrong checksum"));
+        fs::remove_file(part(1)).unwrap();
+        assert!(refusal().await.ends_with("is missing"));
+        fs::copy(part(0), part(2)).unwrap();
+        assert!(refusal().await.ends_with("does not belong to it"));
+    }
+
+    #[tokio::test]
+    async fn index_needs_the_hmac_key_and_its_own_name() {
+        let dir = tempfile::tempdir().unwrap();
+        let (store, mut forger) = (store(&dir), store(&dir));
+        let refusal = async |name| store.index(name).await.unwrap_err().to_string();
+
+        save(&forger, "other").await.unwrap();
+        assert!(refusal("other").await.contains("not encrypted for"));
+
+        let recipient = store.key.as_ref().unwrap().recipient();
+        forger.key = BackupKey::for_writing(recipient.as_bytes(), b"guessed");
+        save(&forger, "forged").await.unwrap_err();
+        assert!(refusal("forged").await.ends_with("forged index"));
+
+        save(&store, "monday").await.unwrap();
+        fs::rename(dir.path().join("monday"), dir.path().join("friday")).unwrap();
+        assert!(refusal("friday").await.ends_with("saved as `monday`"));
+    }
+
+    #[tokio::test]
+    async fn a_backup_is_not_overwritten() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = store(&dir);
+        save(&store, "monday").await.unwrap();
+        assert!(save(&store, "monday").await.is_err());
+    }
+
+    #[tokio::test]
+    async fn retention_counts_only_complete_backups_with_the_prefix() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = store(&dir);
+        for name in ["daily-0", "daily-1", "daily-2", "daily-3", "before-upgrade"] {
+            save(&store, name).await.unwrap();
+        }
+        fs::remove_file(dir.path().join("daily-3").join(INDEX)).unwrap();
+        testing::write(&dir.path().join("daily-0").join(INDEX), b"damaged").unwrap();
+
+        assert_eq!(
+            store.prune("daily-", 1).await.unwrap(),
+            ["daily-3", "daily-1"]
+        );
+        let left = store
+            .list()
+            .await
+            .unwrap()
+            .into_iter()
+            .map(|(name, _)| name);
+        assert_eq!(
+            left.collect::<Vec<_>>(),
+            ["before-upgrade", "daily-0", "daily-2"]
+        );
+    }
+}

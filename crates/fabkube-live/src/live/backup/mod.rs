@@ -1,0 +1,299 @@
+//! Works on the volumes of stopped pods: copies them to a store and back, and repairs them.
+//! [`crate::reconcile::backup`] and [`crate::reconcile::damage`] decide which.
+
+mod archive;
+mod create;
+mod repair;
+mod restore;
+mod store;
+
+pub use repair::Cured;
+pub use restore::Restoration;
+pub use store::Store;
+
+use super::Live;
+use crate::cluster::{self, Backoff, Cluster, StatefulSet};
+use crate::reconcile::Observed;
+use crate::reconcile::retry::RETRY_LIMIT;
+use fabkube_generate::desired::{CouchDb, Key, Workload};
+use fabkube_model::diag::{Code, Problem, first};
+use fabkube_model::network::Paths;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// The name of a backup's index in its folder.
+const INDEX: &str = "index.json";
+
+/// A helper ends after this time without a command, so that a dead run does not hold a volume.
+const HELPER_IDLE_LIMIT: Duration = Duration::from_secs(90);
+
+/// How long a failed run tries to start its nodes.
+const TIME_TO_RECOVER: Duration = Duration::from_secs(120);
+
+/// Why a backup, a restore or a repair has failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Cluster(#[from] cluster::Error),
+    #[error("cannot use the store for backups: {0}")]
+    Store(String),
+    /// The user's files, options or backup.
+    #[error("{}", .0.message)]
+    Refused(Box<Problem>),
+    /// A pod did not do what it should.
+    #[error("{0}")]
+    Failed(String),
+    #[error("interrupted")]
+    Interrupted,
+}
+
+impl From<Problem> for Error {
+    fn from(problem: Problem) -> Self {
+        Self::Refused(problem.into())
+    }
+}
+
+/// Receives the progress of a copy.
+pub trait Progress {
+    /// A copy of about so many bytes begins, and the previous one has ended.
+    fn begin(&self, what: &str, bytes: u64);
+    fn advance(&self, bytes: u64);
+    fn note(&self, text: &str);
+}
+
+/// The receiver of progress.
+pub type Report<'a> = &'a dyn Progress;
+
+/// One backup, restore or repair.
+pub struct Run<'a> {
+    live: &'a Live,
+    store: &'a Store,
+    /// How long a pod can take to stop or start. Copies have no limit.
+    timeout: Duration,
+    report: Report<'a>,
+    /// The StatefulSets that it has stopped.
+    stopped: RefCell<Vec<&'a Workload>>,
+}
+
+async fn stateful_set(cluster: &Cluster, key: &Key) -> Result<StatefulSet, Error> {
+    cluster
+        .stateful_set(key)
+        .await
+        .map_err(|error| match error {
+            cluster::Error::NotFound(_) => {
+                let message = format!(
+                    "`{key}` is not deployed in the namespace `{}`",
+                    key.namespace
+                );
+                let help = "start the nodes first, without joining them to channels: `fabkube \
+                            render | kubectl apply -f -`, or install your chart or overlay";
+                Problem::new(Code::FK0767, message).help(help).into()
+            }
+            error => error.into(),
+        })
+}
+
+impl<'a> Run<'a> {
+    /// Does nothing yet.
+    pub fn new(live: &'a Live, store: &'a Store, timeout: Duration, report: Report<'a>) -> Self {
+        Self {
+            live,
+            store,
+            timeout,
+            report,
+            stopped: RefCell::default(),
+        }
+    }
+
+    /// Runs `work` as the only writer, unless the cluster has another network.
+    async fn exclusively<T>(
+        &self,
+        work: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
+        let (live, namespaces) = (self.live, self.live.desired.managed_namespaces());
+        let claims = self.claims().await?;
+        live.own_objects().await??;
+
+        let on_wait = |holder: &str| {
+            self.report
+                .note(&format!("waiting for another run of fabkube ({holder})"))
+        };
+        let work = async {
+            live.cluster
+                .unmount_all(&live.desired.name, &claims, self.timeout)
+                .await?;
+            work.await
+        };
+        live.cluster
+            .exclusively(&namespaces, self.timeout, on_wait, work)
+            .await?
+    }
+
+    /// Runs `work` until `stop` ends.
+    async fn until<T>(
+        &self,
+        stop: impl Future,
+        work: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
+        tokio::select! {
+            result = work => return result,
+            _ = stop => {}
+        }
+        self.live.cluster.release(&self.live.leases()).await;
+        Err(Error::Interrupted)
+    }
+
+    /// The claims of all StatefulSets. Fails if one of these is not deployed.
+    async fn claims(&self) -> Result<BTreeSet<Key>, Error> {
+        let mut claims = BTreeSet::new();
+        for wanted in self.live.desired.stateful_sets() {
+            let set = &stateful_set(&self.live.cluster, &wanted.key).await?;
+            let of_pod = |ordinal| set.volumes().map(move |volume| set.claim(volume, ordinal));
+            claims.extend((0..wanted.stateful_pods).flat_map(of_pod));
+        }
+        Ok(claims)
+    }
+
+    /// Stops all pods of some StatefulSets, and returns these as they are then.
+    async fn stop(&self, sets: &[&'a Workload]) -> Result<Vec<StatefulSet>, Error> {
+        let (cluster, mut found) = (&self.live.cluster, Vec::new());
+        // With this marker, the next holder of the Lease starts them if this run dies.
+        let mut markers = BTreeMap::<_, BTreeMap<_, _>>::new();
+        for set in sets {
+            let before = cluster.stateful_set(&set.key).await?;
+            let mut after = before.revision();
+            after.generation += u64::from(before.replicas() > 0);
+            markers
+                .entry(&set.key.namespace)
+                .or_default()
+                .insert(&*set.key.name, after);
+        }
+        for (namespace, marker) in &markers {
+            cluster
+                .mark_stopped(&self.live.desired.name, namespace, marker)
+                .await?;
+        }
+
+        for set in sets {
+            self.stopped.borrow_mut().push(set);
+            cluster.scale(&set.key, 0).await?;
+            found.push(cluster.stateful_set(&set.key).await?);
+        }
+        for set in sets {
+            for ordinal in 0..set.stateful_pods {
+                let pod = Key::new(&set.key.namespace, &format!("{}-{ordinal}", set.key));
+                cluster.wait_until_gone(&pod, self.timeout).await?;
+            }
+        }
+        Ok(found)
+    }
+
+    /// A copy is worthless if its pod has run meanwhile.
+    async fn check_untouched(&self, set: &StatefulSet) -> Result<(), Error> {
+        let now = self.live.cluster.stateful_set(&set.key).await?;
+        match now.revision() == set.revision() && now.replicas() == 0 {
+            true => Ok(()),
+            false => Err(Error::Failed(format!(
+                "somebody else has changed or started `{}` meanwhile; pause Argo CD or Flux, or \
+                 let them ignore `spec.replicas`",
+                set.key
+            ))),
+        }
+    }
+
+    /// Starts what [`Self::stop`] has stopped. One failure does not keep the others stopped.
+    async fn start(&self) -> Result<(), Error> {
+        let (stopped, mut result) = (self.stopped.borrow().clone(), Ok(()));
+        for set in stopped {
+            match self.live.cluster.scale(&set.key, set.stateful_pods).await {
+                Ok(()) => self
+                    .stopped
+                    .borrow_mut()
+                    .retain(|other| other.key != set.key),
+                failed => result = failed,
+            }
+        }
+        Ok(result?)
+    }
+
+    /// Starts the stopped nodes. The Lease may have been lost, and a restore may have begun since.
+    async fn recover(&self) {
+        if self.stopped.borrow().is_empty() {
+            return;
+        }
+        let start = async || {
+            self.live.check_no_restore().await?;
+            self.start().await
+        };
+        let attempts = async {
+            let backoff = Backoff::new(TIME_TO_RECOVER);
+            while self.exclusively(start()).await.is_err() {
+                backoff.pause().await;
+            }
+        };
+        if timeout(TIME_TO_RECOVER, attempts).await.is_err() {
+            let nodes = first(3, self.stopped.borrow().iter().map(|set| &set.key.name));
+            self.report
+                .note(&format!("cannot start {nodes} again: run `fabkube apply`"));
+        }
+    }
+
+    /// Runs `work` with a helper pod that has a volume of a stopped pod at `/volume`.
+    async fn with_volume<T>(
+        &self,
+        set: &StatefulSet,
+        name: &str,
+        ordinal: usize,
+        work: impl AsyncFnOnce(&Key) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let (cluster, claim) = (&self.live.cluster, set.claim(name, ordinal).name);
+        let pod = cluster
+            .mount(set, name, &claim, self.timeout, HELPER_IDLE_LIMIT)
+            .await?;
+        let result = work(&pod).await;
+        cluster.unmount(&pod, self.timeout).await?;
+        result
+    }
+
+    /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.
+    async fn discard_external_state(&self, peer: &Key, pod: &Key) -> Result<(), Error> {
+        let mut nodes = self.live.desired.nodes.iter();
+        if nodes.any(|node| node.key == *peer && node.couchdb == Some(CouchDb::External)) {
+            let Paths {
+                rebuild, peer_data, ..
+            } = Paths::STANDARD;
+            let marker = [rebuild.trim_start_matches(peer_data)];
+            self.live
+                .cluster
+                .exec(store::script(pod, r#"touch "/volume$1"; sync"#, &marker))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Observes the network until `check` has a result. Until then, it returns the reason.
+    async fn wait<T>(
+        &self,
+        check: impl Fn(&Observed) -> Result<T, String>,
+    ) -> Result<(T, Observed), Error> {
+        let (backoff, mut is_told) = (Backoff::new(self.timeout), false);
+        loop {
+            let observed = self.live.observe(&BTreeMap::new()).await?;
+            let reason = match check(&observed) {
+                Ok(result) => return Ok((result, observed)),
+                Err(reason) => reason,
+            };
+            if !backoff.pause().await {
+                return Err(Error::Failed(format!(
+                    "{reason}, after {:?}; `fabkube status` shows why",
+                    self.timeout
+                )));
+            }
+            if backoff.elapsed() > RETRY_LIMIT && !std::mem::replace(&mut is_told, true) {
+                self.report.note(&format!("waiting: {reason}"));
+            }
+        }
+    }
+}

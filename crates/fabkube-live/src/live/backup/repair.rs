@@ -1,0 +1,302 @@
+//! Carries out the cures of [`crate::reconcile::damage`].
+
+use super::store::script;
+use super::{Error, Run};
+use crate::cluster::StatefulSet;
+use crate::live::Journal;
+use crate::reconcile::damage::{Cure, Rescue};
+use fabkube_generate::desired::{Key, Node};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Role;
+use fabric_proto::last_stored_block;
+
+/// Deletes its arguments, or else everything. Each disappears at once, so that an interruption
+/// leaves no half of a database.
+const DISCARD: &str = r#"cd /volume; rm -rf .discarded; [ $# != 0 ] || set -- * .[!.]*
+    mkdir .discarded; n=0
+    for path; do
+        n=$((n + 1)); [ ! -e "$path" ] || [ "$path" = lost+found ] || mv "$path" .discarded/$n
+    done
+    sync; rm -rf .discarded"#;
+
+/// Prints the last two block files in a folder. The last one can be empty.
+const LAST_FILES: &str = r#"cd "/volume/$1" 2>/dev/null || exit 0; set -- blockfile_*
+    [ $# -lt 3 ] || shift $(($# - 2)); [ ! -e "$1" ] || cat "$@""#;
+
+/// Packs those of its arguments that exist.
+const SEND: &str = r#"cd /volume
+    for path; do shift; [ ! -e "$path" ] || set -- "$@" "$path"; done; tar -c -f - "$@""#;
+
+const RECEIVE: &str = "cd /volume; rm -rf .received; mkdir .received; tar -x -o -f - -C .received";
+
+/// Moves those of its arguments into place that [`RECEIVE`] has got.
+const ACCEPT: &str = r#"cd /volume
+    for path; do
+        [ ! -e ".received/$path" ] || { mkdir -p "${path%/*}"; mv ".received/$path" "$path"; }
+    done
+    rm -rf .received; sync"#;
+
+/// What `peer node rebuild-dbs` deletes, with the state first (fabric
+/// `core/ledger/kvledger/drop_dbs.go`). Private data and the list of channels stay.
+const PEER_DATABASES: [&str; 5] = [
+    "ledgersData/stateLeveldb",
+    "ledgersData/configHistory",
+    "ledgersData/bookkeeper",
+    "ledgersData/historyLeveldb",
+    "ledgersData/chains/index",
+];
+
+/// Installed packages stay. A snapshot could pass a fork on to another peer.
+const PEER_LEDGERS: [&str; 3] = ["snapshots", "transientstore", "ledgersData"];
+
+const ORDERER_INDEX: &str = "index";
+
+/// Whether a cure was possible.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cured {
+    Yes,
+    /// A peer that has started from a snapshot lacks the blocks for a rebuild. Nothing has changed.
+    LacksBlocks,
+}
+
+/// The folder that has one folder with block files for each channel.
+fn chains(role: Role) -> &'static str {
+    match role {
+        Role::Peer => "ledgersData/chains/chains",
+        Role::Orderer => "chains",
+    }
+}
+
+impl<'a> Run<'a> {
+    /// Stops the nodes of a cure, changes their volumes, and starts them again, also after a
+    /// failure. `all` are the cures that the user has accepted with it. `stop` interrupts it.
+    pub async fn cure(
+        &self,
+        cure: &Cure<'_>,
+        all: &[Cure<'_>],
+        journal: &Journal,
+        stop: impl Future,
+    ) -> Result<Cured, Error> {
+        let (live, nodes) = (self.live, cure.nodes());
+        let work = async {
+            live.check_no_restore().await?;
+            journal.begin(live).await;
+            let workloads = nodes
+                .iter()
+                .flat_map(|node| live.desired.stateful_sets().find(|set| set.key == node.key));
+            let sets = self.stop(&workloads.collect::<Vec<_>>()).await?;
+            let Some((first, others)) = sets.split_first() else {
+                return Ok(Cured::Yes);
+            };
+            let cured = match cure {
+                Cure::Rebuild(node) => self.rebuild(node, first).await?,
+                Cure::Empty(node) => self.empty(node, first, all).await.map(|()| Cured::Yes)?,
+                Cure::Rescue(rescue) => self
+                    .rescue(rescue, first, others)
+                    .await
+                    .map(|()| Cured::Yes)?,
+            };
+            self.start().await.map(|()| cured)
+        };
+        let result = self.until(stop, self.exclusively(Box::pin(work))).await;
+        self.recover().await;
+        result
+    }
+
+    async fn rebuild(&self, node: &Node, set: &StatefulSet) -> Result<Cured, Error> {
+        let rebuild = async |pod: &Key| {
+            if node.role == Role::Orderer {
+                return self
+                    .discard(set, pod, &[ORDERER_INDEX])
+                    .await
+                    .map(|()| Cured::Yes);
+            }
+            let list = r#"ls "/volume/$1"/*/bootstrappingSnapshot.info 2>/dev/null || true"#;
+            let snapshots = self
+                .live
+                .cluster
+                .exec(script(pod, list, &[chains(node.role)]))
+                .await?;
+            if !snapshots.is_empty() {
+                return Ok(Cured::LacksBlocks);
+            }
+            self.discard_state(set, pod, &PEER_DATABASES)
+                .await
+                .map(|()| Cured::Yes)
+        };
+        self.with_volume(set, "data", 0, rebuild).await
+    }
+
+    async fn empty(&self, node: &Node, set: &StatefulSet, all: &[Cure<'_>]) -> Result<(), Error> {
+        let empty = async |pod: &Key| {
+            let list = r#"ls "/volume/$1" 2>/dev/null || true"#;
+            let channels = self
+                .live
+                .cluster
+                .exec(script(pod, list, &[chains(node.role)]))
+                .await?;
+            for channel in channels.lines() {
+                if let Some((number, header)) = self.last_block(pod, node.role, channel).await?
+                    && !self.is_kept(channel, number, &header, all).await
+                {
+                    return Err(last_copy(&node.key, channel, number));
+                }
+            }
+            match node.role {
+                Role::Peer => self.discard_state(set, pod, &PEER_LEDGERS).await,
+                Role::Orderer => self.discard(set, pod, &[]).await,
+            }
+        };
+        self.with_volume(set, "data", 0, empty).await
+    }
+
+    /// Whether an orderer that is not emptied has a block. Nodes fetch blocks only from orderers.
+    async fn is_kept(&self, channel: &str, number: u64, header: &[u8], all: &[Cure<'_>]) -> bool {
+        let desired = &self.live.desired;
+        let is_emptied = |node: &Node| {
+            all.iter()
+                .any(|cure| matches!(cure, Cure::Empty(other) if other.key == node.key))
+        };
+        let orderers = desired
+            .nodes
+            .iter()
+            .filter(|node| node.role == Role::Orderer && !is_emptied(node));
+        for orderer in orderers {
+            let hashes = async {
+                self.live
+                    .own_orderer(orderer, channel)?
+                    .blocks(channel)
+                    .hashes(number)
+                    .await
+            };
+            if let Ok(hashes) = hashes.await {
+                return header.is_empty() || hashes.header == header;
+            }
+        }
+        // The orderers of other companies cannot be asked.
+        let found = desired.channels.iter().find(|other| other.name == channel);
+        found.is_some_and(|found| {
+            found.has_other_consenters || desired.members(found).all(|node| node.role == Role::Peer)
+        })
+    }
+
+    async fn rescue(
+        &self,
+        rescue: &Rescue<'_>,
+        survivor: &StatefulSet,
+        others: &[StatefulSet],
+    ) -> Result<(), Error> {
+        let (cluster, channel) = (&self.live.cluster, rescue.channel);
+        let [wal, snapshots, blocks, join] = [
+            format!("etcdraft/wal/{channel}"),
+            format!("etcdraft/snapshot/{channel}"),
+            format!("chains/{channel}"),
+            format!("pendingops/join/{channel}.join"),
+        ];
+        let logs = [&*wal, &snapshots];
+        let copied = [if rescue.is_raft { &logs[..] } else { &[] }, &[&blocks]].concat();
+        for set in others {
+            let copy = async |from: &Key, to: &Key| {
+                let kept = self.last_block(from, Role::Orderer, channel).await?;
+                let own = self.last_block(to, Role::Orderer, channel).await?;
+                let is_kept = |own: &(u64, _)| {
+                    kept.as_ref()
+                        .is_some_and(|kept| own.0 < kept.0 || own == kept)
+                };
+                if let Some((number, _)) = own.filter(|own| !is_kept(own)) {
+                    return Err(last_copy(&set.key, channel, number));
+                }
+                self.report
+                    .note(&format!("copying `{channel}` to {}", set.key));
+                cluster
+                    .pipe(script(from, SEND, &copied), script(to, RECEIVE, &[]))
+                    .await?;
+                self.check_untouched(survivor).await?;
+                self.discard(set, to, &[ORDERER_INDEX, &join, &blocks, &wal, &snapshots])
+                    .await?;
+                Ok(cluster.exec(script(to, ACCEPT, &copied)).await.map(drop)?)
+            };
+            let both = async |from: &Key| {
+                self.with_volume(set, "data", 0, async |to| copy(from, to).await)
+                    .await
+            };
+            self.with_volume(survivor, "data", 0, both).await?;
+        }
+        if !rescue.is_raft {
+            self.with_volume(survivor, "data", 0, async |pod| {
+                self.discard(survivor, pod, &logs).await
+            })
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// See [`last_stored_block`]. Only its volume knows what a node has that does not run. If no
+    /// block is readable, the header is empty.
+    async fn last_block(
+        &self,
+        pod: &Key,
+        role: Role,
+        channel: &str,
+    ) -> Result<Option<(u64, Vec<u8>)>, Error> {
+        let folder = [&*format!("{}/{channel}", chains(role))];
+        let mut output = self
+            .live
+            .cluster
+            .output_of(script(pod, LAST_FILES, &folder))
+            .await?;
+        let mut files = Vec::new();
+        while let part = output.read(super::archive::PART).await?
+            && !part.is_empty()
+        {
+            files.extend(part);
+        }
+        output.finish().await?;
+        let unreadable = (!files.is_empty()).then(|| (0, Vec::new()));
+        Ok(last_stored_block(&files).or(unreadable))
+    }
+
+    /// Empties a peer's CouchDB, and then deletes these paths of its volume in `pod`. Blocks
+    /// without a state are harmless, but a state without its blocks is not.
+    async fn discard_state(
+        &self,
+        set: &StatefulSet,
+        pod: &Key,
+        paths: &[&str],
+    ) -> Result<(), Error> {
+        self.discard_external_state(&set.key, pod).await?;
+        if set.volumes().any(|name| name == "couchdb") {
+            self.with_volume(set, "couchdb", 0, async |pod| {
+                self.discard(set, pod, &[]).await
+            })
+            .await?;
+        }
+        self.discard(set, pod, paths).await
+    }
+
+    /// See [`DISCARD`].
+    async fn discard(&self, set: &StatefulSet, pod: &Key, paths: &[&str]) -> Result<(), Error> {
+        self.check_untouched(set).await?;
+        Ok(self
+            .live
+            .cluster
+            .output_of(script(pod, DISCARD, paths))
+            .await?
+            .finish()
+            .await?)
+    }
+}
+
+fn last_copy(node: &Key, channel: &str, number: u64) -> Error {
+    let message = format!(
+        "`{node}` keeps its data, because no other orderer has shown its block {number} of \
+         `{channel}`"
+    );
+    let help = format!(
+        "if an orderer that has it is down, start that one, and run this command again; otherwise \
+         restore a backup, or give up the node's data: `kubectl -n {} delete pvc,pod -l \
+         app={node}` (`fabkube explain damage`)",
+        node.namespace
+    );
+    Problem::new(Code::FK0927, message).help(help).into()
+}

@@ -1,0 +1,253 @@
+//! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
+
+use super::store::script;
+use super::{Error, Run};
+use crate::cluster::{self, Backoff, Manifests, Restore};
+use crate::live::{Journal, observe};
+use crate::reconcile::Observed;
+use crate::reconcile::backup::{self, Index, Target, Volume};
+use crate::reconcile::history::Outcome;
+use fabkube_generate::desired::Key;
+use fabkube_model::network::Role;
+use futures_util::TryStreamExt;
+use std::pin::pin;
+
+/// `$1` is the size of the archive, and the other arguments are channels whose logs are left out.
+const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +
+    [ "$1" = 0 ] || head -c "$1" | { tar -x -o -f - && cat >/dev/null; }
+    shift; for channel; do rm -rf "etcdraft/wal/$channel" "etcdraft/snapshot/$channel"; done; sync"#;
+
+/// What a restore does.
+pub struct Restoration<'r, 'a> {
+    pub index: &'r Index,
+    pub targets: &'r [Target<'a>],
+    /// What the nodes need to start with this backup, if the cluster has something else: another
+    /// version of Fabric, or old keys.
+    pub manifests: &'r Manifests,
+    /// See [`backup::Fit::accepts_old_keys`]. The peers then stay stopped for a plan to start.
+    pub accepts_old_keys: bool,
+}
+
+impl<'a> Run<'a> {
+    /// The workloads that the cluster has.
+    pub async fn deployed(&self) -> Result<Observed, Error> {
+        Ok(observe::objects(self.live).await?)
+    }
+
+    /// Replaces the data of the targets, after it has read the whole backup. `stop` interrupts it.
+    pub async fn restore(
+        &self,
+        restoration: &Restoration<'_, 'a>,
+        journal: &Journal,
+        stop: impl Future,
+    ) -> Result<(), Error> {
+        let Restoration { index, targets, .. } = *restoration;
+        let restore = Restore {
+            backup: index.name.clone(),
+            sets: targets
+                .iter()
+                .map(|target| target.set.key.clone())
+                .collect(),
+        };
+        let work = async {
+            self.check_covers(&restore).await?;
+            backup::check_other_nodes(&self.live.desired, &self.deployed().await?, targets)?;
+            self.store.verify(index, self.report).await?;
+            for target in targets {
+                journal.add(&format!("restore `{}`", index.name), &target.set.key.name);
+            }
+            journal.begin(self.live).await;
+            self.replace(restoration, &restore).await
+        };
+        let result = self.until(stop, self.exclusively(Box::pin(work))).await;
+        let (outcome, reason) = match &result {
+            Ok(()) => (Outcome::Done, None),
+            Err(Error::Interrupted) => (Outcome::Interrupted, None),
+            Err(error) => (Outcome::Failed, Some(error.to_string())),
+        };
+        journal.end(self.live, outcome, reason).await;
+        if result.is_err() && !self.stopped.borrow().is_empty() {
+            self.report
+                .note("the nodes stay stopped until you run the restore again");
+        }
+        result?;
+        if restoration.accepts_old_keys {
+            return Ok(());
+        }
+
+        // Peers that start empty are not ready before they join their channels.
+        let waiting = |observed: &Observed| {
+            let runs = |key| {
+                observed
+                    .workloads
+                    .get(key)
+                    .is_some_and(|workload| workload.pods.iter().any(|pod| pod.is_running))
+            };
+            let stopped = targets
+                .iter()
+                .map(|target| &target.set.key)
+                .find(|key| !runs(key));
+            stopped.map_or(Ok(()), |key| Err(format!("{key}: the pod does not run")))
+        };
+        self.wait(waiting).await.map(drop)
+    }
+
+    /// An interrupted restore may have left any of its volumes half written.
+    async fn check_covers(&self, restore: &Restore) -> Result<(), cluster::Error> {
+        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let earlier = cluster
+            .unfinished_restore(&desired.name, &desired.managed_namespaces())
+            .await?;
+        let mut left = desired
+            .workloads
+            .iter()
+            .filter(|workload| !restore.sets.contains(&workload.key));
+        let earlier =
+            earlier.filter(|earlier| left.any(|workload| earlier.sets.contains(&workload.key)));
+        earlier.map_or(Ok(()), |earlier| {
+            Err(cluster::Error::Restoring(earlier.backup))
+        })
+    }
+
+    async fn replace(
+        &self,
+        restoration: &Restoration<'_, 'a>,
+        restore: &Restore,
+    ) -> Result<(), Error> {
+        let Restoration {
+            index,
+            targets,
+            manifests,
+            ..
+        } = *restoration;
+        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        let namespaces = desired.managed_namespaces();
+        self.create_claims(targets).await?;
+
+        cluster
+            .mark_restore(&desired.name, &namespaces, Some(restore))
+            .await?;
+        // All stop first, so that none receives newer data from another.
+        self.report.note("stopping the nodes");
+        let workloads: Vec<_> = targets.iter().map(|target| target.set).collect();
+        let sets = self.stop(&workloads).await?;
+        for (target, set) in targets.iter().zip(&sets) {
+            for ordinal in 0..target.set.stateful_pods {
+                for name in set.volumes() {
+                    let (owner, claim) = (target.set.owner(ordinal), set.claim(name, ordinal).name);
+                    let volume = index
+                        .volumes
+                        .iter()
+                        .find(|volume| volume.owner == owner && volume.name == name);
+                    let verb = if volume.is_some() {
+                        "restoring"
+                    } else {
+                        "emptying"
+                    };
+                    let empty = Volume::default();
+                    let volume = volume.unwrap_or(&empty);
+                    self.report.begin(&format!("{verb} {claim}"), volume.size());
+
+                    let unpack = async |pod: &Key| {
+                        self.unpack(pod, index, volume, &target.without_logs)
+                            .await?;
+                        self.discard_external_state(&set.key, pod).await
+                    };
+                    self.with_volume(set, name, ordinal, unpack).await?;
+                }
+            }
+        }
+        for set in &sets {
+            self.check_untouched(set).await?;
+        }
+
+        for set in &workloads {
+            cluster.apply_stopped(manifests, &set.key).await?;
+        }
+        // Their revisions have changed.
+        self.stopped.take();
+        self.stop(&workloads).await?;
+
+        if backup::goes_back(targets) {
+            self.restore_records(index).await?;
+        }
+        cluster
+            .mark_restore(&desired.name, &namespaces, None)
+            .await?;
+        if restoration.accepts_old_keys {
+            self.stopped
+                .borrow_mut()
+                .retain(|set| set.component != Role::Peer.as_str());
+        }
+        self.start().await
+    }
+
+    /// Kubernetes creates claims only with their pod.
+    async fn create_claims(&self, targets: &[Target<'a>]) -> Result<(), Error> {
+        let cluster = &self.live.cluster;
+        for target in targets {
+            let set = cluster.stateful_set(&target.set.key).await?;
+            let backoff = Backoff::new(self.timeout);
+            loop {
+                let found = cluster.claims(&set.key.namespace, &[]).await?;
+                let lacks = |ordinal| {
+                    set.volumes()
+                        .any(|volume| !found.contains_key(&set.claim(volume, ordinal)))
+                };
+                if !(0..target.set.stateful_pods).any(lacks) {
+                    break;
+                }
+                cluster.scale(&set.key, target.set.stateful_pods).await?;
+                if !backoff.pause().await {
+                    return Err(Error::Failed(format!(
+                        "Kubernetes has not created the volumes of `{}`",
+                        set.key
+                    )));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn unpack(
+        &self,
+        pod: &Key,
+        index: &Index,
+        volume: &Volume,
+        without_logs: &[&str],
+    ) -> Result<(), Error> {
+        let size = volume.size().to_string();
+        let arguments = [&[&*size], without_logs].concat();
+        let mut input = self
+            .live
+            .cluster
+            .input_of(script(pod, UNPACK, &arguments))
+            .await?;
+        let mut parts = pin!(self.store.read_parts(index, volume));
+        // The problem would say that nothing was changed.
+        let failed = |error: Error| Error::Failed(error.to_string());
+        while let Some(part) = parts.try_next().await.map_err(failed)? {
+            if !input.write(&part).await {
+                break;
+            }
+            self.report.advance(part.len() as u64);
+        }
+        Ok(input.finish().await?)
+    }
+
+    /// With newer records, the old channels would look like somebody else's changes.
+    async fn restore_records(&self, index: &Index) -> Result<(), Error> {
+        let (cluster, desired) = (&self.live.cluster, &self.live.desired);
+        for channel in self.live.inventory().await?.records.keys() {
+            for namespace in desired.namespaces() {
+                cluster
+                    .delete_record(&desired.name, namespace, channel)
+                    .await?;
+            }
+        }
+        for record in &index.records {
+            self.live.write_record(record).await?;
+        }
+        Ok(())
+    }
+}

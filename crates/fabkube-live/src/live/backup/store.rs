@@ -1,0 +1,373 @@
+//! Where backups are kept: files that are written once, by their path.
+
+use super::Error;
+use super::archive::buffer;
+use crate::cluster::{Cluster, HELPER, Script};
+use fabkube_generate::crypto::BackupKey;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::Key;
+use fabkube_model::fs;
+use fabkube_model::network::backup;
+use futures_util::{StreamExt, TryStreamExt};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
+use object_store::local::LocalFileSystem;
+use object_store::path::Path;
+use object_store::prefix::PrefixStore;
+use object_store::{
+    ClientOptions, GetResultPayload, ObjectStore, ObjectStoreExt, PutMode, RetryConfig,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use std::env;
+use std::io::Read;
+use std::time::Duration;
+
+/// No part and no index is larger.
+const LARGEST: usize = 256 << 20;
+
+/// How long the helper of a claim waits between two parts. Nodes restart meanwhile.
+const HELPER_LIMIT: Duration = Duration::from_secs(3600);
+
+/// An open store.
+pub struct Store {
+    kind: Kind,
+    /// `None` if the project has none yet. It can then read only plain backups.
+    pub key: Option<BackupKey>,
+}
+
+enum Kind {
+    Objects(Box<dyn ObjectStore>),
+    /// With the helper that mounts it.
+    Claim(Box<Cluster>, Key),
+}
+
+fn failed(error: impl ToString) -> Error {
+    // The query of a URL can contain a token.
+    let text = error.to_string();
+    let words = text.split(' ').map(|word| {
+        if word.contains("://") {
+            word.split('?').next().unwrap_or(word)
+        } else {
+            word
+        }
+    });
+    Error::Store(format!("{:.600}", words.collect::<Vec<_>>().join(" ")))
+}
+
+/// `https://host`, the bucket, and the folder in it.
+struct Location<'a> {
+    origin: &'a str,
+    bucket: &'a str,
+    folder: &'a str,
+}
+
+impl<'a> Location<'a> {
+    fn new(url: &'a str) -> Self {
+        let end = url
+            .match_indices('/')
+            .nth(2)
+            .map_or(url.len(), |(index, _)| index);
+        let (origin, path) = url.split_at(end);
+        let path = path.trim_start_matches('/');
+        let (bucket, folder) = path.split_once('/').unwrap_or((path, ""));
+        Self {
+            origin,
+            bucket,
+            folder,
+        }
+    }
+}
+
+/// A node is stopped meanwhile, so a broken store must fail soon.
+fn retries() -> RetryConfig {
+    RetryConfig {
+        max_retries: 5,
+        retry_timeout: Duration::from_secs(60),
+        ..RetryConfig::default()
+    }
+}
+
+fn client_options() -> ClientOptions {
+    // As for nodes: see `fabric_client::Tls`.
+    #[allow(deprecated)]
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    ClientOptions::new()
+        .with_allow_http(true)
+        .with_timeout(Duration::from_secs(300))
+}
+
+impl Store {
+    fn new(kind: Kind) -> Self {
+        Self { kind, key: None }
+    }
+
+    /// Relative folders are below the current one. `cluster` is only needed for a claim, and for
+    /// credentials that no variable has.
+    pub async fn open(
+        settings: &backup::Store,
+        desired: &Desired,
+        cluster: &Result<Cluster, crate::cluster::Error>,
+    ) -> Result<Self, Error> {
+        let namespace = desired.orgs.first().map_or("", |org| &org.secret.namespace);
+        let credentials = async |secret: &Option<String>, variable: &str| {
+            let Some(name) = secret.as_ref().filter(|_| env::var_os(variable).is_none()) else {
+                return Ok(None);
+            };
+            let found = async { cluster.clone()?.secret(&Key::new(namespace, name)).await };
+            let reason = |error| {
+                Error::Store(format!(
+                    "cannot read the Secret `{namespace}/{name}`, and `{variable}` is not set: \
+                     {error}"
+                ))
+            };
+            found.await.map(Some).map_err(reason)
+        };
+        let value = |secret: &BTreeMap<String, Vec<u8>>, key: &str| {
+            let value = secret
+                .get(key)
+                .ok_or_else(|| Error::Store(format!("its Secret has no key `{key}`")))?;
+            Ok::<_, Error>(String::from_utf8_lossy(value).trim().to_owned())
+        };
+
+        Ok(Self::new(Kind::Objects(match settings {
+            backup::Store::Folder { path } => return Self::folder(path),
+            backup::Store::Claim { name } => {
+                let cluster = cluster.clone()?;
+                let node = desired
+                    .nodes
+                    .iter()
+                    .find(|node| node.key.namespace == namespace);
+                let node = node.ok_or_else(|| {
+                    Error::Store(format!("the namespace `{namespace}` has no node"))
+                })?;
+                let set = super::stateful_set(&cluster, &node.key).await?;
+                let pod = cluster
+                    .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
+                    .await
+                    .map_err(failed)?;
+                return Ok(Self::new(Kind::Claim(cluster.into(), pod)));
+            }
+            backup::Store::S3 {
+                url,
+                region,
+                secret,
+            } => {
+                let at = Location::new(url);
+                let mut builder = AmazonS3Builder::from_env()
+                    .with_config(AmazonS3ConfigKey::S3Endpoint, at.origin)
+                    .with_bucket_name(at.bucket);
+                if let Some(secret) = credentials(secret, "AWS_ACCESS_KEY_ID").await? {
+                    builder = builder
+                        .with_access_key_id(value(&secret, "accessKeyId")?)
+                        .with_secret_access_key(value(&secret, "secretAccessKey")?);
+                }
+                let builder = builder
+                    .with_region(region)
+                    .with_retry(retries())
+                    .with_client_options(client_options());
+                Box::new(PrefixStore::new(
+                    builder.build().map_err(failed)?,
+                    at.folder,
+                ))
+            }
+            backup::Store::Azure { url, secret } => {
+                let at = Location::new(url);
+                let account = at.origin.split(['/', '.', ':']).nth(3).unwrap_or_default();
+                let mut builder = MicrosoftAzureBuilder::from_env()
+                    .with_endpoint(at.origin.to_owned())
+                    .with_account(account);
+                if let Some(secret) = credentials(secret, "AZURE_STORAGE_SAS_KEY").await? {
+                    builder = builder.with_config(AzureConfigKey::SasKey, value(&secret, "sas")?);
+                }
+                let builder = builder
+                    .with_container_name(at.bucket)
+                    .with_retry(retries())
+                    .with_client_options(client_options());
+                Box::new(PrefixStore::new(
+                    builder.build().map_err(failed)?,
+                    at.folder,
+                ))
+            }
+        })))
+    }
+
+    pub(super) fn folder(path: &std::path::Path) -> Result<Self, Error> {
+        let dir = fs::Dir::named(path).map_err(failed)?;
+        dir.check_no_links().map_err(failed)?;
+        dir.make_private().map_err(failed)?;
+        let store = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
+        let store = store.with_automatic_cleanup(true).with_fsync(true);
+        Ok(Self::new(Kind::Objects(Box::new(store))))
+    }
+
+    /// A store without backups, to read from instead of a folder that does not exist.
+    pub fn empty() -> Self {
+        Self::new(Kind::Objects(Box::new(
+            object_store::memory::InMemory::new(),
+        )))
+    }
+
+    /// Ends the helper of a claim.
+    pub async fn close(self) {
+        if let Kind::Claim(cluster, pod) = self.kind {
+            let _ = cluster.unmount(&pod, Duration::from_secs(10)).await;
+        }
+    }
+
+    /// Writes a file completely or not at all. It fails if the file exists, unless the store is too
+    /// old to know this condition.
+    pub(super) async fn put(&self, path: &str, bytes: Vec<u8>) -> Result<(), Error> {
+        let path = &Path::parse(path).map_err(failed)?;
+        match &self.kind {
+            Kind::Objects(store) => {
+                let payload = object_store::PutPayload::from(bytes);
+                let mut written = store
+                    .put_opts(path, payload.clone(), PutMode::Create.into())
+                    .await;
+                if written
+                    .as_ref()
+                    .is_err_and(|error| error.to_string().contains("501 Not Implemented"))
+                {
+                    written = store.put(path, payload).await;
+                }
+                match written {
+                    // A retry has found the file of the request whose answer was lost.
+                    Err(object_store::Error::AlreadyExists { .. })
+                        if !path.as_ref().ends_with(super::INDEX) =>
+                    {
+                        Ok(())
+                    }
+                    written => written.map(drop).map_err(failed),
+                }
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"f=/volume/$1; umask 007; mkdir -p "${f%/*}"; head -c "$2" >"$f#"
+                    [ "$(wc -c <"$f#")" -eq "$2" ] && [ ! -e "$f" ] || exit 1; sync "$f#"; mv "$f#" "$f""#;
+                let arguments = &[path.as_ref(), &bytes.len().to_string()];
+                let mut stream = cluster.input_of(script(pod, text, arguments)).await?;
+                stream.write(&bytes).await;
+                stream.finish().await.map_err(failed)
+            }
+        }
+    }
+
+    /// `None` if the file does not exist, is empty, or is too large to be one of fabkube's.
+    pub(super) async fn get(&self, path: &str) -> Result<Option<Vec<u8>>, Error> {
+        let Ok(path) = &Path::parse(path) else {
+            return Ok(None);
+        };
+        let bytes = match &self.kind {
+            Kind::Objects(store) => match store.get(path).await {
+                Err(object_store::Error::NotFound { .. }) => return Ok(None),
+                Ok(found) if found.meta.size > LARGEST as u64 => return Ok(None),
+                found => {
+                    let mut bytes = buffer();
+                    match found.map_err(failed)?.payload {
+                        // As a stream, each 8 KB would go through a pool of threads, each with its
+                        // own heap.
+                        GetResultPayload::File(mut file, _) => {
+                            file.read_to_end(&mut bytes).map_err(failed)?;
+                        }
+                        GetResultPayload::Stream(mut chunks) => {
+                            while let Some(chunk) = chunks.try_next().await.map_err(failed)? {
+                                bytes.extend_from_slice(&chunk);
+                            }
+                        }
+                    }
+                    bytes
+                }
+            },
+            Kind::Claim(cluster, pod) => {
+                let (text, arguments) = (
+                    r#"[ ! -e "/volume/$1" ] || head -c "$2" "/volume/$1""#,
+                    &[path.as_ref(), &LARGEST.to_string()],
+                );
+                let mut stream = cluster.output_of(script(pod, text, arguments)).await?;
+                let bytes = stream.read(LARGEST).await?;
+                stream.finish().await.map(|()| bytes).map_err(failed)?
+            }
+        };
+        Ok(Some(bytes).filter(|bytes| !bytes.is_empty()))
+    }
+
+    /// The names of the folders at the top.
+    pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
+        let mut names: Vec<String> = match &self.kind {
+            Kind::Objects(store) => {
+                let found = store.list_with_delimiter(None).await.map_err(failed)?;
+                found
+                    .common_prefixes
+                    .iter()
+                    .filter_map(Path::filename)
+                    .map(str::to_owned)
+                    .collect()
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done"#;
+                cluster
+                    .exec(script(pod, text, &[]))
+                    .await?
+                    .lines()
+                    .map(str::to_owned)
+                    .collect()
+            }
+        };
+        names.retain(|name| name != "lost+found");
+        Ok(names)
+    }
+
+    /// The paths of all files below a folder.
+    pub(super) async fn files(&self, folder: &str) -> Result<BTreeSet<String>, Error> {
+        let folder = &Path::parse(folder).map_err(failed)?;
+        match &self.kind {
+            Kind::Objects(store) => {
+                let files = store.list(Some(folder)).map_ok(|file| file.location.into());
+                files.try_collect().await.map_err(failed)
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"cd /volume; find "./$1" ! -type d | cut -c 3-"#;
+                let output = cluster.exec(script(pod, text, &[folder.as_ref()])).await?;
+                Ok(output.lines().map(str::to_owned).collect())
+            }
+        }
+    }
+
+    /// Deletes an index, or a folder with its content.
+    pub(super) async fn delete(&self, path: &str) -> Result<(), Error> {
+        let path = &Path::parse(path).map_err(failed)?;
+        match &self.kind {
+            Kind::Objects(store) if path.as_ref().ends_with(super::INDEX) => {
+                match store.delete(path).await {
+                    Err(object_store::Error::NotFound { .. }) => Ok(()),
+                    deleted => deleted.map_err(failed),
+                }
+            }
+            Kind::Objects(store) => {
+                let files = store.list(Some(path)).map_ok(|file| file.location).boxed();
+                store
+                    .delete_stream(files)
+                    .try_for_each(async |_| Ok(()))
+                    .await
+                    .map_err(failed)
+            }
+            Kind::Claim(cluster, pod) => {
+                let text = r#"f=/volume/$1; rm -rf "$f"; rmdir "${f%/*}" 2>&1 || true"#;
+                cluster
+                    .exec(script(pod, text, &[path.as_ref()]))
+                    .await
+                    .map(drop)
+                    .map_err(failed)
+            }
+        }
+    }
+}
+
+/// A script in a helper.
+pub(super) fn script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
+    Script {
+        pod,
+        container: HELPER,
+        text,
+        arguments,
+    }
+}

@@ -1,0 +1,299 @@
+//! Puts a load on a chaincode, with the same requests as an application on Fabric's gateway SDKs.
+
+use super::ledger::{Caller, POLL_PERIOD, at};
+use super::transactions::{TIME_TO_DISCOVER, is_refusal};
+use crate::bench::{Argument, Evidence, Kind, Load, Pace, PeerMetrics, Report, Tally, Times};
+use crate::cluster::concurrently;
+use crate::ledger::Failure;
+use fabkube_generate::channel::Outline;
+use fabkube_model::network::{Listener, Role};
+use fabric_client::{Commit, Error, Invocation, Metrics, Operations, Peer, Position, Transaction};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use std::cell::{Cell, Ref, RefCell};
+use std::time::Duration;
+use tokio::sync::Mutex;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+/// How many different calls the chaincode must reject before a benchmark gives up at its start.
+const TRIAL_CALLS: u64 = 5;
+
+/// How long a peer gets to say that it has committed a transaction already.
+const LAST_CHECK: Duration = Duration::from_secs(5);
+
+/// The limit for a wait that [`Bench::stalled`] ends.
+const UNLIMITED: Duration = Duration::from_secs(365 * 24 * 3600);
+
+/// One run of a benchmark.
+pub struct Bench<'a> {
+    caller: &'a Caller,
+    load: Load,
+    /// The call with only its function, to which `arguments` are added.
+    function: Invocation,
+    arguments: &'a [Argument],
+    gateway: Mutex<Gateway>,
+    calls: Cell<u64>,
+    start: Cell<Instant>,
+    /// No call starts after this.
+    end: Cell<Instant>,
+    last_commit: Cell<Instant>,
+    tally: RefCell<Tally>,
+}
+
+/// The connection that all calls share.
+#[derive(Clone)]
+struct Gateway {
+    peer: Peer,
+    /// When it was chosen.
+    since: Instant,
+}
+
+impl<'a> Bench<'a> {
+    /// Connects, and tries the call without writing to the ledger. Fails if it cannot work.
+    pub async fn new(
+        caller: &'a Caller,
+        load: Load,
+        invocation: &Invocation,
+        arguments: &'a [Argument],
+    ) -> Result<Self, Failure> {
+        let first = caller.gateway(load.timeout).await?;
+        let (mut function, now) = (invocation.clone(), Instant::now());
+        function.arguments.truncate(1);
+        let bench = Self {
+            caller,
+            load,
+            function,
+            arguments,
+            gateway: Mutex::new(Gateway {
+                peer: first.peer.clone(),
+                since: now,
+            }),
+            calls: Cell::new(0),
+            start: Cell::new(now),
+            end: Cell::new(now),
+            last_commit: Cell::new(now),
+            tally: RefCell::default(),
+        };
+
+        let mut number = 0;
+        loop {
+            match bench.endorse(&first.peer, number).await {
+                Err(Error::Chaincode(_)) if number + 1 < TRIAL_CALLS => number += 1,
+                Err(Error::NoEndorsers(_)) if now.elapsed() < TIME_TO_DISCOVER => {
+                    sleep(POLL_PERIOD).await
+                }
+                tried => return tried.map(|_| bench).map_err(at(first.node)),
+            }
+        }
+    }
+
+    /// Makes the calls, and waits for the outcome of each.
+    pub async fn run(&self) -> Result<Report, Failure> {
+        let block = self.caller.block(Position::Config).await?;
+        let config = Outline::of(&block.config().unwrap_or_default());
+        let before = self.metrics().await;
+
+        let start = Instant::now();
+        self.start.set(start);
+        self.end.set(start + self.load.duration);
+        match self.load.pace {
+            Pace::Clients(clients) => {
+                let clients: FuturesUnordered<_> =
+                    (0..clients.get()).map(|_| self.client()).collect();
+                clients.collect::<()>().await;
+            }
+            Pace::Rate(rate) => self.at_rate(Duration::from_secs(1) / rate.get()).await,
+        }
+
+        let pairs = before.into_iter().zip(self.metrics().await);
+        let evidence = Evidence {
+            channel: self.caller.channel.clone(),
+            config,
+            peers: pairs
+                .filter_map(|(before, after)| PeerMetrics::new(before?, after?))
+                .collect(),
+        };
+        Ok(Report::new(&self.tally(), &evidence))
+    }
+
+    /// Starts no more calls.
+    pub fn stop(&self) {
+        self.end.set(Instant::now());
+    }
+
+    /// The outcomes so far.
+    pub fn tally(&self) -> Ref<'_, Tally> {
+        self.tally.borrow()
+    }
+
+    /// The number of calls that have started, and not ended.
+    pub fn pending(&self) -> u64 {
+        let tally = self.tally();
+        self.calls.get() - tally.valid - tally.failed()
+    }
+
+    async fn client(&self) {
+        while Instant::now() < self.end.get() {
+            let called = self.call(Instant::now()).await;
+            // Without a pause, refused clients would take the peer's CPU from the others.
+            if called
+                .is_err_and(|error| error.is_transient() || matches!(error, Error::NoEndorsers(_)))
+            {
+                sleep(POLL_PERIOD).await;
+            }
+        }
+    }
+
+    /// Latencies count from the time at which a call was due, so a delay cannot hide slow calls.
+    async fn at_rate(&self, interval: Duration) {
+        let (mut calls, mut due) = (FuturesUnordered::new(), self.start.get());
+        while due < self.end.get() {
+            tokio::select! {
+                () = sleep_until(due) => {
+                    calls.push(self.call(due));
+                    due += interval;
+                }
+                Some(_) = calls.next() => {}
+            }
+        }
+        while calls.next().await.is_some() {}
+    }
+
+    /// Makes one call, and counts its outcome. An error means that no orderer has accepted it.
+    async fn call(&self, due: Instant) -> Result<(), Error> {
+        let number = self.calls.replace(self.calls.get() + 1);
+        let gateway = self.gateway.lock().await.clone();
+        let called = self.send(&gateway, number, due).await;
+        if let Err(error) = &called {
+            self.tally.borrow_mut().fail(error);
+            self.recover(&gateway, error).await;
+        }
+        called
+    }
+
+    async fn send(&self, gateway: &Gateway, number: u64, due: Instant) -> Result<(), Error> {
+        let transaction = self.endorse(&gateway.peer, number).await?;
+        let endorsed = due.elapsed();
+        let (mut submitted, mut commit) = (endorsed, None);
+        if let Some(transaction) = transaction {
+            let sent = match gateway.peer.submit(&transaction).await {
+                Err(error) if is_refusal(&error) || error.exceeded_limit().is_some() => {
+                    return Err(error);
+                }
+                // After any other error, an orderer may have the transaction.
+                sent => sent,
+            };
+            submitted = due.elapsed();
+            match self.commit(&transaction).await {
+                Ok(found) => commit = Some(found),
+                Err(error) => {
+                    self.tally
+                        .borrow_mut()
+                        .lose(&transaction.id, sent.err().or(error));
+                    return Ok(());
+                }
+            }
+        }
+        let times = Times {
+            endorsed,
+            submitted,
+            ended: due.elapsed(),
+        };
+        self.tally
+            .borrow_mut()
+            .complete(times, commit, self.start.get().elapsed());
+        Ok(())
+    }
+
+    /// Runs the chaincode. A query yields no transaction.
+    async fn endorse(&self, peer: &Peer, number: u64) -> Result<Option<Transaction>, Error> {
+        let mut invocation = self.function.clone();
+        let arguments = self
+            .arguments
+            .iter()
+            .map(|argument| argument.for_call(number));
+        invocation.arguments.extend(arguments);
+        let proposal = invocation.sign(&*self.caller.user)?;
+        match self.load.kind {
+            Kind::Query => peer.evaluate(&proposal).await.map(|_| None),
+            Kind::Transaction => peer.prepare(&proposal).await.map(Some),
+        }
+    }
+
+    /// Waits for a commit, at another peer if this one fails, for as long as the network commits
+    /// other calls: an overloaded network can be minutes behind. Fails with `None` if a working peer
+    /// does not have the transaction.
+    async fn commit(&self, transaction: &Transaction) -> Result<Commit, Option<Error>> {
+        let mut gateway = self.gateway.lock().await.clone();
+        let asking = async {
+            loop {
+                let peer = gateway.peer.clone().with_timeout(UNLIMITED);
+                match peer.commit_status(transaction).await {
+                    Ok(commit) => return commit,
+                    Err(error) => {
+                        self.tally.borrow_mut().note(&error);
+                        self.recover(&gateway, &error).await;
+                    }
+                }
+                sleep(POLL_PERIOD).await;
+                gateway = self.gateway.lock().await.clone();
+            }
+        };
+        tokio::select! {
+            commit = asking => {
+                self.last_commit.set(Instant::now());
+                return Ok(commit);
+            }
+            () = self.stalled() => {}
+        }
+
+        // The peer may be frozen, while another one has the block.
+        self.replace(&gateway).await;
+        let peer = self.gateway.lock().await.peer.clone();
+        let checked = timeout(LAST_CHECK, peer.commit_status(transaction)).await;
+        checked.or(Err(None))?.map_err(Some)
+    }
+
+    /// Ends when the timeout passes without any commit.
+    async fn stalled(&self) {
+        let mut since = Instant::now();
+        loop {
+            sleep_until(since + self.load.timeout).await;
+            if self.last_commit.get() <= since {
+                return;
+            }
+            since = self.last_commit.get();
+        }
+    }
+
+    async fn recover(&self, gateway: &Gateway, error: &Error) {
+        if matches!(
+            error,
+            Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_)
+        ) {
+            self.replace(gateway).await;
+        }
+    }
+
+    /// Connects to a peer that answers, once for all calls that have failed at the same connection.
+    async fn replace(&self, failed: &Gateway) {
+        let mut gateway = self.gateway.lock().await;
+        if gateway.since == failed.since {
+            if let Ok(next) = self.caller.gateway(self.load.timeout).await {
+                gateway.peer = next.peer;
+            }
+            gateway.since = Instant::now();
+        }
+    }
+
+    /// Of each peer in the channel. Users can disable metrics, or reserve them for Prometheus.
+    async fn metrics(&self) -> Vec<Option<Metrics>> {
+        let live = &self.caller.live;
+        let peers = self.caller.nodes(Role::Peer).into_iter();
+        concurrently(peers.map(async |node| {
+            let endpoint = live.endpoint(node, Listener::Operations, live.admin(&node.org).ok());
+            Operations::new(endpoint.ok()?).metrics().await.ok()
+        }))
+        .await
+    }
+}

@@ -1,0 +1,178 @@
+//! Removes a network from the cluster.
+
+use super::Live;
+use crate::cluster::{Error, Found, Searched, concurrently};
+use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_model::diag::{Code, Problem};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// What happens to the volumes of a network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Volumes {
+    Keep,
+    Delete,
+}
+
+/// What a network has in the cluster. Its namespaces stay, because they can contain other things.
+pub struct Teardown {
+    pub objects: Vec<ObjectKey>,
+    /// The claims of its present and former nodes.
+    pub claims: Vec<ObjectKey>,
+    /// Claims that only a record assigns to it. They stay, because others may be able to edit
+    /// records.
+    pub unproven_claims: Vec<Key>,
+    /// The same for namespaces.
+    pub former_namespaces: Vec<String>,
+    /// The kinds that could not be searched for.
+    pub hidden_kinds: BTreeSet<&'static str>,
+    namespaces: BTreeSet<String>,
+    /// The channels that have a record.
+    records: Vec<String>,
+}
+
+impl Teardown {
+    /// Whether [`Live::destroy`] would find nothing to delete.
+    pub fn is_empty(&self, volumes: Volumes) -> bool {
+        match volumes {
+            Volumes::Keep => self.objects.is_empty(),
+            Volumes::Delete => self.objects.is_empty() && self.namespaces.is_empty(),
+        }
+    }
+}
+
+impl Live {
+    /// Finds the objects of a network, or why they must stay.
+    pub async fn teardown(&self) -> Result<Result<Teardown, Problem>, Error> {
+        let desired = &self.desired;
+        let observed = match self.own_objects().await? {
+            Ok(observed) => observed,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+        let mut found = observed.workloads.iter();
+        if let Some((key, _)) = found
+            .find(|(_, found)| found.is_node && found.is_of_helm && found.network == desired.name)
+        {
+            let message = format!("`{}` belongs to a release of Helm", key.qualified());
+            let help = "run `helm uninstall` first, which keeps the volumes";
+            return Ok(Err(Problem::new(Code::FK0934, message).help(help)));
+        }
+
+        let Found {
+            objects,
+            hidden_kinds,
+        } = self.deletable().await?;
+        let objects: Vec<_> = objects.into_keys().collect();
+        // The others only get redirections.
+        let mut all = desired.named_namespaces();
+        all.retain(|namespace| desired.can_own(namespace, ""));
+        let workloads = objects
+            .iter()
+            .filter(|object| object.is_workload())
+            .map(|object| &object.key);
+        let workloads: Vec<&Key> = workloads
+            .chain(desired.workloads.iter().map(|workload| &workload.key))
+            .collect();
+        let records = observed.inventory.records.values();
+        let recorded: BTreeSet<_> = records.flat_map(|record| &record.nodes).collect();
+
+        let (mut claims, mut unproven_claims) = (Vec::new(), Vec::new());
+        for namespace in &all {
+            for (key, claim) in self.cluster.claims(namespace, &[]).await? {
+                let workload = Key::new(namespace, &claim.app);
+                let is_named_after_it = workload.is_owner_of(&key.name);
+                if claim.network == desired.name
+                    || is_named_after_it && workloads.contains(&&workload)
+                {
+                    let kind = "PersistentVolumeClaim".to_owned();
+                    claims.push(ObjectKey { kind, key });
+                } else if is_named_after_it && recorded.contains(&claim.app) {
+                    unproven_claims.push(key);
+                }
+            }
+        }
+        let former = observed.inventory.former_namespaces(desired);
+        // Another project with the same name may have left only its volumes and its records.
+        let own: BTreeSet<_> = desired
+            .orgs
+            .iter()
+            .flat_map(|org| &org.authorities)
+            .collect();
+        let mut records = observed.inventory.records.values();
+        let are_own = records.all(|record| record.authorities.iter().any(|key| own.contains(key)));
+        let noted = observed.inventory.noted.iter().filter(|_| are_own);
+        let used = objects
+            .iter()
+            .chain(&claims)
+            .map(|object| object.key.namespace.clone())
+            .chain(noted.cloned())
+            .filter(|namespace| all.contains(&**namespace));
+        Ok(Ok(Teardown {
+            namespaces: used.collect(),
+            records: observed.inventory.records.keys().cloned().collect(),
+            former_namespaces: former.into_iter().map(str::to_owned).collect(),
+            objects,
+            claims,
+            unproven_claims,
+            hidden_kinds,
+        }))
+    }
+
+    /// The objects of this project in the namespaces that the files name.
+    async fn deletable(&self) -> Result<Found<String>, Error> {
+        let desired = &self.desired;
+        let namespaces = Searched {
+            all: desired.named_namespaces(),
+            of_nodes: desired.managed_namespaces(),
+        };
+        let mut all = self.cluster.all_objects(&desired.name, &namespaces).await?;
+        all.objects
+            .retain(|object, component| desired.can_own(&object.key.namespace, component));
+        Ok(all)
+    }
+
+    /// Deletes the objects, and waits until their pods are gone.
+    pub async fn destroy(
+        &self,
+        teardown: &Teardown,
+        volumes: Volumes,
+        timeout: Duration,
+        on_wait: impl Fn(&str),
+    ) -> Result<(), Error> {
+        let (cluster, network) = (&self.cluster, &self.desired.name);
+        let namespaces: BTreeSet<_> = teardown.namespaces.iter().map(String::as_str).collect();
+        let delete = async |objects: &[ObjectKey]| {
+            let deletions = objects.iter().map(|object| cluster.delete(object));
+            concurrently(deletions)
+                .await
+                .into_iter()
+                .collect::<Result<(), _>>()
+        };
+        let work = async {
+            cluster.delete_jobs(network, &namespaces).await?;
+            // A run that held the Lease before may have added some.
+            let mut objects: BTreeSet<_> = self.deletable().await?.objects.into_keys().collect();
+            objects.extend(teardown.objects.iter().cloned());
+            delete(&objects.into_iter().collect::<Vec<_>>()).await?;
+            for namespace in &namespaces {
+                cluster
+                    .wait_for_no_pods(network, namespace, timeout)
+                    .await?;
+            }
+            if volumes == Volumes::Delete {
+                // The notes protect the volumes, so they go last.
+                delete(&teardown.claims).await?;
+                for namespace in &namespaces {
+                    cluster.delete_notes(network, namespace).await?;
+                    for channel in &teardown.records {
+                        cluster.delete_record(network, namespace, channel).await?;
+                    }
+                }
+            }
+            Ok(())
+        };
+        cluster
+            .exclusively(&namespaces, timeout, on_wait, work)
+            .await?
+    }
+}

@@ -1,0 +1,85 @@
+//! Asks more questions after a call of a chaincode has failed. They change no ledger.
+
+use super::ledger::Caller;
+use crate::cluster::concurrently;
+use crate::ledger::{Answer, Disagreement};
+use fabkube_model::network::Role;
+use fabric_client::Invocation;
+use serde_json::Value;
+use std::time::Duration;
+
+/// Between two runs of a call, so that a clock shows another time.
+const PAUSE: Duration = Duration::from_secs(1);
+
+impl Caller {
+    /// Runs a call twice at each of the project's peers, and compares their answers. Only the
+    /// caller's own org gets transient data.
+    pub async fn compare(&self, invocation: &Invocation, timeout: Duration) -> Disagreement {
+        let proposal = invocation.sign(&*self.user).ok();
+        let mut peers = self.nodes(Role::Peer);
+        peers.retain(|node| invocation.transient.is_empty() || node.org == self.org);
+
+        let answers = peers.into_iter().map(async |node| {
+            let peer = self.live.peer(node, &self.user).ok()?.with_timeout(timeout);
+            let first = peer.endorse(proposal.as_ref()?).await.ok()?;
+            tokio::time::sleep(PAUSE).await;
+            let second = peer.endorse(proposal.as_ref()?).await.ok()?;
+            let (effects, later) = (first.effects().ok()?, second.effects().ok()?);
+            // Another transaction can have changed a key meanwhile.
+            let is_newer = effects.saw_other_state(&later);
+            Some(Answer {
+                peer: node.key.name.clone(),
+                is_stable: is_newer || first.agrees_with(&second),
+                event: first.event().ok()?,
+                effects,
+                result: first.result,
+            })
+        });
+        let mut answers: Vec<_> = concurrently(answers).await.into_iter().flatten().collect();
+        answers.sort_by(|one, other| one.peer.cmp(&other.peer));
+        Disagreement::new(&invocation.chaincode, &answers)
+    }
+
+    /// The functions of a chaincode on Fabric's contract API, as a client calls them. Empty if it
+    /// does not describe itself.
+    pub async fn functions(&self, chaincode: &str, timeout: Duration) -> Vec<String> {
+        let function = b"org.hyperledger.fabric:GetMetadata";
+        let invocation = Invocation::new(&self.channel, chaincode, &[function]);
+        let answer = self.query(&invocation, timeout).await;
+        functions(&answer.map(|answer| answer.result).unwrap_or_default())
+    }
+}
+
+fn functions(metadata: &[u8]) -> Vec<String> {
+    let metadata: Value = serde_json::from_slice(metadata).unwrap_or_default();
+    let contracts = metadata["contracts"].as_object().into_iter().flatten();
+    let contracts: Vec<_> =
+        (contracts.filter(|(name, _)| *name != "org.hyperledger.fabric")).collect();
+
+    let mut all = Vec::new();
+    for (name, contract) in &contracts {
+        let is_default = contracts.len() == 1
+            || contract["default"] == true
+            || contract["contractInstance"]["default"] == true;
+        let functions = contract["transactions"].as_array().into_iter().flatten();
+        let functions = functions.filter_map(|function| function["name"].as_str());
+        all.extend(functions.map(|function| match is_default {
+            true => function.to_owned(),
+            false => format!("{name}:{function}"),
+        }));
+    }
+    all.sort();
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_functions_of_the_default_contract_have_no_prefix() {
+        let metadata = br#"{"contracts": {
+            "Cars": {"default": true, "transactions": [{"name": "Read"}]},
+            "Boats": {"transactions": [{"name": "Sell"}]},
+            "org.hyperledger.fabric": {"transactions": [{"name": "GetMetadata"}]}}}"#;
+        assert_eq!(super::functions(metadata), ["Boats:Sell", "Read"]);
+    }
+}

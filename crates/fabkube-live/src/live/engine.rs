@@ -1,0 +1,58 @@
+//! The real [`Outside`]: a cluster, and the files that it should equal.
+
+use super::execute::{self, Executor};
+use super::journal::Journal;
+use super::outside::{Objects, Outside};
+use super::{Deployment, Live};
+use crate::cluster;
+use crate::reconcile::Observed;
+use crate::reconcile::action::Step;
+use fabkube_generate::desired::Desired;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// Carries out the requests of the loop, and notes them in the history.
+pub struct Engine<'a> {
+    pub live: &'a Rc<Live>,
+    pub deployment: &'a Deployment,
+    pub journal: &'a Journal,
+}
+
+impl Outside for Engine<'_> {
+    fn desired(&self) -> &Desired {
+        &self.live.desired
+    }
+
+    async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error> {
+        self.live.survey_with(self.deployment, objects).await
+    }
+
+    async fn execute(&self, step: &Step, observed: &Observed) -> Result<(), execute::Error> {
+        let executor = Executor {
+            live: self.live,
+            deployment: self.deployment,
+            observed,
+        };
+        executor.run(step).await?;
+        self.journal.add_step(step);
+        Ok(())
+    }
+
+    async fn exclusively<T>(
+        &self,
+        limit: Duration,
+        on_wait: impl Fn(&str),
+        work: impl Future<Output = Result<T, cluster::Error>>,
+    ) -> Result<T, cluster::Error> {
+        let Live {
+            cluster, desired, ..
+        } = &**self.live;
+        let leases = self.live.leases();
+        let work = async {
+            cluster.check_no_restore(&desired.name, &leases).await?;
+            self.journal.begin(self.live).await;
+            work.await
+        };
+        cluster.exclusively(&leases, limit, on_wait, work).await?
+    }
+}

@@ -1,0 +1,259 @@
+//! Carries out the actions of a plan. It decides nothing, and repeats nothing: after a failure, the
+//! next observation shows what has happened.
+
+mod chaincodes;
+mod channels;
+mod proposals;
+mod snapshots;
+mod updates;
+
+pub use proposals::Proposals;
+
+use super::ledger::at;
+use super::{Deployment, Live};
+use crate::cluster::{self, Mode, Script};
+use crate::ledger::Failure;
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Delivery, Step};
+use fabkube_generate::crypto::Credentials;
+use fabkube_generate::desired::{Key, Node};
+use fabkube_model::network::{Paths, Role};
+use fabric_client::Transaction;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a deleted peer may take to stop. Kubernetes kills it after 30 seconds.
+const TIME_TO_STOP: Duration = Duration::from_secs(60);
+
+/// Asks a peer to leave the channels `$2`… at its next start, by files in the folder `$1`. They
+/// only stay if the container is stopped, which kills this script. If fabkube dies before that, the
+/// input ends, so that no later restart deletes a ledger without consent.
+const MARK_UNJOINS: &str = r#"dir=$1; shift; mkdir -p "$dir"; rm -f "$dir"/*; trap 'rm -f "$dir"/*' EXIT
+    for channel; do touch "$dir/$channel"; done; echo; timeout 90 cat"#;
+
+/// Why an action failed.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Cluster(#[from] cluster::Error),
+    #[error(transparent)]
+    Node(#[from] Failure),
+    /// The plan no longer fits the network.
+    #[error("{0}")]
+    Outdated(String),
+    #[error("it has not ended within {0:?}")]
+    Late(Duration),
+}
+
+impl Error {
+    /// Whether it is likely to go away.
+    pub fn is_transient(&self) -> bool {
+        match self {
+            Self::Cluster(error) => error.is_passing(),
+            Self::Node(failure) => failure.error.is_transient(),
+            Self::Outdated(_) | Self::Late(_) => true,
+        }
+    }
+}
+
+/// Runs the actions that were planned from one observation.
+pub struct Executor<'a> {
+    pub live: &'a Rc<Live>,
+    pub deployment: &'a Deployment,
+    pub observed: &'a Observed,
+}
+
+impl Executor<'_> {
+    pub(super) async fn run(&self, step: &Step) -> Result<(), Error> {
+        let (cluster, manifests) = (&self.live.cluster, &self.deployment.manifests);
+        match &step.action {
+            Action::Apply(object) => cluster.apply(manifests, object).await?,
+            Action::Recreate(object) => cluster.recreate(manifests, object).await?,
+            Action::Delete(object) => cluster.delete(object).await?,
+            Action::Grow { claim, size } => cluster.grow(claim, size, Mode::Write).await?,
+            Action::Restart { node, pod, unjoin } => {
+                self.restart(self.node(node)?, pod, unjoin).await?
+            }
+            Action::Start { workload, pods } => self.start(workload, *pods).await?,
+            Action::Record(record) => self.live.write_record(record).await?,
+            Action::Prepare | Action::Wait => {}
+            Action::Join { .. }
+            | Action::Leave { .. }
+            | Action::Create { .. }
+            | Action::Update { .. }
+            | Action::Install { .. }
+            | Action::Chaincode { .. } => self.live.nodes.execute(self, step).await?,
+        }
+        Ok(())
+    }
+
+    /// See [`super::Nodes::execute`].
+    pub(super) async fn call_nodes(&self, step: &Step) -> Result<(), Error> {
+        match &step.action {
+            Action::Join {
+                node,
+                channel,
+                from,
+            } => self.join(self.node(node)?, channel, from).await?,
+            Action::Leave { node, channel } => self.leave(self.node(node)?, channel).await?,
+            Action::Create { channel } => self.create(channel, &step.signers).await?,
+            Action::Update {
+                channel,
+                sequence,
+                edit,
+                source,
+                delivery,
+            } => {
+                let bytes = self.compute_update(self.node(source)?, channel, *sequence, edit);
+                let update = &updates::Update {
+                    channel,
+                    sequence: *sequence,
+                    edit,
+                    bytes: bytes.await?,
+                    signers: &step.signers,
+                };
+                match delivery {
+                    Delivery::Submit => self.update(update).await?,
+                    Delivery::Publish => self.publish(update).await?,
+                }
+            }
+            Action::Install { node, package } => self.install(self.node(node)?, package).await?,
+            Action::Chaincode {
+                channel,
+                call,
+                definition,
+                endorsers,
+            } => {
+                let endorsers: Result<Vec<_>, _> =
+                    endorsers.iter().map(|key| self.node(key)).collect();
+                self.call(channel, *call, definition, &endorsers?).await?;
+            }
+            other => {
+                return Err(Error::Outdated(format!(
+                    "{:?} is not a call to nodes",
+                    other.kind()
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    fn node(&self, key: &Key) -> Result<&Node, Error> {
+        let node = self.live.desired.nodes.iter().find(|node| node.key == *key);
+        node.ok_or_else(|| Error::Outdated(format!("unknown node `{key}`")))
+    }
+
+    fn admin(&self, node: &Node) -> Result<&Arc<Credentials>, Failure> {
+        let admin = self.live.admin(&node.org);
+        admin
+            .map_err(fabric_client::Error::Credentials)
+            .map_err(at(node))
+    }
+
+    async fn restart(&self, node: &Node, uid: &str, unjoin: &[String]) -> Result<(), Error> {
+        let (cluster, pod) = (&self.live.cluster, &node.pod());
+        if unjoin.is_empty() {
+            return Ok(cluster.delete_pod(pod, uid).await?);
+        }
+
+        let channels = unjoin.iter().map(String::as_str);
+        let arguments: Vec<_> = [Paths::STANDARD.unjoin]
+            .into_iter()
+            .chain(channels)
+            .collect();
+        let script = Script {
+            pod,
+            container: Role::Peer.as_str(),
+            text: MARK_UNJOINS,
+            arguments: &arguments,
+        };
+        let markers = cluster.hold(script).await?;
+        cluster.delete_pod(pod, uid).await?;
+        // The next plan shows whether the peer has left.
+        let _ = tokio::time::timeout(TIME_TO_STOP, markers.finish()).await;
+        Ok(())
+    }
+
+    /// Starts a StatefulSet after a dead backup, whose helper may still hold its volumes.
+    async fn start(&self, workload: &Key, pods: usize) -> Result<(), Error> {
+        let Live {
+            cluster, desired, ..
+        } = &**self.live;
+        let claims = self.observed.inventory.claims.keys();
+        let claims = claims.filter(|claim| {
+            claim.namespace == workload.namespace && workload.is_owner_of(&claim.name)
+        });
+        // Agents may not delete the helper, but it soon ends without its backup.
+        if desired.agent().is_none() {
+            cluster
+                .unmount_all(&desired.name, &claims.cloned().collect(), TIME_TO_STOP)
+                .await?;
+        }
+        Ok(cluster.scale(workload, pods).await?)
+    }
+
+    /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.
+    fn serving(&self, role: Role, channel: &str) -> Vec<&Node> {
+        let mut found: Vec<_> = self
+            .live
+            .desired
+            .nodes
+            .iter()
+            .filter_map(|node| {
+                let ledger = self.observed.ledger(node, channel)?;
+                (node.role == role && !ledger.is_passive).then_some((
+                    ledger.is_leader,
+                    ledger.height,
+                    node,
+                ))
+            })
+            .collect();
+        found.sort_by_key(|&(is_leader, height, _)| std::cmp::Reverse((is_leader, height)));
+        found.into_iter().map(|(_, _, node)| node).collect()
+    }
+
+    /// Sends a transaction to the first orderer that takes it, and returns that node. If the
+    /// project has no consenter, a gateway sends it. Sending it twice does no harm.
+    async fn submit(&self, transaction: &Transaction) -> Result<&Node, Error> {
+        let channel = &transaction.channel;
+        let mut nodes = self.serving(Role::Orderer, channel);
+        if nodes.is_empty() {
+            nodes = self.serving(Role::Peer, channel);
+        }
+
+        let mut failure = Error::Outdated(format!("no node serves `{channel}`"));
+        for node in nodes {
+            let sent = async {
+                match node.role {
+                    Role::Orderer => {
+                        self.live
+                            .own_orderer(node, channel)?
+                            .broadcast(&transaction.envelope)
+                            .await
+                    }
+                    Role::Peer => self.live.own_peer(node)?.submit(transaction).await,
+                }
+            };
+            match sent.await {
+                Ok(()) => return Ok(node),
+                Err(error)
+                    if error.is_transient()
+                        || matches!(error, fabric_client::Error::NotFound(_)) =>
+                {
+                    failure = at(node)(error).into();
+                }
+                Err(error) => return Err(at(node)(error).into()),
+            }
+        }
+        Err(failure)
+    }
+}
+
+/// An action that finds its work done has succeeded.
+fn done<T>(node: &Node, result: fabric_client::Result<T>) -> Result<(), Failure> {
+    match result {
+        Ok(_) | Err(fabric_client::Error::AlreadyExists(_)) => Ok(()),
+        Err(error) => Err(at(node)(error)),
+    }
+}

@@ -1,0 +1,131 @@
+//! Updates that need the signatures of other companies, and travel as files.
+
+use super::{Error, Executor};
+use crate::live::{Deployment, Journal, Live};
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Step};
+use fabkube_generate::channel::{Current, Signable, Standing};
+use fabkube_model::diag::{Place, Problems};
+use fabkube_model::network::Role;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// How long a proposal waits for another run.
+const TIME_TO_GET_LEASE: Duration = Duration::from_secs(600);
+
+/// Reads, signs and submits proposals.
+pub struct Proposals<'a>(Executor<'a>);
+
+impl<'a> Proposals<'a> {
+    /// `observed` shows which nodes to ask.
+    pub fn new(live: &'a Rc<Live>, deployment: &'a Deployment, observed: &'a Observed) -> Self {
+        Self(Executor {
+            live,
+            deployment,
+            observed,
+        })
+    }
+
+    /// The update of a step, without signatures; `None` for other steps.
+    pub async fn of_step(&self, step: &Step) -> Result<Option<Signable>, Error> {
+        let Action::Update {
+            channel,
+            sequence,
+            edit,
+            source,
+            ..
+        } = &step.action
+        else {
+            return Ok(None);
+        };
+        let update = self
+            .0
+            .compute_update(self.0.node(source)?, channel, *sequence, edit)
+            .await?;
+        Ok(Signable::from_bytes(&update, Place::option(channel), &mut Problems::new()).ok())
+    }
+
+    /// Compares a proposal with the running channel and with the files.
+    pub async fn review(&self, proposal: &Signable) -> Result<Standing, Error> {
+        let wanted = self.0.deployment.payload.configs.get(&proposal.channel);
+        Ok(self
+            .current(&proposal.channel)
+            .await?
+            .review(proposal, wanted))
+    }
+
+    /// Adds the signatures of the project's administrators that still count, and returns the new
+    /// standing.
+    pub async fn sign(&self, proposal: &mut Signable) -> Result<Standing, Error> {
+        let current = self.current(&proposal.channel).await?;
+        let Executor {
+            live, deployment, ..
+        } = self.0;
+        let wanted = deployment.payload.configs.get(&proposal.channel);
+        let mut standing = current.review(proposal, wanted);
+        for admin in &deployment.administrators {
+            let id = admin.msp_id();
+            let Standing::Open(review) = &standing else {
+                break;
+            };
+            if review.missing().is_some_and(|missing| missing.contains(id))
+                && live.desired.scope.signers.contains(id)
+                && current.accepts(id, admin.certificate())
+            {
+                proposal
+                    .add_signature(admin)
+                    .map_err(|error| Error::Outdated(error.to_string()))?;
+                standing = current.review(proposal, wanted);
+            }
+        }
+        Ok(standing)
+    }
+
+    /// Waits until the channel has it. `on_wait` gets the name of another run that holds a Lease.
+    pub async fn submit(
+        &self,
+        proposal: &Signable,
+        journal: &Journal,
+        on_wait: impl Fn(&str),
+    ) -> Result<(), Error> {
+        let Executor { live, observed, .. } = self.0;
+        // A Lease needs its namespace, and new ones are not created yet.
+        let mut namespaces = live.desired.managed_namespaces();
+        namespaces.retain(|namespace| {
+            observed
+                .workloads
+                .keys()
+                .any(|key| key.namespace == *namespace)
+        });
+        let work = async {
+            live.check_no_restore().await?;
+            journal.begin(live).await;
+            self.0
+                .send(&proposal.channel, proposal.content(), &[])
+                .await?;
+            journal.add("submit a proposal", &proposal.channel);
+            Ok(())
+        };
+        live.cluster
+            .exclusively(&namespaces, TIME_TO_GET_LEASE, on_wait, work)
+            .await?
+    }
+
+    /// The newest configuration.
+    async fn current(&self, channel: &str) -> Result<Current, Error> {
+        let nodes = [Role::Orderer, Role::Peer]
+            .into_iter()
+            .flat_map(|role| self.0.serving(role, channel));
+        let newest = nodes.max_by_key(|node| {
+            self.0
+                .observed
+                .ledger(node, channel)
+                .map(|ledger| ledger.height)
+        });
+        let node = newest.ok_or_else(|| {
+            Error::Outdated(format!("none of your nodes serves the channel `{channel}`"))
+        })?;
+        let config = self.0.config(node, channel).await?;
+        Ok(Current::new(channel, config))
+    }
+}

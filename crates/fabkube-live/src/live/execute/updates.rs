@@ -1,0 +1,313 @@
+//! Creates and updates channels.
+
+use super::{Error, Executor};
+use crate::cluster::{Backoff, REQUEST_DEADLINE};
+use crate::ledger::Failure;
+use crate::live::ledger::at;
+use crate::reconcile::record::Signature;
+use fabkube_generate::channel::{Current, Edit, Signable, Standing};
+use fabkube_generate::desired::Node;
+use fabkube_model::diag::{Place, Problems};
+use fabkube_model::network::{Beginning, Role};
+use fabric_client::{Position, Transaction};
+use fabric_proto::Signer;
+use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
+
+/// A computed update.
+pub(super) struct Update<'a> {
+    pub channel: &'a str,
+    /// Of the configuration that it changes.
+    pub sequence: u64,
+    pub edit: &'a Edit,
+    /// The encoded `ConfigUpdate`.
+    pub bytes: Vec<u8>,
+    /// The MSP IDs of the administrators who sign it here.
+    pub signers: &'a [String],
+}
+
+fn failure_of(channel: &str, error: fabric_client::Error) -> Failure {
+    Failure {
+        node: channel.to_owned(),
+        error,
+    }
+}
+
+fn signatures(
+    update: &[u8],
+    signers: &[&dyn Signer],
+) -> fabric_client::Result<Vec<ConfigSignature>> {
+    let signers = signers.iter();
+    signers
+        .map(|signer| Ok(ConfigSignature::new(update, *signer)?))
+        .collect()
+}
+
+/// Sends as one administrator after another, until one is not denied.
+async fn until_admitted<S, T>(
+    senders: impl Iterator<Item = S>,
+    send: impl AsyncFn(S) -> Result<T, Error>,
+) -> Result<T, Error> {
+    let mut result = Err(Error::Outdated(
+        "no administrator can send the update".to_owned(),
+    ));
+    for sender in senders {
+        result = send(sender).await;
+        if !matches!(&result, Err(Error::Node(failure)) if is_denied(failure)) {
+            break;
+        }
+    }
+    result
+}
+
+/// Whether the answer to a request for a channel's configuration shows that it has an update. A
+/// higher sequence does not prove it, because another update may have come first.
+fn shows_update(answer: Result<Config, Failure>, update: &Signable) -> bool {
+    match answer {
+        Ok(config) => matches!(
+            Current::new(&update.channel, config).review(update, None),
+            Standing::Done
+        ),
+        // The node has just given this administrator the configuration that the update changes. So
+        // the update has removed its organization, or replaced the administrator.
+        Err(failure) => is_denied(&failure),
+    }
+}
+
+fn is_denied(failure: &Failure) -> bool {
+    matches!(failure.error, fabric_client::Error::Denied(_))
+}
+
+impl Executor<'_> {
+    pub(super) async fn create(&self, channel: &str, signers: &[String]) -> Result<(), Error> {
+        let mut channels = self.live.desired.channels.iter();
+        let system = channels.find(|other| other.beginning == Beginning::SystemBlock);
+        let orderers = self.serving(Role::Orderer, system.map_or("", |system| &system.name));
+        let signers = self.signers(signers);
+        let (Some(&node), Some(&sender)) = (orderers.first(), signers.first()) else {
+            return Err(Error::Outdated(
+                "no orderer serves the system channel".to_owned(),
+            ));
+        };
+
+        let create = async {
+            let update = self.beginning(channel).unwrap_or_default();
+            let signatures = signatures(update, &signers)?;
+            let transaction = Transaction::config_update(channel, update, signatures, sender)?;
+            self.live
+                .own_orderer(node, channel)?
+                .broadcast(&transaction.envelope)
+                .await
+        };
+        create.await.map_err(at(node))?;
+        self.wait_for_config(node, channel, |answer| {
+            answer.is_ok() || answer.is_err_and(|failure| is_denied(&failure))
+        })
+        .await
+    }
+
+    /// The encoded update, unless the configuration has changed since it was observed.
+    pub(super) async fn compute_update(
+        &self,
+        source: &Node,
+        channel: &str,
+        sequence: u64,
+        edit: &Edit,
+    ) -> Result<Vec<u8>, Error> {
+        let config = self.config(source, channel).await?;
+        let outdated = || Error::Outdated(format!("`{channel}` has changed meanwhile"));
+        let wanted = self.deployment.payload.configs.get(channel);
+        let wanted = wanted
+            .filter(|_| config.sequence == sequence)
+            .ok_or_else(outdated)?;
+
+        let mut problems = Problems::new();
+        let update = Current::new(channel, config).update(wanted, edit, &mut problems);
+        update.ok().flatten().ok_or_else(|| {
+            let reason = problems
+                .iter()
+                .next()
+                .map_or("it changes nothing", |problem| &problem.message);
+            at(source)(fabric_client::Error::Refused(reason.to_owned())).into()
+        })
+    }
+
+    /// The signatures that agents have published for the same configuration and the same files.
+    fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &Signature> {
+        let (inventory, checksum) = (&self.observed.inventory, &self.live.desired.scope.checksum);
+        inventory.signatures_for(update.channel, update.sequence, checksum)
+    }
+
+    pub(super) async fn publish(&self, update: &Update<'_>) -> Result<(), Error> {
+        let desired = &self.live.desired;
+        let own = self
+            .published(update)
+            .filter(|signature| desired.scope.signers.contains(&signature.msp_id));
+        let mut own: Vec<_> = own.cloned().collect();
+        for signer in self.signers(update.signers) {
+            let signed = ConfigSignature::new(&update.bytes, signer)
+                .map_err(|error| failure_of(update.channel, error.into()))?;
+            own.push(Signature {
+                channel: update.channel.to_owned(),
+                sequence: update.sequence,
+                checksum: desired.scope.checksum.clone(),
+                edit: update.edit.clone(),
+                msp_id: signer.identity().mspid,
+                header: hex::encode(signed.signature_header),
+                signature: hex::encode(signed.signature),
+            });
+        }
+        let cluster = &self.live.cluster;
+        Ok(cluster
+            .write_signatures(&desired.name, desired.home(), update.channel, &own)
+            .await?)
+    }
+
+    pub(super) async fn update(&self, update: &Update<'_>) -> Result<(), Error> {
+        let signers = self.signers(update.signers);
+        let mut signatures = signatures(&update.bytes, &signers)
+            .map_err(|error| failure_of(update.channel, error))?;
+        let of_others = self.published(update);
+        let of_others = of_others.filter(|signature| {
+            signature.edit == *update.edit && !update.signers.contains(&signature.msp_id)
+        });
+        signatures.extend(of_others.map(Signature::decoded));
+
+        let signed = ConfigUpdateEnvelope {
+            config_update: update.bytes.clone(),
+            signatures,
+        };
+        self.send(update.channel, &signed, update.signers).await
+    }
+
+    /// Submits an update with these signatures, and waits until the channel has it.
+    pub(super) async fn send(
+        &self,
+        channel: &str,
+        update: &ConfigUpdateEnvelope,
+        senders: &[String],
+    ) -> Result<(), Error> {
+        let sent = Signable::from_bytes(
+            &update.config_update,
+            Place::option(channel),
+            &mut Problems::new(),
+        );
+        let sent = sent.map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
+        // In maintenance mode, only orderers may send. Policies can also exclude administrators.
+        let all: Vec<_> = self.live.desired.scope.signers.iter().cloned().collect();
+        let senders = self.signers(senders).into_iter().chain(self.signers(&all));
+        let submit = async |sender| {
+            let signatures = update.signatures.clone();
+            let transaction =
+                Transaction::config_update(channel, &update.config_update, signatures, sender);
+            self.submit(&transaction.map_err(|error| failure_of(channel, error))?)
+                .await
+        };
+        let node = until_admitted(senders, submit).await?;
+        self.wait_for_config(node, channel, |answer| shows_update(answer, &sent))
+            .await
+    }
+
+    /// A change of the leader can lose an update that an orderer has accepted.
+    async fn wait_for_config(
+        &self,
+        node: &Node,
+        channel: &str,
+        has_update: impl Fn(Result<Config, Failure>) -> bool,
+    ) -> Result<(), Error> {
+        let backoff = Backoff::new(REQUEST_DEADLINE);
+        while !has_update(self.config(node, channel).await) {
+            if !backoff.pause().await {
+                return Err(Error::Outdated(format!(
+                    "`{}` does not have the update yet",
+                    node.key
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) async fn config(&self, node: &Node, channel: &str) -> Result<Config, Failure> {
+        let config = match node.role {
+            Role::Peer => {
+                self.live
+                    .own_peer(node)
+                    .map_err(at(node))?
+                    .config(channel)
+                    .await
+            }
+            Role::Orderer => {
+                let block = self.blocks(node, channel)?.get(Position::Config).await;
+                block.and_then(|block| Ok(block.config()?))
+            }
+        };
+        config.map_err(at(node))
+    }
+
+    /// The administrators of these MSPs.
+    fn signers(&self, msp_ids: &[String]) -> Vec<&dyn Signer> {
+        let all = self.deployment.administrators.iter();
+        all.filter(|admin| msp_ids.iter().any(|id| id == admin.msp_id()))
+            .map(|admin| admin as &dyn Signer)
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabric_client::Error::{Denied, Refused};
+    use fabric_proto::configtx::{ConfigGroup, ConfigValue};
+    use futures_util::FutureExt;
+
+    #[test]
+    fn every_administrator_is_tried_while_access_is_denied() {
+        let send = async |sender| match sender {
+            "excluded" => Err(failure_of("one", Denied(String::new())).into()),
+            "invalid" => Err(failure_of("one", Refused(String::new())).into()),
+            _ => Ok(sender),
+        };
+        let sent = |senders: [&'static str; 3]| {
+            until_admitted(senders.into_iter(), send)
+                .now_or_never()?
+                .ok()
+        };
+        assert_eq!(sent(["excluded", "writer", "other"]), Some("writer"));
+        assert_eq!(sent(["excluded", "invalid", "writer"]), None);
+    }
+
+    #[test]
+    fn another_update_does_not_count_as_this_one() {
+        let group = |version, value: u8| {
+            let value = ConfigValue {
+                version,
+                value: vec![8, value],
+                ..Default::default()
+            };
+            let values = [("BlockDataHashingStructure".to_owned(), value)]
+                .into_iter()
+                .collect();
+            Some(ConfigGroup {
+                values,
+                ..Default::default()
+            })
+        };
+        // An encoded `ConfigUpdate` that writes the value of `group(1, 7)`.
+        let field =
+            |number: u8, bytes: &[u8]| [&[number << 3 | 2, bytes.len() as u8], bytes].concat();
+        let value = [vec![8, 1], field(2, &[8, 7])].concat();
+        let entry = [field(1, b"BlockDataHashingStructure"), field(2, &value)].concat();
+        let update = [field(1, b"one"), field(2, &[]), field(3, &field(3, &entry))].concat();
+        let update = Signable::from_bytes(&update, Place::default(), &mut Problems::new()).unwrap();
+
+        let shows = |answer| shows_update(answer, &update);
+        let config = |value| {
+            Ok(Config {
+                sequence: 1,
+                channel_group: group(1, value),
+            })
+        };
+        assert!(shows(config(7)) && !shows(config(8)));
+        assert!(shows(Err(failure_of("one", Denied(String::new())))));
+        assert!(!shows(Err(failure_of("one", Refused(String::new())))));
+    }
+}

@@ -1,0 +1,193 @@
+//! Writes the entry of one run into the history.
+
+use super::Live;
+use crate::reconcile::action::{Kind, Step};
+use crate::reconcile::history::{Command, Entry, Outcome};
+use crate::reconcile::progress::Ending;
+use fabkube_model::diag::first;
+use std::cell::RefCell;
+use std::time::Duration;
+use time::OffsetDateTime;
+use tracing::warn;
+
+/// The history must not delay a run, and least of all its end after Ctrl-C.
+const WRITE_DEADLINE: Duration = Duration::from_secs(4);
+
+/// An entry must stay small: all of them share one ConfigMap.
+const MOST_CHANGES: usize = 30;
+
+/// The entry of a run.
+pub struct Journal {
+    command: Command,
+    commit: Option<String>,
+    /// The subjects of the steps that have succeeded, by their title, in order.
+    changes: RefCell<Vec<(String, Vec<String>)>>,
+    written: RefCell<Option<Entry>>,
+}
+
+impl Journal {
+    /// Writes nothing yet.
+    pub fn new(command: Command, commit: Option<String>) -> Self {
+        Self {
+            command,
+            commit,
+            changes: RefCell::default(),
+            written: RefCell::default(),
+        }
+    }
+
+    /// Notes a change, for the next write.
+    pub fn add(&self, title: &str, subject: &str) {
+        let mut changes = self.changes.borrow_mut();
+        match changes.iter_mut().find(|(known, _)| known == title) {
+            Some((_, subjects)) if subjects.iter().any(|known| known == subject) => {}
+            Some((_, subjects)) => subjects.push(subject.to_owned()),
+            None => changes.push((title.to_owned(), vec![subject.to_owned()])),
+        }
+    }
+
+    /// Notes a step that has succeeded. For an update, this includes the changed values.
+    pub(super) fn add_step(&self, step: &Step) {
+        if step.is_change() {
+            self.add(&step.title, &subject(step));
+        }
+    }
+
+    /// Whether this run has taken a step.
+    pub fn has(&self, step: &Step) -> bool {
+        let changes = self.changes.borrow();
+        changes
+            .iter()
+            .any(|(title, subjects)| *title == step.title && subjects.contains(&subject(step)))
+    }
+
+    /// The number of the changes so far.
+    pub fn count(&self) -> usize {
+        self.changes
+            .borrow()
+            .iter()
+            .map(|(_, subjects)| subjects.len())
+            .sum()
+    }
+
+    /// Whether the entry has been written, and has no other outcome yet.
+    pub(super) fn is_unfinished(&self) -> bool {
+        self.written
+            .borrow()
+            .as_ref()
+            .is_some_and(|entry| entry.outcome == Outcome::Unfinished)
+    }
+
+    /// Writes the entry before the first change, so that even a killed run has one.
+    pub(super) async fn begin(&self, live: &Live) {
+        let has_begun = self
+            .written
+            .borrow()
+            .as_ref()
+            .is_some_and(|entry| entry.outcome != Outcome::Done);
+        if !has_begun {
+            self.write(live, Outcome::Unfinished, None).await;
+        }
+    }
+
+    /// Writes how the run has ended, if it has ever held the Lease.
+    pub async fn end(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
+        if self.written.borrow().is_some() {
+            self.write(live, outcome, reason).await;
+        }
+    }
+
+    /// Writes the entry, unless it says the same already. After [`Outcome::Done`], a new one
+    /// begins. A failure is only logged: the network matters more than its history.
+    pub(super) async fn write(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
+        let written = self.written.borrow().clone();
+        let is_done = |entry: &Entry| entry.outcome == Outcome::Done;
+        if written.as_ref().is_some_and(is_done) && outcome == Outcome::Done {
+            return;
+        }
+
+        let open = written.as_ref().filter(|entry| !is_done(entry));
+        let entry = Entry {
+            time: open.map_or_else(OffsetDateTime::now_utc, |entry| entry.time),
+            command: self.command,
+            who: live.cluster.user.clone(),
+            commit: self.commit.clone(),
+            changes: self.lines(),
+            outcome,
+            reason: reason.map(|reason| format!("{reason:.1000}")),
+        };
+        if open == Some(&entry) {
+            return;
+        }
+        // Even after an error, the cluster may have it. The next write then needs the same time.
+        self.written.replace(Some(Entry {
+            outcome: Outcome::Unfinished,
+            ..entry.clone()
+        }));
+        let write = live
+            .cluster
+            .write_history(&live.desired.name, live.desired.home(), &entry);
+        match tokio::time::timeout(WRITE_DEADLINE, write).await {
+            Ok(Ok(())) => {
+                self.changes
+                    .borrow_mut()
+                    .retain(|_| outcome != Outcome::Done);
+                self.written.replace(Some(entry));
+            }
+            Ok(Err(error)) => warn!("cannot write the history: {error}"),
+            Err(_) => warn!("cannot write the history: no answer"),
+        }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let changes = self.changes.borrow();
+        let mut lines: Vec<_> = (changes.iter().take(MOST_CHANGES))
+            .map(|(title, subjects)| format!("{title}: {}", first(4, subjects.iter())))
+            .collect();
+        if changes.len() > MOST_CHANGES {
+            lines.push(format!("and {} more", changes.len() - MOST_CHANGES));
+        }
+        lines
+    }
+}
+
+fn subject(step: &Step) -> String {
+    match step.action.kind() == Kind::Update && !step.details.is_empty() {
+        true => format!("{} ({:.300})", step.subject, first(3, step.details.iter())),
+        false => step.subject.clone(),
+    }
+}
+
+/// What the history says about an ending: its outcome, and the reason.
+pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
+    let (outcome, reason) = match ending {
+        Ending::Done => return (Outcome::Done, None),
+        Ending::Refused(plan) => {
+            let problems = plan.refusals.iter().chain(&plan.obstacles);
+            let messages: Vec<_> = problems.map(|problem| &problem.message).collect();
+            (Outcome::Blocked, first(3, messages.iter()))
+        }
+        Ending::Unconfirmed(_) => (Outcome::Blocked, "a new step needs consent".to_owned()),
+        Ending::Others(plan) => {
+            let others: std::collections::BTreeSet<_> =
+                plan.steps.iter().flat_map(|step| &step.others).collect();
+            (
+                Outcome::Waiting,
+                format!("needs {}", first(5, others.iter())),
+            )
+        }
+        Ending::Broken(findings) => {
+            let lines = findings.iter().map(|finding| {
+                format!("{}: {}", first(3, finding.subjects.iter()), finding.message)
+            });
+            (Outcome::Failed, first(3, lines))
+        }
+        Ending::Failed { step, reason } => (Outcome::Failed, format!("{}: {reason}", step.label())),
+        Ending::Ineffective(step) => (
+            Outcome::Failed,
+            format!("{}: it succeeds, but has no effect", step.label()),
+        ),
+        Ending::TimedOut(..) => (Outcome::Failed, "timed out".to_owned()),
+    };
+    (outcome, Some(reason))
+}

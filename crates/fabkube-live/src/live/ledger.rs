@@ -1,0 +1,218 @@
+//! Reads a channel as one user, from whichever node of the user's org answers.
+
+use super::Live;
+use crate::ledger::Failure;
+use fabkube_generate::crypto::Credentials;
+use fabkube_generate::desired::Node;
+use fabkube_model::network::Role;
+use fabric_client::{Blocks, Error, Peer, Position};
+use fabric_proto::common::Block;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// After the first node has answered, others get this long to show a higher ledger.
+const TIME_TO_ANSWER: Duration = Duration::from_millis(300);
+
+/// How long `follow` waits for a node to return.
+const TIME_TO_RETURN: Duration = Duration::from_secs(120);
+
+/// The pause before a step is tried again.
+pub(super) const POLL_PERIOD: Duration = Duration::from_secs(1);
+
+/// Adds the node to its errors.
+pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
+    |error| Failure {
+        node: node.key.name.clone(),
+        error,
+    }
+}
+
+/// A user in a channel.
+#[derive(Clone)]
+pub struct Caller {
+    pub live: Rc<Live>,
+    /// See [`fabkube_generate::desired::Org::name`].
+    pub org: String,
+    pub user: Arc<Credentials>,
+    pub channel: String,
+}
+
+/// A node that has the channel.
+pub(super) struct Source<'a> {
+    pub node: &'a Node,
+    pub height: u64,
+    /// `None` for an orderer.
+    pub peer: Option<Peer>,
+    blocks: Blocks,
+}
+
+impl Live {
+    /// The genesis block of a channel, from the first orderer that has it.
+    pub async fn genesis_block(&self, channel: &str) -> Option<Vec<u8>> {
+        let orderers = self
+            .desired
+            .nodes
+            .iter()
+            .filter(|node| node.role == Role::Orderer);
+        for orderer in orderers.filter_map(|node| self.own_orderer(node, channel).ok()) {
+            if let Ok(block) = orderer.blocks(channel).get(Position::Number(0)).await {
+                return Some(block.to_bytes());
+            }
+        }
+        None
+    }
+}
+
+impl Caller {
+    /// Whether its org has peers in the channel. Only they know which transactions are valid.
+    pub fn has_peers(&self) -> bool {
+        let peers = self.nodes(Role::Peer);
+        peers.iter().any(|node| node.org == self.org)
+    }
+
+    /// One block.
+    pub async fn block(&self, position: Position) -> Result<Block, Failure> {
+        let Source { node, blocks, .. } = self.source(Some(position)).await?;
+        blocks.get(position).await.map_err(at(node))
+    }
+
+    /// The number of blocks in the channel.
+    pub async fn height(&self) -> Result<u64, Failure> {
+        Ok(self.source(None).await?.height)
+    }
+
+    /// Passes on each block in a range once, in order, and waits for those that do not exist yet.
+    /// Continues at another node if one fails, and gives up after two minutes without any.
+    pub async fn follow<E: From<Failure>>(
+        &self,
+        mut range: std::ops::Range<u64>,
+        mut each: impl FnMut(Block) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut seen = Instant::now();
+        let mut missing = None;
+        while !range.is_empty() {
+            let source = match self.source(missing).await {
+                Ok(source) => source,
+                Err(failure) if missing.is_some() || seen.elapsed() > TIME_TO_RETURN => {
+                    return Err(failure.into());
+                }
+                Err(_) => {
+                    tokio::time::sleep(POLL_PERIOD).await;
+                    continue;
+                }
+            };
+
+            // A node refuses to start beyond its next block.
+            let mut blocks = source.blocks.follow(range.start.min(source.height));
+            while !range.is_empty()
+                && let Some(block) = blocks.next().await
+            {
+                match block {
+                    Ok(block) if block.number() < range.start => {}
+                    Ok(block) => {
+                        each(block)?;
+                        range.start += 1;
+                        missing = None;
+                    }
+                    Err(Error::NotFound(_)) if missing.is_none() => {
+                        missing = Some(Position::Number(range.start))
+                    }
+                    // The channel is idle, or the node is frozen. The next round finds out.
+                    Err(Error::Timeout(_)) if range.start >= source.height => {}
+                    Err(error) if error.is_transient() && seen.elapsed() < TIME_TO_RETURN => {
+                        tokio::time::sleep(POLL_PERIOD).await;
+                        break;
+                    }
+                    Err(error) => return Err(at(source.node)(error).into()),
+                }
+                seen = Instant::now();
+            }
+        }
+        Ok(())
+    }
+
+    /// The org's node with the highest ledger, among those that answer promptly and have the
+    /// `needed` block. A peer that has started from a snapshot lacks older blocks.
+    pub(super) async fn source(&self, needed: Option<Position>) -> Result<Source<'_>, Failure> {
+        let answers = (self.live.desired.nodes.iter())
+            .filter(|node| node.org == self.org)
+            .map(|node| async move { self.ask(node, needed).await.map_err(at(node)) });
+        let mut answers: FuturesUnordered<_> = answers.collect();
+
+        let mut failure = Failure {
+            node: self.org.clone(),
+            error: Error::NotFound("it has no nodes".to_owned()),
+        };
+        let mut best = loop {
+            match answers.next().await.ok_or_else(|| failure.clone())? {
+                Ok(source) => break source,
+                // A node that does not answer may have what the others lack.
+                Err(failed) if matches!(failure.error, Error::NotFound(_)) => failure = failed,
+                Err(_) => {}
+            }
+        };
+
+        let until = tokio::time::Instant::now() + TIME_TO_ANSWER;
+        while let Ok(Some(answer)) = tokio::time::timeout_at(until, answers.next()).await {
+            if let Ok(source) = answer
+                && source.height > best.height
+            {
+                best = source;
+            }
+        }
+        Ok(best)
+    }
+
+    async fn ask<'a>(
+        &self,
+        node: &'a Node,
+        needed: Option<Position>,
+    ) -> fabric_client::Result<Source<'a>> {
+        let (height, blocks, peer) = match node.role {
+            Role::Peer => {
+                let peer = self.live.peer(node, &self.user)?;
+                (
+                    peer.height(&self.channel).await,
+                    peer.blocks(&self.channel),
+                    Some(peer),
+                )
+            }
+            Role::Orderer => {
+                let blocks = self.live.orderer(node, &self.user)?.blocks(&self.channel);
+                let newest = blocks.get(Position::Newest).await;
+                (
+                    newest.map(|block| block.number().saturating_add(1)),
+                    blocks,
+                    None,
+                )
+            }
+        };
+        let height = height.map_err(|error| match error {
+            Error::NotFound(_) => Error::NotFound(format!("it has not joined `{}`", self.channel)),
+            error => error,
+        })?;
+        if let Some(position) = needed
+            && let Err(Error::NotFound(_)) = blocks.get(position).await
+        {
+            let newest = height.saturating_sub(1);
+            return Err(Error::NotFound(match position {
+                Position::Number(number) if number > newest => format!(
+                    "block {number} does not exist: the newest block of `{}` is {newest}",
+                    self.channel
+                ),
+                _ => "it has started from a snapshot, and lacks older blocks; ask the orderers \
+                      with `--org`"
+                    .to_owned(),
+            }));
+        }
+        Ok(Source {
+            node,
+            height,
+            peer,
+            blocks,
+        })
+    }
+}

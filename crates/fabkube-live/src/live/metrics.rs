@@ -1,0 +1,122 @@
+//! The operator's port: its probes, and its metrics in Prometheus' text format.
+
+use crate::reconcile::action::Effect;
+use crate::reconcile::{Observed, Plan};
+use fabkube_generate::desired::Desired;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::TokioIo;
+use std::convert::Infallible;
+use std::fmt::Write;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use time::OffsetDateTime;
+use tokio::net::TcpListener;
+
+/// What the operator knows about itself. Clones share it.
+#[derive(Clone, Default)]
+pub(super) struct Metrics(Arc<Mutex<Values>>);
+
+#[derive(Default)]
+struct Values {
+    /// Whether the network has equalled the files since the operator started.
+    is_ready: bool,
+    /// As of the last plan.
+    text: String,
+}
+
+impl Metrics {
+    /// Notes the newest plan.
+    pub fn update(&self, desired: &Desired, observed: &Observed, plan: &Plan) {
+        let mut lags = Vec::new();
+        for node in desired
+            .nodes
+            .iter()
+            .filter(|node| desired.manages(&node.org))
+        {
+            for (name, channel) in &observed.channels {
+                let lag = observed
+                    .ledger(node, name)
+                    .map(|ledger| channel.height.saturating_sub(ledger.height));
+                lags.extend(lag.map(|lag| {
+                    (
+                        format!(r#"{{channel="{name}",member="{}"}}"#, node.key),
+                        lag,
+                    )
+                }));
+            }
+        }
+        let pending = plan.steps.iter().filter(|step| step.effect != Effect::None);
+        let blocked = plan.refusals.len() + plan.obstacles.len();
+        let one = |value: u64| vec![(String::new(), value)];
+        let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
+
+        let mut text = String::new();
+        for (name, help, samples) in [
+            (
+                "pending_steps",
+                "Steps until the network equals the files.",
+                one(pending.count() as u64),
+            ),
+            (
+                "blocked_actions",
+                "Differences that need a person.",
+                one(blocked as u64),
+            ),
+            (
+                "damaged_ledgers",
+                "Nodes and channels that have forked, or have lost data.",
+                one(plan.damage.len() as u64),
+            ),
+            ("lag_blocks", "Blocks that a node lacks.", lags),
+            (
+                "last_plan_timestamp_seconds",
+                "When the network was last observed.",
+                one(now),
+            ),
+        ] {
+            let name = format!("fabkube_operator_{name}");
+            let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} gauge");
+            for (labels, value) in samples {
+                let _ = writeln!(text, "{name}{labels} {value}");
+            }
+        }
+        if let Ok(mut values) = self.0.lock() {
+            values.text = text;
+            values.is_ready |= plan.is_empty();
+        }
+    }
+
+    /// Answers `/healthz`, `/readyz` and `/metrics`, and never returns.
+    pub async fn serve(self, listener: TcpListener) {
+        loop {
+            let Ok((stream, _)) = listener.accept().await else {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                continue;
+            };
+            let metrics = self.clone();
+            let service = service_fn(move |request: http::Request<_>| {
+                std::future::ready(Ok::<_, Infallible>(metrics.answer(request.uri().path())))
+            });
+            let mut builder = http1::Builder::new();
+            let connection = builder
+                .keep_alive(false)
+                .serve_connection(TokioIo::new(stream), service);
+            tokio::spawn(tokio::time::timeout(Duration::from_secs(10), connection));
+        }
+    }
+
+    fn answer(&self, path: &str) -> http::Response<String> {
+        use http::StatusCode as Code;
+        let (code, text) = match (path, self.0.lock()) {
+            ("/metrics", Ok(values)) => (Code::OK, values.text.clone()),
+            ("/readyz", Ok(values)) if values.is_ready => (Code::OK, String::new()),
+            ("/readyz", _) => (Code::SERVICE_UNAVAILABLE, String::new()),
+            ("/healthz", _) => (Code::OK, String::new()),
+            _ => (Code::NOT_FOUND, String::new()),
+        };
+        let response = http::Response::builder().status(code);
+        let response = response.header("content-type", "text/plain; version=0.0.4");
+        response.body(text).unwrap_or_default()
+    }
+}

@@ -1,0 +1,278 @@
+//! Talks to a running network: observes it, makes it equal to the files, reads its ledgers, and
+//! calls its chaincodes.
+
+mod agent;
+pub mod backup;
+mod bench;
+mod converge;
+mod destroy;
+mod diagnosis;
+mod engine;
+mod execute;
+mod journal;
+mod ledger;
+mod metrics;
+mod observe;
+mod outside;
+mod peers;
+mod running;
+mod transactions;
+
+pub use agent::{Agent, Loaded, load};
+pub use bench::Bench;
+pub use converge::{Event, Run};
+pub use destroy::{Teardown, Volumes};
+pub use engine::Engine;
+pub use execute::{Error as StepError, Executor, Proposals};
+pub use journal::{Journal, summary};
+pub use ledger::Caller;
+pub use outside::{Objects, Outside};
+pub use peers::Peers;
+pub use transactions::{Outcome, Reply};
+
+use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};
+use crate::reconcile::Observed;
+use crate::reconcile::action::Step;
+use crate::reconcile::record::Record;
+use fabkube_generate::channel::Wanted;
+use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
+use fabkube_generate::desired::{Desired, Payload};
+use fabkube_generate::desired::{Key, Node, Org, Security};
+use fabkube_model::network::{Listener, addresses};
+use fabric_client::{Endpoint, Error, Orderer, Peer, Result, Tls};
+use futures_util::future::LocalBoxFuture;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, btree_map};
+use std::sync::Arc;
+use time::OffsetDateTime;
+
+/// A network, and all that is needed to reach its nodes.
+pub struct Live {
+    pub desired: Desired,
+    /// In the order of the network's orgs.
+    pub wallets: Vec<Wallet>,
+    pub cluster: Cluster,
+    pub nodes: Box<dyn Nodes>,
+    route: Route,
+    sessions: RefCell<BTreeMap<Key, Session>>,
+}
+
+/// The peers and orderers behind the cluster. Only simulations replace them.
+pub trait Nodes {
+    /// Adds the answers of the running nodes. Channels with an entry in `configs` also get the
+    /// facts that only a plan needs.
+    fn observe<'a>(
+        &'a self,
+        live: &'a Live,
+        configs: &'a BTreeMap<String, Wanted>,
+        observed: &'a mut Observed,
+    ) -> LocalBoxFuture<'a, ()>;
+
+    /// Takes a step that is a call to nodes.
+    fn execute<'a>(
+        &'a self,
+        executor: &'a Executor<'_>,
+        step: &'a Step,
+    ) -> LocalBoxFuture<'a, std::result::Result<(), StepError>>;
+}
+
+/// Fabric's own peers and orderers.
+struct Fabric;
+
+impl Nodes for Fabric {
+    fn observe<'a>(
+        &'a self,
+        live: &'a Live,
+        configs: &'a BTreeMap<String, Wanted>,
+        observed: &'a mut Observed,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(observe::ask_nodes(live, configs, observed))
+    }
+
+    fn execute<'a>(
+        &'a self,
+        executor: &'a Executor<'_>,
+        step: &'a Step,
+    ) -> LocalBoxFuture<'a, std::result::Result<(), StepError>> {
+        Box::pin(executor.call_nodes(step))
+    }
+}
+
+/// How connections reach nodes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Route {
+    PortForwards,
+    /// From within the cluster.
+    Services,
+}
+
+/// The connection to a node, and its answers that only change when it restarts.
+#[derive(Clone, Default)]
+struct Session {
+    /// The UID of its pod, and the number of its restarts.
+    process: (String, u32),
+    /// As the administrator.
+    peer: Option<Peer>,
+    /// By the org of the administrator.
+    orderers: BTreeMap<String, Orderer>,
+    version: Option<String>,
+    /// See [`crate::reconcile::observed::Ledger::genesis`].
+    genesis: BTreeMap<String, Option<Vec<u8>>>,
+}
+
+/// Everything that actions send to the cluster and to nodes.
+pub struct Deployment {
+    pub manifests: Manifests,
+    pub payload: Payload,
+    /// Those who sign updates of channels, with each certificate by which a channel may know them.
+    pub administrators: Vec<SigningIdentity>,
+    /// Fingerprints of the keys of all CAs that the project has had, also those of removed orgs.
+    pub authorities: BTreeSet<String>,
+}
+
+impl Live {
+    /// Does not connect yet.
+    pub fn new(desired: Desired, wallets: Vec<Wallet>, cluster: Cluster) -> Self {
+        Self {
+            desired,
+            wallets,
+            cluster,
+            nodes: Box::new(Fabric),
+            route: Route::PortForwards,
+            sessions: RefCell::default(),
+        }
+    }
+
+    /// The namespaces whose Leases this run needs. All agents share that of the first namespace.
+    pub fn leases(&self) -> BTreeSet<&str> {
+        let desired = &self.desired;
+        if desired.agent().is_none() {
+            return desired.managed_namespaces();
+        }
+        let first = desired.orgs.first().map(|org| &*org.secret.namespace);
+        first.into_iter().chain([desired.home()]).collect()
+    }
+
+    /// Fails if a restore is unfinished in a namespace that this run may change.
+    pub async fn check_no_restore(&self) -> std::result::Result<(), cluster::Error> {
+        let namespaces = self.desired.managed_namespaces();
+        self.cluster
+            .check_no_restore(&self.desired.name, &namespaces)
+            .await
+    }
+
+    /// Each operator has its own record, and must know what this run has done.
+    async fn write_record(&self, record: &Record) -> std::result::Result<(), cluster::Error> {
+        let desired = &self.desired;
+        let mut namespaces = &desired.operated_namespaces() & &desired.managed_namespaces();
+        namespaces.insert(desired.home());
+        for namespace in namespaces {
+            self.cluster
+                .write_record(&desired.name, namespace, record)
+                .await?;
+        }
+        Ok(())
+    }
+
+    fn session<T>(&self, node: &Node, with: impl FnOnce(&mut Session) -> T) -> T {
+        with(
+            self.sessions
+                .borrow_mut()
+                .entry(node.key.clone())
+                .or_default(),
+        )
+    }
+
+    /// A peer as its administrator, on one connection for all calls.
+    fn own_peer(&self, node: &Node) -> Result<Peer> {
+        let admin = self.admin(&node.org).map_err(Error::Credentials)?;
+        self.session(node, |session| match &session.peer {
+            Some(peer) => Ok(peer.clone()),
+            None => Ok(session.peer.insert(self.peer(node, admin)?).clone()),
+        })
+    }
+
+    /// The same for an orderer. An agent calls those of its partners as a member of `channel`.
+    fn own_orderer(&self, node: &Node, channel: &str) -> Result<Orderer> {
+        let mut own = self
+            .desired
+            .nodes
+            .iter()
+            .filter(|other| self.desired.manages(&other.org));
+        let is_partner = self.desired.is_partner(&node.key.namespace);
+        let caller =
+            own.find(|other| is_partner && other.channels.iter().any(|name| name == channel));
+        let org = &caller.unwrap_or(node).org;
+        let admin = self.admin(org).map_err(Error::Credentials)?;
+        self.session(node, |session| match session.orderers.entry(org.clone()) {
+            btree_map::Entry::Occupied(known) => Ok(known.get().clone()),
+            btree_map::Entry::Vacant(new) => Ok(new.insert(self.orderer(node, admin)?).clone()),
+        })
+    }
+
+    fn org(&self, name: &str) -> std::result::Result<(&Org, &Wallet), String> {
+        let mut all = self.desired.orgs.iter().zip(&self.wallets);
+        all.find(|(org, _)| org.name == name)
+            .ok_or_else(|| format!("unknown organization `{name}`"))
+    }
+
+    /// The administrator of an org, or why nodes would not accept one.
+    fn admin(&self, org: &str) -> std::result::Result<&Arc<Credentials>, String> {
+        let (org, wallet) = self.org(org)?;
+        let name = &org.admin;
+        match wallet.users.get(name) {
+            None => Err(format!("the private key of `{name}` was not found")),
+            Some(admin) if admin.certificate.not_after < OffsetDateTime::now_utc() => {
+                Err(format!("the certificate of `{name}` has expired"))
+            }
+            Some(admin) => Ok(admin),
+        }
+    }
+
+    fn peer(&self, node: &Node, user: &Arc<Credentials>) -> Result<Peer> {
+        Ok(Peer::new(
+            self.endpoint(node, Listener::Grpc, Some(user))?,
+            user.clone(),
+        ))
+    }
+
+    fn orderer(&self, node: &Node, user: &Arc<Credentials>) -> Result<Orderer> {
+        Ok(Orderer::new(
+            self.endpoint(node, Listener::Grpc, Some(user))?,
+            user.clone(),
+        ))
+    }
+
+    /// Fails with [`Error::Unsupported`] if the node does not have this listener.
+    fn endpoint(
+        &self,
+        node: &Node,
+        listener: Listener,
+        user: Option<&Arc<Credentials>>,
+    ) -> Result<Endpoint> {
+        let port = node.ports.iter().find(|port| port.listener == listener);
+        let port = port
+            .ok_or_else(|| Error::Unsupported(format!("it has no port `{}`", listener.as_str())))?;
+        let roots = &self.org(&node.org).map_err(Error::Credentials)?.1.tls_roots;
+        let tls = match port.security {
+            Security::Plain => None,
+            Security::Tls => Some(Tls::new(roots, None)?),
+            Security::MutualTls => Some(Tls::new(roots, user.and_then(|user| user.tls()))?),
+        };
+        let Key { namespace, name } = node.pod();
+        let dialer = if self.route == Route::Services {
+            let host =
+                addresses::service_fqdn(&node.key.name, &namespace, &self.desired.cluster_domain);
+            // The dot at the end prevents DNS from searching other domains.
+            Arc::new(format!("{host}.:{}", port.of_service))
+        } else {
+            self.cluster.forward(&namespace, name, port.of_pod)
+        };
+        Ok(Endpoint {
+            dialer,
+            host: node.host.clone(),
+            tls,
+            timeout: REQUEST_DEADLINE,
+        })
+    }
+}

@@ -1,0 +1,218 @@
+//! The questions about one channel, which any of its nodes can answer.
+
+use super::node::{Client, Probe};
+use crate::cluster::concurrently;
+use crate::reconcile::observed::{Approved, Chaincode, Channel, Compared, Definition, Fact};
+use fabkube_generate::channel::{self, Current, Membership, Wanted};
+use fabkube_generate::desired;
+use fabkube_model::network::Lifecycle;
+use fabric_client::{Approvals, Error, Peer, Position};
+use fabric_proto::rpc::lifecycle;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// The peers that are asked about a channel's chaincodes.
+struct Witnesses<'a> {
+    channel: &'a str,
+    /// The one with the highest ledger.
+    first: &'a Peer,
+    /// Those with all blocks, by MSP ID. Only its own peers can read an org's approval.
+    orgs: BTreeMap<&'a str, Vec<&'a Peer>>,
+    /// Whether agents of other namespaces approve too.
+    has_partners: bool,
+}
+
+/// Asks the nodes with the highest ledgers. With `wanted`, it also asks what only a plan needs.
+pub(super) async fn observe(
+    probes: &[Probe<'_>],
+    desired: &desired::Channel,
+    wanted: Option<&Wanted>,
+    height: u64,
+) -> Channel {
+    let name = &desired.name;
+    let height_of = |probe: &Probe<'_>| {
+        let (_, ledger) = probe.ledgers().find(|(channel, _)| *channel == name)?;
+        Some(ledger.height)
+    };
+    let mut members: Vec<_> = probes
+        .iter()
+        .filter(|probe| height_of(probe).is_some())
+        .collect();
+    // Peers are already connected.
+    members.sort_by_key(|probe| Reverse((height_of(probe), probe.node.role)));
+
+    let mut config = None;
+    for probe in &members {
+        let answer = match &probe.client {
+            Ok(Client::Peer(peer)) => peer.config(name).await,
+            Ok(Client::Orderer(..)) => {
+                let blocks = || Fact::Ok(probe.live.own_orderer(probe.node, name)?.blocks(name));
+                async { Ok(blocks()?.get(Position::Config).await?.config()?) }.await
+            }
+            _ => continue,
+        };
+        // Followers deliver no blocks, and the peer of a new or a former member denies access.
+        let is_outside = matches!(answer, Err(Error::Denied(_) | Error::NotFound(_)));
+        config = Some(answer);
+        if !is_outside {
+            break;
+        }
+    }
+    let comparison = config
+        .iter()
+        .flatten()
+        .zip(wanted)
+        .next()
+        .map(|(config, wanted)| {
+            let current = Current::new(name, config.clone());
+            Ok(Compared {
+                sequence: config.sequence,
+                comparison: current.compare(wanted)?,
+                current,
+            })
+        });
+
+    let peers = members.iter().filter_map(|probe| match &probe.client {
+        Ok(Client::Peer(peer)) => Some((*probe, peer)),
+        _ => None,
+    });
+    let mut chaincodes = BTreeMap::new();
+    if let Some((probe, first)) = peers.clone().next() {
+        let mut witnesses = Witnesses {
+            channel: name,
+            first,
+            orgs: BTreeMap::new(),
+            has_partners: probe.live.desired.partners().next().is_some(),
+        };
+        for (probe, peer) in peers.filter(|(probe, _)| height_of(probe) >= Some(height)) {
+            witnesses
+                .orgs
+                .entry(&probe.node.msp_id)
+                .or_default()
+                .push(peer);
+        }
+        let answers = desired
+            .chaincodes
+            .iter()
+            .map(|wanted| async { (wanted.name.clone(), chaincode(&witnesses, wanted).await) });
+        chaincodes.extend(concurrently(answers).await);
+    }
+    Channel {
+        height,
+        config: config.map(|answer| answer.map(|config| Membership::of(&config))),
+        comparison,
+        chaincodes,
+    }
+}
+
+async fn chaincode(witnesses: &Witnesses<'_>, desired: &desired::Chaincode) -> Fact<Chaincode> {
+    let Witnesses {
+        channel,
+        first: peer,
+        ..
+    } = *witnesses;
+    let mut found = Chaincode::default();
+    if desired.lifecycle == Lifecycle::Instantiation {
+        let wanted = &desired.definition;
+        let mut content = match peer.instantiation(channel, &desired.name).await {
+            Err(Error::NotFound(_)) => return Ok(found),
+            content => content?,
+        };
+        // Fabric 1.4 always calls `Init`, and its default policy names the members of that day.
+        content.init_required = wanted.init_required;
+        if wanted.validation_parameter == channel::endorsement(None) {
+            content
+                .validation_parameter
+                .clone_from(&wanted.validation_parameter);
+        }
+        found.committed = Some(Definition::new(content, Approvals::new()));
+        return Ok(found);
+    }
+
+    let mut next = 1;
+    match peer.committed(channel, &desired.name).await {
+        Ok(committed) => {
+            next = committed.definition.sequence.saturating_add(1);
+            found.committed = Some(Definition::new(committed.definition, committed.approvals));
+        }
+        Err(Error::NotFound(_)) => {}
+        Err(error) => return Err(error),
+    }
+    let is_committed = found
+        .committed
+        .as_ref()
+        .is_some_and(|committed| committed.is(desired));
+    // Only a plan knows the packages.
+    if is_committed && desired.packages.is_empty() {
+        return Ok(found);
+    }
+
+    let approvals = witnesses.orgs.iter().map(|(org, peers)| async move {
+        let mut found = Approved::default();
+        if is_committed {
+            match approved(peers, channel, &desired.name, next - 1).await {
+                Err(Error::NoPrivateData(_)) => found.is_lost = true,
+                current => found.current = current?,
+            }
+        }
+        Ok((org.to_string(), found))
+    });
+    found.approved = concurrently(approvals)
+        .await
+        .into_iter()
+        .collect::<Fact<_>>()?;
+
+    if is_committed && !found.approved.values().any(|approved| approved.is_lost) {
+        let running = desired
+            .orgs
+            .iter()
+            .find_map(|org| witnesses.orgs.get(&**org));
+        if let Some(peers) = running.filter(|_| desired.definition.init_required) {
+            found.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
+        }
+        if !witnesses.has_partners {
+            return Ok(found);
+        }
+    }
+
+    let approvals = found.approved.iter_mut().map(|(org, found)| async move {
+        let peers = &witnesses.orgs[&**org];
+        found.next = approved(peers, channel, &desired.name, next)
+            .await
+            .unwrap_or_default();
+    });
+    concurrently(approvals).await;
+    let wanted = lifecycle::Definition {
+        sequence: next,
+        ..desired.definition.clone()
+    };
+    // If this question fails, the chaincode is still reported as not committed.
+    let approvals = peer
+        .commit_readiness(channel, &wanted)
+        .await
+        .unwrap_or_else(|_| Approvals::new());
+    if approvals.values().any(|has_approved| *has_approved) {
+        found.pending = Some(Definition::new(wanted, approvals));
+    }
+    Ok(found)
+}
+
+/// What an org has approved for a sequence, from the first of its peers that has the private data.
+async fn approved(
+    peers: &[&Peer],
+    channel: &str,
+    name: &str,
+    sequence: i64,
+) -> Fact<Option<lifecycle::Definition>> {
+    let mut answer = Ok(None);
+    for peer in peers {
+        answer = match peer.approved(channel, name, sequence).await {
+            Err(Error::NotFound(_)) => Ok(None),
+            answer => answer.map(Some),
+        };
+        if !matches!(answer, Err(Error::NoPrivateData(_))) {
+            break;
+        }
+    }
+    answer
+}

@@ -1,0 +1,94 @@
+//! Fetches the hashes by which [`crate::reconcile::damage`] compares ledgers.
+
+use super::node::Probe;
+use crate::cluster::concurrently;
+use fabkube_model::network::Role;
+use fabric_client::{Blocks, Error};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Numbers of blocks, by channel.
+type Numbers = BTreeMap<String, BTreeSet<u64>>;
+
+/// Fills in [`crate::reconcile::observed::Ledger::blocks`]. A hash covers all earlier blocks, so if
+/// every node has reached `heights`, one block of each channel is enough.
+pub(super) async fn compare(probes: &mut [Probe<'_>], heights: &BTreeMap<String, u64>) {
+    let mut last = Numbers::new();
+    for (channel, ledger) in probes.iter().flat_map(Probe::ledgers) {
+        let height = heights
+            .get(channel)
+            .map_or(0, |height| ledger.height.min(*height));
+        last.entry(channel.clone())
+            .or_default()
+            .extend(height.checked_sub(1));
+    }
+    concurrently(probes.iter_mut().map(|probe| fetch(probe, &last))).await;
+
+    let mut first = Numbers::new();
+    for (channel, numbers) in &last {
+        for &number in numbers {
+            let peers = disagreeing(probes, channel, number);
+            for other in peers.iter().skip(1) {
+                let found = first_difference([&peers[0], other], number).await;
+                let both = [found.saturating_sub(1), found];
+                first.entry(channel.clone()).or_default().extend(both);
+            }
+        }
+    }
+    concurrently(probes.iter_mut().map(|probe| fetch(probe, &first))).await;
+}
+
+async fn fetch(probe: &mut Probe<'_>, numbers: &Numbers) {
+    let wanted = probe.ledgers().filter_map(|(channel, ledger)| {
+        let numbers = numbers.get(channel)?.range(..ledger.height);
+        let (channel, blocks) = (channel.clone(), probe.blocks(channel)?);
+        Some(async move {
+            let mut found = BTreeMap::new();
+            for &number in numbers {
+                match blocks.hashes(number).await {
+                    Ok(hashes) => drop(found.insert(number, hashes)),
+                    Err(error @ (Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_))) => {
+                        return (channel, Err(error));
+                    }
+                    // A follower delivers no blocks, and a peer from a snapshot lacks old ones.
+                    Err(error) if error.symptom().is_none() => {}
+                    Err(error) => return (channel, Err(error)),
+                }
+            }
+            (channel, Ok(found))
+        })
+    });
+    for (channel, found) in concurrently(wanted).await {
+        let ledgers = probe.found.ledgers.as_mut().ok();
+        match (ledgers.and_then(|ledgers| ledgers.get_mut(&channel)), found) {
+            (Some(Ok(ledger)), Ok(found)) => ledger.blocks.extend(found),
+            (Some(ledger), Err(error)) => *ledger = Err(error),
+            (Some(Err(_)) | None, _) => {}
+        }
+    }
+}
+
+/// One peer for each commit hash of a block.
+fn disagreeing(probes: &[Probe<'_>], channel: &str, number: u64) -> Vec<Blocks> {
+    let peers = probes.iter().filter(|probe| probe.node.role == Role::Peer);
+    let by_hash = peers.filter_map(|probe| {
+        let (_, ledger) = probe.ledgers().find(|(name, _)| *name == channel)?;
+        let hash = &ledger.blocks.get(&number)?.commit_hash;
+        (!hash.is_empty()).then_some((hash, probe))
+    });
+    let peers = by_hash.collect::<BTreeMap<_, _>>().into_values();
+    peers.filter_map(|probe| probe.blocks(channel)).collect()
+}
+
+/// The first block that two peers have, and for which their commit hashes differ. They differ for
+/// the block `last`.
+async fn first_difference(peers: [&Blocks; 2], mut last: u64) -> u64 {
+    let mut first = 0;
+    while first < last {
+        let middle = first.midpoint(last);
+        match tokio::join!(peers[0].hashes(middle), peers[1].hashes(middle)) {
+            (Ok(one), Ok(other)) if one.commit_hash != other.commit_hash => last = middle,
+            _ => first = middle + 1,
+        }
+    }
+    last
+}

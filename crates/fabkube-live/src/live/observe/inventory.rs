@@ -1,0 +1,217 @@
+//! The observation for a plan, which adds objects, volume claims and records to that of the status.
+
+use crate::cluster::{self, concurrently};
+use crate::live::{Deployment, Live};
+use crate::reconcile::observed::{Inventory, Object};
+use crate::reconcile::record::Signature;
+use crate::reconcile::{Observed, other_network};
+use fabkube_generate::crypto::key_fingerprint;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_model::diag::Problem;
+use fabkube_model::network::names;
+use std::cmp::Reverse;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+impl Live {
+    /// Observes everything that a plan needs. Changes nothing.
+    pub async fn survey(&self, deployment: &Deployment) -> Result<Observed, cluster::Error> {
+        self.survey_with(deployment, None).await
+    }
+
+    /// The same. `objects` are those of an earlier observation, if none was written since.
+    pub(in crate::live) async fn survey_with(
+        &self,
+        deployment: &Deployment,
+        objects: Option<BTreeMap<ObjectKey, Object>>,
+    ) -> Result<Observed, cluster::Error> {
+        let desired = &self.desired;
+        let inventory = async {
+            let mut inventory = self.inventory().await?;
+            if !desired.applies_manifests() {
+                inventory.bundles = self.bundles().await?;
+            }
+            inventory.objects = match objects {
+                Some(objects) => objects,
+                None if !desired.applies_manifests() => BTreeMap::new(),
+                None => {
+                    let mut namespaces = desired.named_namespaces();
+                    for namespace in inventory.former_namespaces(desired) {
+                        if self.may_be_own(namespace, deployment).await? {
+                            namespaces.insert(namespace);
+                        }
+                    }
+                    let namespaces = cluster::Searched {
+                        all: namespaces,
+                        of_nodes: desired.managed_namespaces(),
+                    };
+                    self.cluster
+                        .objects(&desired.name, &namespaces, &deployment.manifests)
+                        .await?
+                }
+            };
+            Ok(inventory)
+        };
+        let (observed, mut inventory) =
+            tokio::try_join!(self.observe(&deployment.payload.configs), inventory)?;
+
+        check_visible(desired, &observed)?;
+        inventory.signatures.retain(|signature| {
+            let found = observed.channels.get(&signature.channel);
+            let compared = found.and_then(|found| found.comparison.as_ref()?.as_ref().ok());
+            let wanted = deployment.payload.configs.get(&signature.channel);
+            compared.zip(wanted).is_some_and(|(compared, wanted)| {
+                compared.sequence == signature.sequence
+                    && signature.is_genuine(&compared.current, wanted)
+            })
+        });
+        Ok(Observed {
+            inventory,
+            ..observed
+        })
+    }
+
+    /// Whether a namespace that only a record names can have objects of this project. Others may
+    /// be able to edit records, and another project's network can have the same name.
+    async fn may_be_own(
+        &self,
+        namespace: &str,
+        deployment: &Deployment,
+    ) -> Result<bool, cluster::Error> {
+        let files = match self
+            .cluster
+            .secret_files(&self.desired.name, namespace)
+            .await
+        {
+            Err(cluster::Error::Forbidden(_)) => return Ok(false),
+            files => files?,
+        };
+        let keys: BTreeSet<_> = files
+            .iter()
+            .filter_map(|file| key_fingerprint(file))
+            .collect();
+        Ok(keys.is_empty() || !keys.is_disjoint(&deployment.authorities))
+    }
+
+    /// What Kubernetes and the records show without any call to a node, or why the cluster has
+    /// another network.
+    pub(in crate::live) async fn own_objects(
+        &self,
+    ) -> Result<Result<Observed, Problem>, cluster::Error> {
+        let mut observed = super::objects(self).await?;
+        check_visible(&self.desired, &observed)?;
+        observed.inventory = self.inventory().await?;
+        Ok(other_network(&self.desired, &observed).map_or(Ok(observed), Err))
+    }
+
+    /// Claims and records, without objects.
+    pub(in crate::live) async fn inventory(&self) -> Result<Inventory, cluster::Error> {
+        let desired = &self.desired;
+        let managed = &desired.managed_namespaces();
+        let volumes = if desired.applies_manifests() {
+            &desired.local.volumes[..]
+        } else {
+            &[]
+        };
+        let answers = readable(desired).map(|namespace| async move {
+            let claims = async {
+                match desired.is_partner(namespace) {
+                    true => Ok(BTreeMap::new()),
+                    false => self.cluster.claims(namespace, volumes).await,
+                }
+            };
+            match tokio::try_join!(claims, self.cluster.notes(namespace)) {
+                // An agent must know what its partners have recorded.
+                Err(cluster::Error::Forbidden(_))
+                    if !managed.contains(namespace) && desired.agent().is_none() =>
+                {
+                    Ok((namespace, Default::default()))
+                }
+                answer => answer.map(|notes| (namespace, notes)),
+            }
+        });
+
+        let (mut inventory, mut records) = (Inventory::default(), Vec::new());
+        for answer in concurrently(answers).await {
+            let (namespace, (claims, notes)) = answer?;
+            inventory.claims.extend(claims);
+            if notes.networks.contains(&desired.name) {
+                inventory.noted.insert(namespace.to_owned());
+            }
+            inventory.stopped.extend(notes.stopped);
+            for (network, record) in notes.records {
+                match network == desired.name {
+                    true => records.push((namespace, record)),
+                    false => inventory.other_records.push(record),
+                }
+            }
+            // An agent speaks only for the orgs of its namespace.
+            let is_its = |signature: &Signature| {
+                let mut orgs = desired.orgs.iter();
+                orgs.any(|org| org.msp_id == signature.msp_id && org.secret.namespace == namespace)
+            };
+            let own = notes
+                .signatures
+                .into_iter()
+                .filter(|(network, _)| *network == desired.name);
+            inventory
+                .signatures
+                .extend(own.flat_map(|(_, signatures)| signatures).filter(is_its));
+        }
+
+        // Each agent counts the revisions of its own record.
+        let is_agent = desired.agent().is_some();
+        let prefers_home = is_agent || !desired.operated_namespaces().is_empty();
+        let home = desired.home();
+        records.sort_by_key(|(namespace, record)| {
+            Reverse((prefers_home && *namespace == home, record.revision))
+        });
+        for (_, record) in records {
+            match inventory.records.entry(record.channel.clone()) {
+                Entry::Vacant(first) => drop(first.insert(record)),
+                Entry::Occupied(_) if is_agent => {}
+                Entry::Occupied(mut first) => first.get_mut().complete(&record),
+            }
+        }
+        Ok(inventory)
+    }
+
+    /// See [`Inventory::bundles`].
+    async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
+        let (desired, name) = (&self.desired, names::operator(&self.desired.name));
+        let operators = readable(desired).map(|namespace| Key::new(namespace, &name));
+        let keys: BTreeSet<_> = operators.chain(desired.agent().cloned()).collect();
+        let answers = keys.into_iter().map(|key| async move {
+            let is_needed =
+                desired.agent().is_some() || desired.managed_namespaces().contains(&*key.namespace);
+            match self.cluster.bundle_checksum(&key).await {
+                Err(cluster::Error::Forbidden(_)) if !is_needed => Ok(None),
+                checksum => Ok(checksum?.map(|checksum| (key, checksum))),
+            }
+        });
+        let answers = concurrently(answers).await.into_iter();
+        answers.filter_map(Result::transpose).collect()
+    }
+}
+
+/// A run must see all that it may change.
+fn check_visible(desired: &Desired, observed: &Observed) -> Result<(), cluster::Error> {
+    let mut managed = desired.managed_namespaces().into_iter();
+    match managed.find_map(|namespace| observed.hidden.get(namespace)) {
+        Some(reason) => Err(cluster::Error::Forbidden(reason.clone())),
+        None => Ok(()),
+    }
+}
+
+/// An agent has no rights in a namespace that has only Kafka.
+fn readable(desired: &Desired) -> impl Iterator<Item = &str> {
+    let has_org = |namespace: &str| {
+        desired
+            .orgs
+            .iter()
+            .any(|org| org.secret.namespace == namespace)
+    };
+    let all = desired.namespaces().into_iter();
+    all.filter(move |namespace| !desired.is_partner(namespace) || has_org(namespace))
+}

@@ -1,0 +1,158 @@
+//! Asks the cluster and all nodes about their state. Changes nothing.
+
+mod channel;
+mod hashes;
+pub(super) mod inventory;
+mod node;
+mod status;
+
+use super::Live;
+use crate::cluster::{self, CONCURRENCY, concurrently};
+use crate::reconcile::Observed;
+use fabkube_generate::channel::Wanted;
+use fabkube_generate::crypto::key_fingerprint;
+use fabkube_generate::desired::{Key, digest};
+use fabkube_model::network::Role;
+use futures_util::{StreamExt, stream};
+use node::Probe;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long nodes get to reach the highest ledger. In a busy channel, heights always differ.
+const TIME_TO_CATCH_UP: Duration = Duration::from_secs(3);
+
+impl Live {
+    /// Observes the network. Fails only if the cluster does not answer; all other failures are part
+    /// of the observation.
+    pub(super) async fn observe(
+        &self,
+        configs: &BTreeMap<String, Wanted>,
+    ) -> Result<Observed, cluster::Error> {
+        let mut observed = objects(self).await?;
+        if !self.desired.orgs.iter().any(|org| observed.is_foreign(org)) {
+            self.nodes.observe(self, configs, &mut observed).await;
+        }
+        Ok(observed)
+    }
+}
+
+/// See [`super::Nodes::observe`].
+pub(super) async fn ask_nodes(
+    live: &Live,
+    configs: &BTreeMap<String, Wanted>,
+    observed: &mut Observed,
+) {
+    let desired = &live.desired;
+    let running = desired.nodes.iter().filter_map(|node| {
+        let pod = observed.workloads.get(&node.key)?.pods.first()?;
+        pod.is_running.then(|| Probe::new(live, node, pod))
+    });
+    let managed = desired
+        .nodes
+        .iter()
+        .filter(|node| desired.manages(&node.org));
+    let channels = &managed
+        .flat_map(|node| &node.channels)
+        .collect::<BTreeSet<_>>();
+    let of_partners = (desired.nodes.iter())
+        .filter(|node| node.role == Role::Orderer && desired.is_partner(&node.key.namespace))
+        .map(|node| Probe::of_partner(live, node, channels));
+    let (mut probes, of_partners) = tokio::join!(concurrently(running), concurrently(of_partners));
+
+    let mut heights = BTreeMap::new();
+    for (channel, ledger) in probes.iter().chain(&of_partners).flat_map(Probe::ledgers) {
+        let highest = heights.entry(channel.clone()).or_default();
+        *highest = ledger.height.max(*highest);
+    }
+    let (heights, until) = (&heights, Instant::now() + TIME_TO_CATCH_UP);
+    concurrently(probes.iter_mut().map(|probe| async move {
+        probe.catch_up(heights, until).await;
+        probe.ask_unloaded().await;
+        probe.ask_genesis().await;
+        probe.ask_chaincodes().await;
+    }))
+    .await;
+    probes.extend(of_partners);
+    hashes::compare(&mut probes, heights).await;
+
+    let channels = desired.channels.iter().filter_map(|wanted| {
+        let (height, config) = (*heights.get(&wanted.name)?, configs.get(&wanted.name));
+        let found = channel::observe(&probes, wanted, config, height);
+        Some(async { (wanted.name.clone(), found.await) })
+    });
+    observed.channels.extend(concurrently(channels).await);
+    observed.nodes.extend(
+        probes
+            .into_iter()
+            .map(|probe| (probe.node.key.clone(), probe.found)),
+    );
+}
+
+/// What Kubernetes knows.
+pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
+    let desired = &live.desired;
+    let mut observed = Observed::default();
+    let (of_partners, namespaces): (Vec<_>, Vec<_>) =
+        (desired.namespaces().into_iter()).partition(|namespace| desired.is_partner(namespace));
+    let hidden = |namespace: &str| (namespace.to_owned(), "it has its own agent".to_owned());
+    observed.hidden.extend(of_partners.into_iter().map(hidden));
+    let lists = namespaces
+        .into_iter()
+        .map(|namespace| async move { (namespace, live.cluster.workloads(namespace).await) });
+    let mut lists = stream::iter(lists).buffer_unordered(CONCURRENCY);
+    while let Some((namespace, list)) = lists.next().await {
+        match list {
+            Err(cluster::Error::Forbidden(reason)) => {
+                observed.hidden.insert(namespace.to_owned(), reason);
+            }
+            list => observed.workloads.extend(list?),
+        }
+    }
+
+    // Without the right to read Secrets, the nodes' TLS certificates reveal another network.
+    let secrets = desired
+        .orgs
+        .iter()
+        .filter(|org| !desired.is_partner(&org.secret.namespace))
+        .map(|org| async move { (org, live.cluster.secret(&org.secret).await) });
+    for (org, files) in concurrently(secrets).await {
+        let files = match files {
+            Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
+            files => files?,
+        };
+        let keys = files.values().filter_map(|pem| key_fingerprint(pem));
+        observed
+            .authorities
+            .insert(org.secret.clone(), keys.collect());
+    }
+
+    // A restart is the moment when a node reads its Secrets.
+    for node in desired
+        .nodes
+        .iter()
+        .filter(|node| desired.manages(&node.org))
+    {
+        let mut pods = observed
+            .workloads
+            .get(&node.key)
+            .into_iter()
+            .flat_map(|workload| &workload.pods);
+        let is_outdated = !desired.applies_manifests() && pods.any(|pod| pod.is_outdated);
+        for (name, wanted) in node.secrets.iter().filter(|_| is_outdated) {
+            let files = match live
+                .cluster
+                .secret(&Key::new(&node.key.namespace, name))
+                .await
+            {
+                Err(cluster::Error::Forbidden(_)) => continue,
+                Err(cluster::Error::NotFound(_)) => BTreeMap::new(),
+                files => files?,
+            };
+            if !files.values().any(|file| digest(file) == *wanted) {
+                observed.other_secrets.insert(node.key.clone());
+            }
+        }
+    }
+    Ok(observed)
+}

@@ -1,0 +1,153 @@
+//! The observation for the status, which must not blame a node for the way to it.
+
+use crate::cluster::{self, concurrently};
+use crate::live::Live;
+use crate::reconcile::Observed;
+use crate::reconcile::history::Command;
+use fabkube_generate::desired::{Key, Node};
+use fabric_client::Error;
+use std::collections::BTreeMap;
+
+impl Live {
+    /// Observes everything that the status needs.
+    ///
+    /// If the API server drops or stalls a port-forward, that looks like a failure of the node. So
+    /// a node has only failed if it does so twice, and if a new port-forward can be opened
+    /// afterwards.
+    pub async fn examine(&self) -> Result<Observed, cluster::Error> {
+        let mut observed = self.observe(&BTreeMap::new()).await?;
+        let first = unanswered(&mut observed);
+        if !first.is_empty() || has_unanswered_channel(&observed) {
+            self.sessions.take();
+            observed = self.observe(&BTreeMap::new()).await?;
+        }
+
+        let second = unanswered(&mut observed);
+        let failed = self
+            .desired
+            .nodes
+            .iter()
+            .filter(|node| second.contains_key(&node.key));
+        let checks = failed.map(async |node| {
+            let is_twice = first
+                .get(&node.key)
+                .is_some_and(|error| !matches!(error, Error::NoRoute(_)));
+            let excuse = match self.check_route(node).await {
+                Err(error) => Some(error),
+                Ok(()) => {
+                    (!is_twice).then(|| Error::NoRoute("the connection is unreliable".to_owned()))
+                }
+            };
+            (&node.key, excuse)
+        });
+        for (key, excuse) in concurrently(checks).await {
+            let (Some(excuse), Some(found)) = (excuse, observed.nodes.get_mut(key)) else {
+                continue;
+            };
+            for error in found.errors() {
+                if matches!(error, Error::Connection(_) | Error::Timeout(_)) {
+                    *error = excuse.clone();
+                }
+            }
+        }
+
+        self.add_activity(&mut observed).await?;
+        Ok(observed)
+    }
+
+    /// Fails with [`Error::NoRoute`] unless the API server forwards a port of a node now.
+    async fn check_route(&self, node: &Node) -> Result<(), Error> {
+        let (Key { namespace, name }, port) = (node.pod(), node.ports.first());
+        let dialer = self
+            .cluster
+            .forward(&namespace, name, port.map_or(0, |port| port.of_pod));
+        dialer.dial().await.map(drop)
+    }
+
+    async fn add_activity(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
+        let (cluster, network) = (&self.cluster, &self.desired.name);
+        let answers = self
+            .desired
+            .namespaces()
+            .into_iter()
+            .map(async |namespace| {
+                let answers = tokio::join!(
+                    cluster.lease_holder(namespace),
+                    cluster.history(network, namespace),
+                    cluster.pods(network, namespace),
+                    cluster.notes(namespace),
+                );
+                (namespace.to_owned(), answers)
+            });
+        for (namespace, (holder, history, pods, notes)) in concurrently(answers).await {
+            if !observed
+                .workloads
+                .keys()
+                .any(|key| key.namespace == namespace)
+            {
+                let claims = optional(cluster.claims(&namespace, &[]).await)?;
+                observed.inventory.claims.extend(claims);
+            }
+            let activity = &mut observed.activity;
+            activity
+                .holders
+                .extend(optional(holder)?.map(|holder| (namespace.clone(), holder)));
+            let last = optional(history)?
+                .into_iter()
+                .rfind(|entry| entry.command == Command::Operator);
+            activity
+                .operators
+                .extend(last.map(|entry| (namespace, entry)));
+            activity.pods.extend(optional(pods)?);
+            let notes = optional(notes)?;
+            observed.inventory.stopped.extend(notes.stopped);
+            let own = notes.records.into_iter().filter(|(of, _)| of == network);
+            observed
+                .inventory
+                .records
+                .extend(own.map(|(_, record)| (record.channel.clone(), record)));
+        }
+        Ok(())
+    }
+}
+
+/// These facts only explain others, so the status does not need the rights for them.
+fn optional<T: Default>(answer: Result<T, cluster::Error>) -> Result<T, cluster::Error> {
+    match answer {
+        Err(cluster::Error::Forbidden(_) | cluster::Error::Record(_)) => Ok(T::default()),
+        answer => answer,
+    }
+}
+
+fn is_unanswered(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_)
+    )
+}
+
+/// The nodes to which a question got no answer, each with the first such error.
+fn unanswered(observed: &mut Observed) -> BTreeMap<Key, Error> {
+    let nodes = observed.nodes.iter_mut().filter_map(|(key, node)| {
+        let error = node
+            .errors()
+            .into_iter()
+            .find(|error| is_unanswered(error))?;
+        Some((key.clone(), error.clone()))
+    });
+    nodes.collect()
+}
+
+fn has_unanswered_channel(observed: &Observed) -> bool {
+    observed.channels.values().any(|channel| {
+        let of_config = channel
+            .config
+            .iter()
+            .filter_map(|config| config.as_ref().err());
+        let of_chaincodes = channel
+            .chaincodes
+            .values()
+            .filter_map(|found| found.as_ref().err());
+        of_config.chain(of_chaincodes).any(is_unanswered)
+    })
+}

@@ -1,0 +1,34 @@
+//! What the loop needs from the world.
+
+use super::execute;
+use crate::cluster;
+use crate::reconcile::Observed;
+use crate::reconcile::action::Step;
+use crate::reconcile::observed::Object;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::ObjectKey;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// See [`crate::reconcile::observed::Inventory::objects`].
+pub type Objects = BTreeMap<ObjectKey, Object>;
+
+/// The cluster with its network, or a simulation of them.
+#[expect(async_fn_in_trait, reason = "everything runs on one thread")]
+pub trait Outside {
+    fn desired(&self) -> &Desired;
+
+    /// Everything that a plan needs. It may reuse the `objects` of an earlier observation.
+    async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error>;
+
+    /// Takes a step that was planned from this observation.
+    async fn execute(&self, step: &Step, observed: &Observed) -> Result<(), execute::Error>;
+
+    /// Runs `work` as the only writer. See [`cluster::Cluster::exclusively`].
+    async fn exclusively<T>(
+        &self,
+        limit: Duration,
+        on_wait: impl Fn(&str),
+        work: impl Future<Output = Result<T, cluster::Error>>,
+    ) -> Result<T, cluster::Error>;
+}

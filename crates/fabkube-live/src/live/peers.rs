@@ -1,0 +1,120 @@
+//! The peers of one org, as the source of a ledger's blocks.
+
+use super::ledger::{Caller, at};
+use crate::ledger::{self, Failure, Source};
+use fabric_client::{Error, Peer, Position};
+use fabric_proto::common::Block;
+use fabric_proto::configtx::Config;
+use futures_util::StreamExt;
+use std::cell::{Cell, RefCell};
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+/// After this time, the highest peer is chosen again: one that has stalled still answers.
+const TERM: Duration = Duration::from_secs(15);
+
+/// Asks one peer on one connection, and another one if it fails or lacks a block.
+pub struct Peers {
+    caller: Caller,
+    current: RefCell<Option<Peer>>,
+    chosen: Cell<Instant>,
+}
+
+impl Peers {
+    /// Does not connect yet.
+    pub fn new(caller: Caller) -> Self {
+        Self {
+            caller,
+            current: RefCell::default(),
+            chosen: Instant::now().into(),
+        }
+    }
+
+    /// If the current peer fails, the next one must have the `needed` block.
+    async fn ask<T>(
+        &self,
+        needed: Option<u64>,
+        call: impl AsyncFn(&Peer) -> fabric_client::Result<T>,
+    ) -> Result<T, Failure> {
+        let current = self.current.borrow().clone();
+        if let Some(peer) = current {
+            match call(&peer).await {
+                Ok(answer) => return Ok(answer),
+                Err(Error::NotFound(_)) => {}
+                Err(_) => drop(self.current.take()),
+            }
+        }
+        let source = self.caller.source(needed.map(Position::Number)).await?;
+        let peer = source.peer.ok_or_else(|| {
+            let reason = "only peers know which transactions are valid";
+            at(source.node)(Error::Unsupported(reason.to_owned()))
+        })?;
+        self.current.replace(Some(peer.clone()));
+        self.chosen.set(Instant::now());
+        call(&peer).await.map_err(at(source.node))
+    }
+
+    /// The same for something that no peer may have.
+    async fn find<T>(
+        &self,
+        needed: u64,
+        call: impl AsyncFn(&Peer) -> fabric_client::Result<T>,
+    ) -> Result<Option<T>, Failure> {
+        if self.current.borrow().is_none() {
+            self.ask(None, async |_| Ok(())).await?;
+        }
+        match self.ask(Some(needed), call).await {
+            Err(failure) if matches!(failure.error, Error::NotFound(_)) => Ok(None),
+            answer => answer.map(Some),
+        }
+    }
+}
+
+impl Source for Peers {
+    async fn height(&self) -> Result<u64, Failure> {
+        if self.chosen.get().elapsed() > TERM {
+            self.current.take();
+        }
+        let channel = &self.caller.channel;
+        self.ask(None, async |peer| peer.height(channel).await)
+            .await
+    }
+
+    async fn config(&self) -> Result<Config, Failure> {
+        let channel = &self.caller.channel;
+        self.ask(None, async |peer| peer.config(channel).await)
+            .await
+    }
+
+    async fn block(&self, number: u64) -> Result<Option<Block>, Failure> {
+        let (channel, position) = (&self.caller.channel, Position::Number(number));
+        self.find(number, async |peer| {
+            peer.blocks(channel).get(position).await
+        })
+        .await
+    }
+
+    async fn block_with(&self, id: &str) -> Result<Option<Block>, Failure> {
+        let channel = &self.caller.channel;
+        self.find(0, async |peer| peer.block_with(channel, id).await)
+            .await
+    }
+
+    async fn stream(
+        &self,
+        mut range: Range<u64>,
+        mut each: impl FnMut(Block) -> Result<(), ledger::Error>,
+    ) -> Result<(), ledger::Error> {
+        let current = self.current.borrow().clone();
+        if let Some(blocks) = current.map(|peer| peer.blocks(&self.caller.channel)) {
+            let mut blocks = blocks.follow(range.start);
+            while !range.is_empty()
+                && let Some(Ok(block)) = blocks.next().await
+            {
+                each(block)?;
+                range.start += 1;
+            }
+        }
+        self.caller.follow(range, each).await
+    }
+}

@@ -1,0 +1,300 @@
+//! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
+
+use super::ledger::{Caller, POLL_PERIOD, Source, at};
+use crate::ledger::Failure;
+use fabkube_generate::desired::Node;
+use fabkube_model::network::Role;
+use fabric_client::{
+    Commit, Endorsed, EndorserGroup, Error, Invocation, Peer, Proposal, Transaction,
+};
+use std::time::{Duration, Instant};
+
+/// How long peers of a new channel may take to find each other.
+pub(super) const TIME_TO_DISCOVER: Duration = Duration::from_secs(30);
+
+/// A transaction that was sent to the orderers.
+pub struct Outcome {
+    pub transaction: Transaction,
+    /// After a failure, it is unknown whether the transaction is or will be committed.
+    pub commit: Result<Commit, Failure>,
+}
+
+/// A chaincode's answer to a query.
+pub struct Reply {
+    pub result: Vec<u8>,
+    /// The number of keys that it has tried to write.
+    pub writes: usize,
+}
+
+/// The peer that a call starts at.
+pub(super) struct Gateway<'a> {
+    pub node: &'a Node,
+    pub peer: Peer,
+    height: u64,
+    timeout: Duration,
+}
+
+impl Caller {
+    /// The chaincode's answer. No ledger changes.
+    pub async fn query(
+        &self,
+        invocation: &Invocation,
+        timeout: Duration,
+    ) -> Result<Reply, Failure> {
+        let Gateway { node, peer, .. } = self.gateway(timeout).await?;
+        let proposal = invocation.sign(&*self.user).map_err(at(node))?;
+        let reply = match peer.endorse(&proposal).await {
+            Ok(endorsed) => Ok(Reply {
+                writes: endorsed.effects().unwrap_or_default().writes.len(),
+                result: endorsed.result,
+            }),
+            Err(error @ (Error::Chaincode(_) | Error::Crashed(_) | Error::Timeout(_))) => {
+                Err(error)
+            }
+            // Its gateway tries other peers, but does not pass on the writes.
+            Err(error) => match peer.evaluate(&proposal).await {
+                Err(Error::Unsupported(_)) => Err(error),
+                result => result.map(|result| Reply { result, writes: 0 }),
+            },
+        };
+        reply.map_err(at(node))
+    }
+
+    /// Sends one transaction, and waits for its commit. An error means that no orderer has accepted
+    /// it. `timeout` limits the endorsement and the commit, each. `note` reports long waits.
+    pub async fn invoke(
+        &self,
+        invocation: &Invocation,
+        timeout: Duration,
+        note: fn(&str),
+    ) -> Result<Outcome, Failure> {
+        let gateway = self.gateway(timeout).await?;
+        let proposal = invocation.sign(&*self.user).map_err(at(gateway.node))?;
+
+        let until = Instant::now() + TIME_TO_DISCOVER.min(timeout);
+        let mut waiting = Some("waiting until the peer has found enough endorsers");
+        let transaction = loop {
+            let endorsed = match gateway.peer.prepare(&proposal).await {
+                Err(Error::Unsupported(_)) => self.endorse(&gateway, invocation, &proposal).await,
+                prepared => prepared.map_err(at(gateway.node)),
+            };
+            match endorsed {
+                Err(Failure {
+                    error: Error::NoEndorsers(_),
+                    ..
+                }) if Instant::now() < until => {
+                    waiting.take().map(note);
+                    tokio::time::sleep(POLL_PERIOD).await;
+                }
+                endorsed => break endorsed?,
+            }
+        };
+
+        let until = Instant::now() + timeout;
+        let sent = match gateway.peer.submit(&transaction).await {
+            Err(Error::Unsupported(_)) => self.broadcast(&transaction, gateway.node).await,
+            sent => sent.map_err(at(gateway.node)),
+        };
+        if let Err(failure) = &sent {
+            if is_refusal(&failure.error) {
+                return Err(failure.clone());
+            }
+            note(&format!(
+                "{failure}; waiting, because an orderer may have received transaction {}",
+                transaction.id
+            ));
+        }
+
+        let commit = self.wait(gateway, &transaction, until).await;
+        Ok(Outcome {
+            transaction,
+            commit,
+        })
+    }
+
+    /// The org's peer with the highest ledger, on a new connection.
+    pub(super) async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, Failure> {
+        let Source {
+            node, height, peer, ..
+        } = self.source(None).await?;
+        let peer = peer
+            .ok_or_else(|| at(node)(Error::Unsupported("orderers run no chaincodes".to_owned())))?;
+        Ok(Gateway {
+            node,
+            peer: peer.with_timeout(timeout),
+            height,
+            timeout,
+        })
+    }
+
+    /// Waits for the commit, at other peers if this one fails.
+    async fn wait<'a>(
+        &'a self,
+        mut gateway: Gateway<'a>,
+        transaction: &Transaction,
+        until: Instant,
+    ) -> Result<Commit, Failure> {
+        let (first, timeout) = (gateway.height, gateway.timeout);
+        loop {
+            let left = until.saturating_duration_since(Instant::now());
+            let peer = gateway
+                .peer
+                .clone()
+                .with_timeout(left.clamp(POLL_PERIOD, crate::cluster::REQUEST_DEADLINE));
+            match peer
+                .wait_for_commit(transaction, first.min(gateway.height))
+                .await
+            {
+                Err(error) if error.is_transient() && Instant::now() < until => {}
+                // The peer may work, while the orderers have lost their quorum.
+                Err(Error::Timeout(_)) => {
+                    return Err(Failure {
+                        node: self.channel.clone(),
+                        error: Error::Unavailable(format!(
+                            "no block has the transaction after {timeout:?}"
+                        )),
+                    });
+                }
+                commit => return commit.map_err(at(gateway.node)),
+            }
+            tokio::time::sleep(POLL_PERIOD).await;
+            gateway = self.gateway(timeout).await.unwrap_or(gateway);
+        }
+    }
+
+    /// Collects endorsements from the project's peers, as discovery says.
+    async fn endorse(
+        &self,
+        gateway: &Gateway<'_>,
+        invocation: &Invocation,
+        proposal: &Proposal,
+    ) -> Result<Transaction, Failure> {
+        let layouts = gateway
+            .peer
+            .endorsers(&self.channel, &invocation.chaincode)
+            .await;
+        let mut layouts = match layouts {
+            Ok(layouts) => layouts,
+            Err(error) => {
+                // Discovery gives the same error for an unknown chaincode; the peer knows better.
+                gateway
+                    .peer
+                    .endorse(proposal)
+                    .await
+                    .map_err(at(gateway.node))?;
+                return Err(at(gateway.node)(error));
+            }
+        };
+        // Transient data reaches as few other orgs as possible.
+        let others = |layout: &Vec<EndorserGroup>| {
+            layout
+                .iter()
+                .filter(|group| !has_org(group, gateway.node))
+                .count()
+        };
+        layouts.sort_by_key(others);
+        if !invocation.transient.is_empty() {
+            if layouts.len() > 1 && others(&layouts[0]) > 0 {
+                let reason = "the policy lets several other organizations endorse, and only the \
+                              gateway of Fabric 2.4 or later knows which may see the transient \
+                              data";
+                return Err(at(gateway.node)(Error::Unsupported(reason.to_owned())));
+            }
+            layouts.truncate(1);
+        }
+
+        let mut endorsed = Ok(Vec::new());
+        for layout in &layouts {
+            endorsed = self.endorse_layout(gateway, layout, proposal).await;
+            if matches!(
+                endorsed,
+                Ok(_)
+                    | Err(Failure {
+                        error: Error::Chaincode(_),
+                        ..
+                    })
+            ) {
+                break;
+            }
+        }
+        proposal
+            .transaction(&*self.user, &endorsed?)
+            .map_err(at(gateway.node))
+    }
+
+    async fn endorse_layout(
+        &self,
+        gateway: &Gateway<'_>,
+        layout: &[EndorserGroup],
+        proposal: &Proposal,
+    ) -> Result<Vec<Endorsed>, Failure> {
+        let mut unused = self.nodes(Role::Peer);
+        unused.sort_by_key(|node| node.key != gateway.node.key);
+        let mut answers = Vec::new();
+        for group in layout
+            .iter()
+            .flat_map(|group| (0..group.needed).map(move |_| group))
+        {
+            let reason = "peers of other companies must endorse, and fabkube reaches them only \
+                          through the gateway of Fabric 2.4 or later";
+            let mut failure = at(gateway.node)(Error::Unsupported(reason.to_owned()));
+            loop {
+                let node = unused.remove(
+                    unused
+                        .iter()
+                        .position(|node| has_org(group, node))
+                        .ok_or(failure)?,
+                );
+                let peer = self.live.peer(node, &self.user).map_err(at(node))?;
+                match peer.with_timeout(gateway.timeout).endorse(proposal).await {
+                    Ok(answer) => break answers.push(answer),
+                    Err(error @ Error::Chaincode(_)) => return Err(at(node)(error)),
+                    Err(error) => failure = at(node)(error),
+                }
+            }
+        }
+        Ok(answers)
+    }
+
+    /// Sends the transaction to the first orderer that works, and to no other.
+    async fn broadcast(&self, transaction: &Transaction, peer: &Node) -> Result<(), Failure> {
+        let reason = "the orderers belong to other companies, and fabkube reaches them only \
+                      through the gateway of Fabric 2.4 or later";
+        let mut failure = at(peer)(Error::Unsupported(reason.to_owned()));
+        for node in self.nodes(Role::Orderer) {
+            let orderer = self.live.orderer(node, &self.user).map_err(at(node))?;
+            match orderer.blocks(&self.channel).is_served().await {
+                Ok(true) | Err(Error::Denied(_)) => {
+                    return orderer
+                        .broadcast(&transaction.envelope)
+                        .await
+                        .map_err(at(node));
+                }
+                Ok(false) => {
+                    failure = at(node)(Error::Refused("it cannot order blocks now".to_owned()))
+                }
+                Err(error) => failure = at(node)(Error::Refused(error.to_string())),
+            }
+        }
+        Err(failure)
+    }
+
+    /// The project's nodes in the channel.
+    pub(super) fn nodes(&self, role: Role) -> Vec<&Node> {
+        (self.live.desired.nodes.iter())
+            .filter(|node| node.role == role && node.channels.contains(&self.channel))
+            .collect()
+    }
+}
+
+fn has_org(group: &EndorserGroup, node: &Node) -> bool {
+    group.peers.iter().any(|peer| peer.mspid == node.msp_id)
+}
+
+/// Whether an error of sending proves that the transaction will not be committed.
+pub(super) fn is_refusal(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::Denied(_) | Error::NotFound(_) | Error::Refused(_) | Error::Unsupported(_)
+    )
+}

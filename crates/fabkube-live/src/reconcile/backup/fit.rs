@@ -1,0 +1,159 @@
+//! Whether the nodes in the files can run with the data in a backup.
+
+use super::Index;
+use fabkube_generate::channel::Membership;
+use fabkube_generate::crypto::FormerKeys;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Channel, Node, digest};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{FabricVersion, Role};
+use std::collections::BTreeSet;
+
+/// What a restore has to do besides replacing data.
+#[derive(Default)]
+pub struct Fit<'a> {
+    /// The orderers that have to start with keys that were replaced since.
+    pub former_keys: Vec<(&'a Node, &'a FormerKeys)>,
+    /// Whether its channels accept keys that were replaced or revoked since.
+    pub accepts_old_keys: bool,
+}
+
+impl Index {
+    /// Compares the backup with the files. Fails if the nodes could not use it. `former` are the
+    /// keys that the project has replaced.
+    pub fn fit<'a>(
+        &self,
+        desired: &'a Desired,
+        former: &'a [FormerKeys],
+    ) -> Result<Fit<'a>, Problem> {
+        self.check_network(desired)?;
+        let goes_back = super::has_orderers(desired, self);
+        let recorded = self
+            .records
+            .iter()
+            .filter_map(|record| record.fabric_version.as_ref());
+        let saved = self
+            .fabric_version
+            .iter()
+            .chain(recorded)
+            .find_map(|text| text.parse::<FabricVersion>().ok());
+        // Only peers of Fabric 2 can skip the stages of an upgrade.
+        let wanted = desired.version;
+        if let Some(saved) = saved
+            && ((saved.major, saved.minor) > (wanted.major, wanted.minor)
+                || saved.major < wanted.major && (goes_back || saved.major < 2))
+        {
+            return Err(self.needs_its_files(&format!(
+                "is of Fabric {saved}, but your files have {wanted}"
+            )));
+        }
+
+        let mut fit = Fit::default();
+        for channel in desired.channels.iter().filter(|_| goes_back) {
+            self.check_consensus(channel)?;
+            self.add_former_keys(desired, channel, former, &mut fit)?;
+        }
+        let is_saved = |msp_id, certificate| {
+            let saved = self
+                .records
+                .iter()
+                .filter_map(|record| record.revoked.get(msp_id));
+            saved.flatten().any(|other| other == certificate)
+        };
+        let lacks_revocations = desired
+            .orgs
+            .iter()
+            .any(|org| org.revoked.iter().any(|name| !is_saved(&org.msp_id, name)));
+        fit.accepts_old_keys = !fit.former_keys.is_empty() || goes_back && lacks_revocations;
+        Ok(fit)
+    }
+
+    fn membership(&self, channel: &str) -> Option<Membership> {
+        let saved = self.channels.get(channel)?;
+        Some(Membership {
+            consensus: saved.consensus.clone(),
+            consenters: saved.consenters.clone(),
+            ..Membership::default()
+        })
+    }
+
+    fn check_consensus(&self, channel: &Channel) -> Result<(), Problem> {
+        let Some(saved) = self.membership(&channel.name) else {
+            return Ok(());
+        };
+        // A channel without consenters in the files can inherit them.
+        let has_gained_consenters = saved.quorum().is_none() && !channel.consenters.is_empty();
+        match saved.is_bft() != channel.is_bft || has_gained_consenters {
+            true => Err(self.needs_its_files(&format!(
+                "has `{}` with the consensus type `{}`, unlike your files",
+                channel.name, saved.consensus
+            ))),
+            false => Ok(()),
+        }
+    }
+
+    /// The digests of the TLS keys of a channel's consenters, and how many of them make a quorum.
+    fn consenters(&self, channel: &str) -> Option<(BTreeSet<String>, usize)> {
+        if let Some(saved) = self.membership(channel) {
+            let keys = saved.consenters.iter().map(|key| digest(key.as_bytes()));
+            return Some((keys.collect(), saved.quorum()?));
+        }
+        let record = self
+            .records
+            .iter()
+            .find(|record| record.channel == channel)?;
+        let keys = record
+            .orderers
+            .iter()
+            .filter_map(|name| record.keys.get(name)?.split(' ').next());
+        let keys: BTreeSet<_> = keys.map(str::to_owned).collect();
+        let needed = keys.len() / 2 + 1;
+        (!keys.is_empty()).then_some((keys, needed))
+    }
+
+    fn add_former_keys<'a>(
+        &self,
+        desired: &'a Desired,
+        channel: &'a Channel,
+        former: &'a [FormerKeys],
+        fit: &mut Fit<'a>,
+    ) -> Result<(), Problem> {
+        let Some((keys, needed)) = self.consenters(&channel.name) else {
+            return Ok(());
+        };
+        let is_saved = |key: &str| keys.contains(&digest(key.as_bytes()));
+        let mut votes = 0;
+        for orderer in desired
+            .members(channel)
+            .filter(|node| node.role == Role::Orderer)
+        {
+            let is_current = orderer.tls_key.as_deref().is_some_and(is_saved);
+            let old = former
+                .iter()
+                .find(|keys| keys.holder == orderer.common_name && is_saved(keys.tls_key()));
+            votes += usize::from(is_current || old.is_some());
+            fit.former_keys
+                .extend(old.filter(|_| !is_current).map(|keys| (orderer, keys)));
+        }
+        // `targets` refuses the orderers of other companies.
+        if votes >= needed || channel.has_other_consenters {
+            return Ok(());
+        }
+        let message = format!(
+            "the backup `{}` needs the keys of {needed} of its consenters for `{}`, but your \
+             project has {votes}",
+            self.name, channel.name
+        );
+        let help = "if they have got new keys since, put their folders `renewed-…` back into \
+                    `crypto-config`; if you have removed them, use the files of that time; or \
+                    restore a newer backup";
+        Err(Problem::new(Code::FK0767, message).help(help))
+    }
+
+    fn needs_its_files(&self, reason: &str) -> Problem {
+        Self::unusable(&self.name, reason).help(
+            "check out the files of that time, and run this command again; afterwards, you can \
+             upgrade again (`fabkube explain upgrade`)",
+        )
+    }
+}

@@ -1,0 +1,274 @@
+//! The list of a backup's content. It is written last, so a backup without it is incomplete.
+
+use crate::reconcile::Observed;
+use crate::reconcile::record::Record;
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use fabkube_generate::crypto::BackupKey;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Org, digest};
+use fabkube_model::diag::{Code, Problem};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read};
+
+/// A change that another fabkube would misread needs a new number.
+const FORMAT: u32 = 2;
+
+/// That of backups without encryption, whose index has only a checksum.
+const PLAIN_FORMAT: u32 = 1;
+
+/// The content of a backup.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Index {
+    /// That of its folder.
+    #[serde(skip)]
+    pub name: String,
+    /// Whether it is from before backups were encrypted, so that anybody can have written it.
+    #[serde(skip)]
+    pub is_plain: bool,
+    pub network: String,
+    /// When it began, in seconds since 1970.
+    pub created: i64,
+    /// Fingerprints of the keys of each org's CAs, by [`fabkube_generate::desired::Org::name`].
+    pub authorities: BTreeMap<String, BTreeSet<String>>,
+    /// The hash of each channel's genesis block, in hex.
+    pub blocks: BTreeMap<String, String>,
+    /// See [`super::log_users`].
+    pub log_users: BTreeMap<String, BTreeSet<String>>,
+    /// The version of Fabric that the nodes ran. Older backups have it only in their records.
+    #[serde(default)]
+    pub fabric_version: Option<String>,
+    /// By name. Older backups have none.
+    #[serde(default)]
+    pub channels: BTreeMap<String, SavedChannel>,
+    pub records: Vec<Record>,
+    pub volumes: Vec<Volume>,
+}
+
+/// A channel, as the saved orderer had it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedChannel {
+    /// The number of its blocks.
+    pub height: u64,
+    /// `OrdererType`.
+    pub consensus: String,
+    /// The fingerprints of the consenters' TLS keys.
+    pub consenters: Vec<String>,
+}
+
+/// A tar archive of one volume, in parts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Volume {
+    /// See [`fabkube_generate::desired::Workload::owner`].
+    pub owner: String,
+    /// Of its claim template: `data` or `couchdb`.
+    pub name: String,
+    /// The folder of its parts, below that of the backup.
+    pub folder: String,
+    pub parts: Vec<Part>,
+}
+
+/// A gzip file, encrypted with age. The decrypted parts of a volume together are a gzip file, too.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Part {
+    /// In bytes, before compression.
+    pub size: u64,
+    /// Of the file, in hex.
+    pub sha256: String,
+}
+
+/// The file of an index.
+#[derive(Serialize, Deserialize)]
+pub struct IndexFile {
+    format: u32,
+    /// The public key for which the backup is encrypted. It only explains a refusal.
+    #[serde(default)]
+    key: String,
+    /// The name of the backup. Otherwise, the store could pass off an old one as a new one.
+    #[serde(default)]
+    name: String,
+    /// The HMAC of `name` and `index`; in a plain backup, the digest of `index`.
+    checksum: String,
+    /// Encrypted, in base64; in a plain backup, JSON.
+    index: serde_json::Value,
+}
+
+impl IndexFile {
+    /// Fails if it is not the index of a backup, or has an unknown format.
+    pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
+        match serde_json::from_slice::<Self>(bytes) {
+            Ok(file) if [FORMAT, PLAIN_FORMAT].contains(&file.format) => Ok(file),
+            Ok(_) => Err(Index::unusable(name, "is from another version of fabkube")),
+            Err(_) => Err(Index::unusable(name, "has a damaged index")),
+        }
+    }
+
+    /// See [`Index::is_plain`].
+    pub fn is_plain(&self) -> bool {
+        self.format == PLAIN_FORMAT
+    }
+
+    fn authenticated(&self) -> Vec<u8> {
+        let fields = serde_json::json!([self.format, self.name, self.index]);
+        fields.to_string().into_bytes()
+    }
+
+    /// Fails unless somebody with this key has written it for the backup with this name.
+    pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
+        let Some(key) = key.filter(|key| key.recipient() == self.key) else {
+            let problem = Index::unusable(name, "is not encrypted for the key of this project");
+            return Err(problem.help(
+                "if it is a backup of this network, use the `crypto-config` of that time, with \
+                 its `backup.key` and `backup.pub`",
+            ));
+        };
+        if !key.has_tagged(&self.authenticated(), &self.checksum) {
+            return Err(Index::unusable(name, "has a damaged or forged index"));
+        }
+        if self.name != name {
+            let problem = Index::unusable(name, &format!("was saved as `{}`", self.name));
+            return Err(problem.help("if you have renamed it, give it its old name again"));
+        }
+        Ok(())
+    }
+
+    /// Its content. Nothing is decrypted before it is authenticated.
+    pub fn open(&self, name: &str, key: Option<&BackupKey>) -> Result<Index, Problem> {
+        let decrypted = || {
+            let file = BASE64_STANDARD.decode(self.index.as_str()?).ok()?;
+            let mut json = Vec::new();
+            key?.decrypt(&file).ok()?.read_to_end(&mut json).ok()?;
+            Some(json)
+        };
+        let json = if self.is_plain() {
+            Some(self.index.to_string().into_bytes()).filter(|json| digest(json) == self.checksum)
+        } else {
+            self.authenticate(name, key)?;
+            decrypted()
+        };
+        let index = json.and_then(|json| serde_json::from_slice(&json).ok());
+        Ok(Index {
+            name: name.to_owned(),
+            is_plain: self.is_plain(),
+            ..index.ok_or_else(|| Index::unusable(name, "has a damaged index"))?
+        })
+    }
+}
+
+impl Volume {
+    /// In bytes, before compression.
+    pub fn size(&self) -> u64 {
+        self.parts
+            .iter()
+            .fold(0, |sum, part| part.size.saturating_add(sum))
+    }
+}
+
+impl Index {
+    /// A backup without volumes and records.
+    pub fn new(name: &str, desired: &Desired, created: i64) -> Self {
+        let orgs = desired.orgs.iter().filter(|org| desired.manages(&org.name));
+        let blocks = desired.channels.iter().filter_map(|channel| {
+            Some((
+                channel.name.clone(),
+                hex::encode(&channel.genesis.as_ref()?.hash),
+            ))
+        });
+        Self {
+            name: name.to_owned(),
+            network: desired.name.clone(),
+            created,
+            authorities: orgs
+                .map(|org| {
+                    let used = org.authorities.iter().filter(|ca| !org.has_left(ca));
+                    (org.name.clone(), used.cloned().collect())
+                })
+                .collect(),
+            blocks: blocks.collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Notes what the files must fit at a restore.
+    pub fn describe(&mut self, desired: &Desired, observed: &Observed) {
+        let nodes = desired
+            .nodes
+            .iter()
+            .filter(|node| desired.manages(&node.org));
+        let versions = nodes.filter_map(|node| observed.version(node));
+        self.fabric_version = Some(versions.max().unwrap_or(desired.version).to_string());
+        let channels = observed.channels.iter().filter_map(|(name, found)| {
+            let membership = found.config.as_ref()?.as_ref().ok()?;
+            let saved = SavedChannel {
+                height: found.height,
+                consensus: membership.consensus.clone(),
+                consenters: membership.consenters.clone(),
+            };
+            Some((name.clone(), saved))
+        });
+        self.channels = channels.collect();
+    }
+
+    /// Its [`IndexFile`].
+    pub fn to_bytes(&self, key: &BackupKey) -> io::Result<Vec<u8>> {
+        let encrypted = key.encrypt(&serde_json::to_vec(self)?, Vec::new())?;
+        let mut file = IndexFile {
+            format: FORMAT,
+            key: key.recipient(),
+            name: self.name.clone(),
+            checksum: String::new(),
+            index: BASE64_STANDARD.encode(encrypted).into(),
+        };
+        file.checksum = key.tag(&file.authenticated());
+        Ok(serde_json::to_vec(&file)?)
+    }
+
+    /// The problem with a backup; `reason` continues the sentence.
+    pub fn unusable(name: &str, reason: &str) -> Problem {
+        let message = format!("the backup `{name}` {reason}");
+        Problem::new(Code::FK0767, message)
+            .help("nothing was changed; `fabkube backup list` shows other backups")
+    }
+
+    /// Refuses a backup whose ledgers the project's nodes could not use.
+    pub fn check_network(&self, desired: &Desired) -> Result<(), Problem> {
+        let shared = desired
+            .orgs
+            .iter()
+            .filter_map(|org| Some((org, self.authorities.get(&org.name)?)));
+        let shared: Vec<_> = shared.collect();
+        let is_foreign = |(org, saved): &(&Org, &BTreeSet<String>)| {
+            let mut own = org.authorities.iter().chain(org.former.keys());
+            !own.any(|ca| saved.contains(ca))
+        };
+        if shared.is_empty() || shared.iter().any(is_foreign) {
+            return Err(Self::unusable(
+                &self.name,
+                "is from another network, whose CAs have other keys",
+            ));
+        }
+        if let Some((org, _)) = shared.iter().find(|(org, saved)| {
+            !saved.is_subset(&org.authorities) || saved.iter().any(|ca| org.has_left(ca))
+        }) {
+            let reason = format!("is from before a CA of `{}` was replaced", org.name);
+            return Err(Self::unusable(&self.name, &reason).help(
+                "to go back to the old CA, delete the network's namespace; then run `fabkube render | \
+                 kubectl apply -f -` and the restore in a new clone with the files of that time",
+            ));
+        }
+        let own = Self::new("", desired, 0).blocks;
+        match self
+            .blocks
+            .iter()
+            .find(|(name, hash)| own.get(*name).is_some_and(|own| own != *hash))
+        {
+            Some((name, _)) => Err(Self::unusable(
+                &self.name,
+                &format!("has another genesis block of `{name}` than your `channel-artifacts`"),
+            )),
+            None => Ok(()),
+        }
+    }
+}

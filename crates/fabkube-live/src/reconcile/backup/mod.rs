@@ -1,0 +1,291 @@
+//! Decides what a backup contains, and what a restore does with it.
+//!
+//! All orderers have the same data, so only one is saved. It is saved after the peers, so that no
+//! peer has a block that it lacks. A restore starts every orderer with its data. Raft logs from
+//! different times could not be combined: one would have entries as committed that the others
+//! decide again.
+
+mod fit;
+mod index;
+#[cfg(test)]
+mod tests;
+
+pub use fit::Fit;
+pub use index::{Index, IndexFile, Part, SavedChannel, Volume};
+
+use super::Observed;
+use super::observed::{PodState, Runnable};
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Channel, Key, Node, Workload};
+use fabkube_model::diag::{Code, Problem, first};
+use fabkube_model::network::names;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The height of each channel, by its name.
+pub type Heights = BTreeMap<String, u64>;
+
+/// One orderer's data works for all only if all have the same channels.
+pub fn check_orderers(desired: &Desired) -> Result<(), Problem> {
+    let all: Vec<_> = desired.orderers().collect();
+    let managed = all
+        .iter()
+        .filter(|orderer| desired.manages(&orderer.org))
+        .count();
+    let message = match all
+        .iter()
+        .find(|orderer| orderer.channels != all[0].channels)
+    {
+        _ if managed == 0 => return Ok(()),
+        _ if desired.scope.orgs.is_some() => {
+            "orderers can only be saved and restored with the whole network".to_owned()
+        }
+        Some(other) => format!(
+            "all orderers would get the same data, but `{}` and `{}` have different channels",
+            all[0].key, other.key
+        ),
+        None if candidates(desired).next().is_none() => {
+            "no orderer is a consenter of every channel".to_owned()
+        }
+        None => return Ok(()),
+    };
+    let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from \
+                the orderers";
+    Err(Problem::new(Code::FK0764, message).help(help))
+}
+
+/// The orderers that are consenters of all their channels.
+fn candidates(desired: &Desired) -> impl Iterator<Item = &Node> {
+    desired.orderers().filter(|orderer| {
+        let mut own = desired
+            .channels
+            .iter()
+            .filter(|channel| orderer.channels.contains(&channel.name));
+        desired.manages(&orderer.org) && own.all(|channel| desired.is_consenter(orderer, channel))
+    })
+}
+
+/// Peers and Fabric CAs, which are saved first and one at a time.
+pub fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
+    desired
+        .stateful_sets()
+        .filter(|set| !set.is_orderer() && !set.is_broker())
+}
+
+/// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages
+/// that the orderer has read.
+pub fn saved_last(desired: &Desired) -> Vec<&Workload> {
+    desired
+        .stateful_sets()
+        .filter(|set| set.is_broker())
+        .collect()
+}
+
+/// The highest ledger of each channel.
+pub fn heights(observed: &Observed) -> Heights {
+    let channels = observed.channels.iter();
+    channels
+        .map(|(name, channel)| (name.clone(), channel.height))
+        .collect()
+}
+
+/// The orderer to save: it has these heights, and if possible leads no channel. `Ok(None)` if none
+/// is saved, and the reason if it has to wait.
+pub fn saved_orderer<'a>(
+    desired: &'a Desired,
+    observed: &Observed,
+    goal: &Heights,
+) -> Result<Option<&'a Workload>, String> {
+    if candidates(desired).next().is_none() {
+        return Ok(None);
+    }
+    let ledgers = |node: &'a Node| {
+        node.channels
+            .iter()
+            .map(move |name| (name, observed.ledger(node, name)))
+    };
+    let complete = candidates(desired).filter(|node| {
+        ledgers(node).all(|(name, ledger)| {
+            ledger
+                .is_some_and(|ledger| !ledger.is_passive && Some(&ledger.height) >= goal.get(name))
+        })
+    });
+    let best = complete.min_by_key(|node| {
+        ledgers(node).any(|(_, ledger)| ledger.is_some_and(|ledger| ledger.is_leader == Some(true)))
+    });
+    let best = best.ok_or("no orderer is known to have all blocks")?;
+    Ok(desired
+        .workloads
+        .iter()
+        .find(|workload| workload.key == best.key))
+}
+
+/// Why no pod may stop now: another one is not ready, or has not caught up with `before`.
+pub fn wait_to_stop(desired: &Desired, observed: &Observed, before: &Observed) -> Option<String> {
+    for set in desired.stateful_sets() {
+        let pods = observed
+            .workloads
+            .get(&set.key)
+            .into_iter()
+            .flat_map(|workload| &workload.pods);
+        if pods.filter(|pod| pod.state == PodState::Ready).count() < set.stateful_pods {
+            return Some(format!("{}: the pod is not ready", set.key));
+        }
+    }
+    for node in desired
+        .nodes
+        .iter()
+        .filter(|node| desired.manages(&node.org))
+    {
+        for channel in &node.channels {
+            let Some(old) = before.ledger(node, channel) else {
+                continue;
+            };
+            let is_back = observed.ledger(node, channel).is_some_and(|new| {
+                let runs = |name| new.chaincodes.get(name) == Some(&Ok(Runnable::Yes));
+                new.height >= old.height
+                    && (new.has_leader != Some(false) || old.has_leader == Some(false))
+                    && old
+                        .chaincodes
+                        .iter()
+                        .all(|(name, runnable)| *runnable != Ok(Runnable::Yes) || runs(name))
+            });
+            if !is_back {
+                return Some(format!("{}: does not serve `{channel}` yet", node.key));
+            }
+        }
+    }
+    None
+}
+
+/// The orderers that may use the Raft log of each channel, by their names. The logs of BFT belong
+/// to one node, which tolerates their loss.
+pub fn log_users(desired: &Desired, observed: &Observed) -> BTreeMap<String, BTreeSet<String>> {
+    let users = |channel: &Channel| {
+        let found = observed.channels.get(&channel.name);
+        let running = found.and_then(|found| found.config.as_ref()?.as_ref().ok());
+        let users = desired
+            .orderers()
+            .filter(|node| match (running, &node.tls_key) {
+                (Some(running), Some(key)) => running.is_raft() && running.consenters.contains(key),
+                _ => !channel.is_bft && desired.is_consenter(node, channel),
+            });
+        users.map(|node| node.key.name.clone()).collect()
+    };
+    desired
+        .channels
+        .iter()
+        .map(|channel| (channel.name.clone(), users(channel)))
+        .collect()
+}
+
+/// A StatefulSet whose volumes a restore replaces.
+#[derive(Debug)]
+pub struct Target<'a> {
+    pub set: &'a Workload,
+    /// The channels whose consensus logs it must not get.
+    pub without_logs: Vec<&'a str>,
+}
+
+impl Index {
+    fn has(&self, set: &Workload) -> bool {
+        let owner = set.owner(0);
+        self.volumes.iter().any(|volume| volume.owner == owner)
+    }
+}
+
+/// Whether this run would restore orderers from a backup.
+fn has_orderers(desired: &Desired, index: &Index) -> bool {
+    desired
+        .stateful_sets()
+        .any(|set| set.is_orderer() && index.has(set))
+}
+
+/// The nodes that were added after a backup, and that the files lack because they are of its time.
+pub fn later_nodes(desired: &Desired, observed: &Observed, index: &Index) -> Vec<Workload> {
+    let is_later = |key: &&Key| {
+        let mut records = index.records.iter();
+        !index.records.is_empty() && records.all(|record| !record.nodes.contains(&key.name))
+    };
+    let nodes = observed.removed_nodes(desired).filter(is_later);
+    let workload = |key: &Key| Workload {
+        key: key.clone(),
+        stateful_pods: 1,
+        ..Workload::default()
+    };
+    nodes.map(workload).collect()
+}
+
+/// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup
+/// lacks start empty, because they would be ahead. `later` are the [`later_nodes`].
+pub fn targets<'a>(
+    desired: &'a Desired,
+    index: &'a Index,
+    later: &'a [Workload],
+) -> Result<Vec<Target<'a>>, Problem> {
+    index.check_network(desired)?;
+    let goes_back = has_orderers(desired, index);
+    if goes_back {
+        check_orderers(desired)?;
+    }
+    if let Some(channel) = desired
+        .channels
+        .iter()
+        .find(|channel| goes_back && channel.has_other_consenters)
+    {
+        let message = format!(
+            "the orderers of others in `{}` would not be restored",
+            channel.name
+        );
+        let help = "restore only the peers of one organization: `--org ORG`; for an orderer that \
+                    has lost its volume, run `fabkube apply`";
+        return Err(Problem::new(Code::FK0764, message)
+            .at(&channel.place)
+            .help(help));
+    }
+
+    let sets = desired
+        .stateful_sets()
+        .filter(|set| index.has(set) || goes_back && set.component != names::CA)
+        .chain(later.iter().filter(|_| goes_back));
+    let targets: Vec<_> = sets
+        .map(|set| {
+            let logs = index
+                .log_users
+                .iter()
+                .filter(|(_, users)| set.is_orderer() && !users.contains(&set.key.name));
+            Target {
+                set,
+                without_logs: logs.map(|(channel, _)| &**channel).collect(),
+            }
+        })
+        .collect();
+    match targets.is_empty() {
+        true => Err(Index::unusable(&index.name, "has none of these nodes")),
+        false => Ok(targets),
+    }
+}
+
+/// A node that the files lack would keep the blocks that all others forget.
+pub fn check_other_nodes(
+    desired: &Desired,
+    observed: &Observed,
+    targets: &[Target<'_>],
+) -> Result<(), Problem> {
+    let is_left = |key: &&Key| targets.iter().all(|target| target.set.key != **key);
+    let others: Vec<_> = observed.removed_nodes(desired).filter(is_left).collect();
+    if others.is_empty() || !goes_back(targets) {
+        return Ok(());
+    }
+    let message = format!(
+        "{} would keep newer blocks, because your files lack them",
+        first(5, others.iter().map(|key| &key.name))
+    );
+    let help =
+        "use the files of the running network, or first remove these nodes with `fabkube apply`";
+    Err(Problem::new(Code::FK0764, message).help(help))
+}
+
+/// Whether a restore replaces the ledgers of orderers.
+pub fn goes_back(targets: &[Target<'_>]) -> bool {
+    targets.iter().any(|target| target.set.is_orderer())
+}

@@ -1,0 +1,262 @@
+//! Chooses the cure that destroys least.
+
+use super::{Damage, Fault, is_empty};
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Effect, Step};
+use crate::reconcile::hazard::Harm;
+use crate::reconcile::quorum::Quorum;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Channel, CouchDb, Node};
+use fabkube_model::diag::{Code, Problem, first};
+use fabkube_model::network::Role;
+
+/// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
+/// work, or still show damage.
+#[derive(Clone, Debug)]
+pub enum Cure<'a> {
+    /// Deletes the databases that a node can rebuild from its own blocks.
+    Rebuild(&'a Node),
+    /// Deletes all ledgers of a node, unless it has the last copy of a block.
+    Empty(&'a Node),
+    Rescue(Rescue<'a>),
+}
+
+/// Gives all other consenters of a channel the ledger and the Raft log of one. Raft logs from
+/// different times could not be combined.
+#[derive(Clone, Debug)]
+pub struct Rescue<'a> {
+    pub channel: &'a str,
+    pub survivor: &'a Node,
+    pub others: Vec<&'a Node>,
+    /// A BFT log belongs to one node, and all start without one.
+    pub is_raft: bool,
+}
+
+/// How much of a node's data is wrong, at least.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Depth {
+    Databases,
+    Ledgers,
+}
+
+impl Fault {
+    /// `None` if the node has blocks that no other has, so that every cure would lose them.
+    fn depth(&self) -> Option<Depth> {
+        match self {
+            Self::Database | Self::Unloaded { .. } | Self::StaleState { .. } => {
+                Some(Depth::Databases)
+            }
+            // A rebuild goes by the verdicts that the peer has stored in its blocks.
+            Self::OtherState { .. } | Self::Disputed { .. } | Self::ConsensusLog => {
+                Some(Depth::Ledgers)
+            }
+            Self::OtherBlocks { .. } | Self::RejectsBlocks => None,
+        }
+    }
+}
+
+/// The next cures for the damage of nodes that this run manages. A node that is still damaged after
+/// a cure in `done` gets the next stronger one. Fails if a node has had all.
+pub fn cures<'a>(
+    desired: &'a Desired,
+    observed: &Observed,
+    damage: &[Damage],
+    done: &[Cure<'_>],
+) -> Result<Vec<Cure<'a>>, Problem> {
+    let mut cures: Vec<Cure<'a>> = Vec::new();
+    for node in desired
+        .nodes
+        .iter()
+        .filter(|node| desired.manages(&node.org))
+    {
+        let of_node = damage.iter().filter_map(|damage| match damage {
+            Damage::Node { fault, .. } if damage.is_of(&node.key) => fault.depth(),
+            _ => None,
+        });
+        let Some(depth) = of_node.max() else { continue };
+        let had = done
+            .iter()
+            .rfind(|cure| cure.nodes()[0].key == node.key && !matches!(cure, Cure::Rescue(_)));
+        cures.push(match (depth, had) {
+            (Depth::Databases, None) => Cure::Rebuild(node),
+            (_, Some(Cure::Empty(_))) => {
+                let message = format!("`{}` is damaged again, although it was emptied", node.key);
+                return Err(Problem::new(Code::FK0927, message).help("check its disk, and its log"));
+            }
+            _ if node.role == Role::Orderer && desired.has_system_channel() => {
+                let message = format!(
+                    "`{}` cannot fetch its ledgers again, because the network has a system channel",
+                    node.key
+                );
+                return Err(Problem::new(Code::FK0927, message)
+                    .help("restore a backup (`fabkube backup list`)"));
+            }
+            _ => {
+                check_spare(desired, observed, node)?;
+                Cure::Empty(node)
+            }
+        });
+    }
+
+    // The nodes come first: one of them may have more blocks than the survivor.
+    for channel in desired
+        .channels
+        .iter()
+        .filter(|_| cures.is_empty())
+        .collect::<Vec<_>>()
+    {
+        let survivor = damage.iter().find_map(|damage| match damage {
+            Damage::LostQuorum { survivor, .. } if damage.stops(&channel.name) => survivor.as_ref(),
+            _ => None,
+        });
+        let name = &channel.name;
+        let is_done = |cure: &Cure<'_>| matches!(cure, Cure::Rescue(had) if had.channel == name);
+        if let Some(survivor) = desired
+            .members(channel)
+            .find(|node| Some(&node.key) == survivor)
+            && !done.iter().any(is_done)
+        {
+            cures.push(Cure::Rescue(rescue(desired, observed, channel, survivor)?));
+        }
+    }
+    Ok(cures)
+}
+
+/// An orderer's own files may be too damaged to show which blocks only it has. The peers show it.
+fn check_spare(desired: &Desired, observed: &Observed, node: &Node) -> Result<(), Problem> {
+    let is_needed = |channel: &&Channel| {
+        let others = desired
+            .members(channel)
+            .filter(|other| other.role == Role::Orderer && other.key != node.key);
+        let kept = others
+            .filter_map(|other| Some(observed.ledger(other, &channel.name)?.height))
+            .max();
+        let height = observed
+            .channels
+            .get(&channel.name)
+            .map(|found| found.height);
+        node.role == Role::Orderer
+            && node.channels.contains(&channel.name)
+            && !channel.has_other_consenters
+            && (kept.is_none() || kept < height)
+    };
+    desired.channels.iter().find(is_needed).map_or(Ok(()), |channel| {
+        let message = format!("`{}` cannot be emptied, because no other \
+                               orderer has all blocks of `{}`", node.key, channel.name);
+        let help = "if other orderers are down, start them, and run this command again; otherwise \
+                    restore a backup (`fabkube explain damage`)";
+        Err(Problem::new(Code::FK0927, message).help(help))
+    })
+}
+
+fn rescue<'a>(
+    desired: &'a Desired,
+    observed: &Observed,
+    channel: &'a Channel,
+    survivor: &'a Node,
+) -> Result<Rescue<'a>, Problem> {
+    let name = &channel.name;
+    let is_unknown = |node: &&Node| {
+        observed.ledger(node, name).is_none() && !is_empty(desired, observed, node, name)
+    };
+    let unknown: Vec<_> = desired
+        .members(channel)
+        .filter(is_unknown)
+        .map(|node| &node.key.name)
+        .collect();
+    if !unknown.is_empty() {
+        let message = format!(
+            "{} did not answer, and may have blocks of `{name}` that {} lacks",
+            first(5, unknown.iter()),
+            survivor.key
+        );
+        let help = "correct what `fabkube status` reports about them, and run this command again";
+        return Err(Problem::new(Code::FK0927, message).help(help));
+    }
+
+    let found = observed.channels.get(name);
+    let membership = found.and_then(|found| found.config.as_ref()?.as_ref().ok());
+    let mut others = Quorum::new(desired, observed, channel, membership).own;
+    if !others.iter().all(|node| desired.manages(&node.org)) {
+        let message = format!("the repair of `{name}` changes the orderers of other organizations");
+        return Err(Problem::new(Code::FK0927, message).help("leave out `--org`"));
+    }
+    others.retain(|node| node.key != survivor.key);
+    Ok(Rescue {
+        channel: name,
+        survivor,
+        others,
+        is_raft: membership.is_some_and(|membership| membership.is_raft()),
+    })
+}
+
+impl<'a> Cure<'a> {
+    /// The nodes that stop for it.
+    pub fn nodes(&self) -> Vec<&'a Node> {
+        match self {
+            Self::Rebuild(node) | Self::Empty(node) => vec![node],
+            Self::Rescue(rescue) => [&[rescue.survivor], &rescue.others[..]].concat(),
+        }
+    }
+
+    /// What it does and what it loses, as a step of a plan.
+    pub fn step(&self, desired: &Desired) -> Step {
+        let step = |effect, title: &str, subject: &String| {
+            Step::new(Action::Prepare, effect, title, subject)
+        };
+        let mut step = match self {
+            Self::Rebuild(node) => step(Effect::Change, "rebuild databases", &node.key.name)
+                .because(
+                    "from its own blocks; nothing is lost, and it serves no clients meanwhile",
+                ),
+            Self::Empty(node) => {
+                let step = step(Effect::Remove, "empty", &node.key.name).because(
+                    "it fetches all blocks again; fabkube first checks that an orderer has them",
+                );
+                match node.role {
+                    Role::Peer => {
+                        step.destroying(Harm::LosesPrivateData.of(&[&node.key.qualified()]))
+                    }
+                    Role::Orderer => step,
+                }
+            }
+            Self::Rescue(Rescue {
+                channel,
+                survivor,
+                others,
+                ..
+            }) => Step {
+                interrupts: true,
+                ..step(
+                    Effect::Change,
+                    &format!("copy `{channel}` from {}", survivor.key),
+                    &first(usize::MAX, others.iter().map(|node| &node.key.name)),
+                )
+                .because(
+                    "it has every block that your peers have; these orderers all stop meanwhile",
+                )
+            },
+        };
+        let node = self.nodes()[0];
+        let mut shared = desired
+            .channels
+            .iter()
+            .filter(|channel| channel.has_other_consenters);
+        if matches!(self, Self::Empty(_))
+            && shared.any(|channel| node.channels.contains(&channel.name))
+        {
+            step.details
+                .push("it has to assume that for the orderers of other companies".to_owned());
+        }
+        match (node.couchdb, desired.version.features().empties_couchdb) {
+            (Some(CouchDb::External), true) => step
+                .details
+                .push("deletes all databases in its external CouchDB".to_owned()),
+            (Some(CouchDb::External), false) => step
+                .hazards
+                .push(Harm::KeepsState.of(&[&node.key.qualified()])),
+            (Some(CouchDb::InPod) | None, _) => {}
+        }
+        step
+    }
+}

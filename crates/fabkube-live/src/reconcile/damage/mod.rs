@@ -1,0 +1,358 @@
+//! Finds ledgers that have forked, or have lost data. Waiting does not help with these, and `apply`
+//! cannot correct them. The status, plans and `repair` all go by this one diagnosis.
+
+mod cure;
+mod forks;
+#[cfg(test)]
+mod tests;
+
+pub use cure::{Cure, Rescue, cures};
+pub use forks::has_other_values;
+
+use super::Observed;
+use super::observed::PodState;
+use super::quorum::Quorum;
+use super::status::Commands;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Channel, Key, Node};
+use fabkube_model::diag::{Code, Problem, first};
+use fabkube_model::network::Role;
+use fabric_client::Symptom;
+
+/// Damage to one node or one channel.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Damage {
+    Node {
+        node: Key,
+        fault: Fault,
+        /// What the node says about it.
+        details: Vec<String>,
+    },
+    /// Peers have blocks that no orderer has, at least from this number on.
+    LostBlocks {
+        channel: String,
+        first: u64,
+        last: u64,
+        /// The orderers have already created other blocks with these numbers.
+        are_replaced: bool,
+    },
+    /// Too many consenters have lost their ledger.
+    LostQuorum {
+        channel: String,
+        empty: Vec<Key>,
+        /// `None` if no orderer's ledger can be copied to the others.
+        survivor: Option<Key>,
+    },
+}
+
+/// What is wrong with a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fault {
+    Database,
+    ConsensusLog,
+    /// A peer runs without this channel.
+    Unloaded {
+        channel: String,
+    },
+    /// A peer has lost its ledger, but its CouchDB may still have the state.
+    StaleState {
+        channel: String,
+    },
+    /// A peer has the right blocks, but has drawn other conclusions from them.
+    OtherState {
+        channel: String,
+        block: u64,
+    },
+    OtherBlocks {
+        channel: String,
+        block: u64,
+    },
+    /// Peers differ as in [`Self::OtherState`], but nothing shows which of them are right.
+    Disputed {
+        channel: String,
+        block: u64,
+    },
+    /// It crashes because the orderers' next block does not follow its last one.
+    RejectsBlocks,
+}
+
+/// All damage that an observation proves. Each cause is reported once.
+pub fn diagnose(desired: &Desired, observed: &Observed) -> Vec<Damage> {
+    let mut all: Vec<_> = desired
+        .nodes
+        .iter()
+        .filter_map(|node| of_node(desired, observed, node))
+        .collect();
+    for channel in &desired.channels {
+        let forks = forks::find(desired, observed, channel);
+        // Heights mean nothing if the blocks differ.
+        let has_same_blocks = |fork: &Damage| {
+            matches!(
+                fork,
+                Damage::Node {
+                    fault: Fault::OtherState { .. } | Fault::Disputed { .. },
+                    ..
+                }
+            )
+        };
+        if forks.iter().all(has_same_blocks) {
+            all.extend(of_ordering(desired, observed, channel));
+        }
+        all.extend(forks);
+    }
+    all
+}
+
+fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage> {
+    let damage = |fault, details: &[String]| Damage::Node {
+        node: node.key.clone(),
+        fault,
+        details: details.to_vec(),
+    };
+    if let Some(pod) = observed.pod(node)
+        && let PodState::Crashing { container, .. } = &pod.state
+        && container == node.role.as_str()
+    {
+        // Without a panic, the details are any last lines.
+        let fault = match Symptom::of(pod.details.last()?)? {
+            Symptom::Database => Fault::Database,
+            Symptom::ConsensusLog => Fault::ConsensusLog,
+            Symptom::OtherBlocks => Fault::RejectsBlocks,
+        };
+        return Some(damage(fault, &pod.details));
+    }
+
+    let found = observed.nodes.get(&node.key)?;
+    if let Some((channel, line)) = found.unloaded.first_key_value() {
+        let channel = channel.clone();
+        return Some(damage(
+            Fault::Unloaded { channel },
+            std::slice::from_ref(line),
+        ));
+    }
+    let ledgers = found.ledgers.as_ref().ok()?;
+    let of_ledgers = ledgers.values().filter_map(|ledger| ledger.as_ref().err());
+    let chaincodes = ledgers
+        .values()
+        .flatten()
+        .flat_map(|ledger| ledger.chaincodes.values());
+    let mut errors = of_ledgers.chain(chaincodes.filter_map(|fact| fact.as_ref().err()));
+    if let Some(error) = errors.find(|error| error.symptom().is_some()) {
+        return Some(damage(Fault::Database, &[error.to_string()]));
+    }
+
+    let has_lost = |channel: &&String| {
+        let record = observed.inventory.records.get(*channel);
+        record.is_some_and(|record| record.peers.contains(&node.key.name))
+            && !ledgers.contains_key(*channel)
+    };
+    let channel = node.channels.iter().find(has_lost)?.clone();
+    // Otherwise, it has emptied its CouchDB at its start, or when it left a former channel.
+    let is_stale = desired.keeps_state(node)
+        || !ledgers.is_empty() && observed.channels.contains_key(&channel);
+    (is_stale && !desired.scope.emptied.contains(&node.key))
+        .then(|| damage(Fault::StaleState { channel }, &[]))
+}
+
+/// Whether it is certain that an orderer has no ledger of a channel.
+fn is_empty(desired: &Desired, observed: &Observed, orderer: &Node, channel: &str) -> bool {
+    let found = observed
+        .nodes
+        .get(&orderer.key)
+        .filter(|found| found.anonymous.is_none());
+    let ledgers = found.and_then(|found| found.ledgers.as_ref().ok());
+    // The orderer of a partner may only have failed to answer.
+    !desired.is_partner(&orderer.key.namespace)
+        && ledgers.is_some_and(|ledgers| !ledgers.contains_key(channel))
+}
+
+fn of_ordering(desired: &Desired, observed: &Observed, channel: &Channel) -> Option<Damage> {
+    let name = &channel.name;
+    // A channel with only its genesis block has nothing to lose.
+    let found = observed
+        .channels
+        .get(name)
+        .filter(|found| found.height > 1)?;
+    let membership = found.config.as_ref()?.as_ref().ok()?;
+    // Orderers read the blocks that they lack from Kafka again.
+    if membership.is_kafka() {
+        return None;
+    }
+    let quorum = Quorum::new(desired, observed, channel, Some(membership));
+    let height = |node: &Node| observed.ledger(node, name).map(|ledger| ledger.height);
+    let is_empty = |node: &Node| is_empty(desired, observed, node, name);
+    let highest = quorum.own.iter().max_by_key(|node| height(node))?;
+    let is_all_known = quorum.own.len() == quorum.size
+        && quorum
+            .own
+            .iter()
+            .all(|node| height(node).is_some() || is_empty(node));
+
+    // A block reaches a peer only after a consenter has stored it.
+    let peers = || {
+        desired
+            .members(channel)
+            .filter(|node| node.role == Role::Peer)
+    };
+    let of_peers = peers()
+        .filter_map(height)
+        .max()
+        .unwrap_or(0)
+        .min(found.height);
+    let of_orderers = height(highest).unwrap_or(0);
+    if is_all_known && of_orderers < of_peers {
+        return Some(Damage::LostBlocks {
+            channel: name.clone(),
+            first: of_orderers,
+            last: of_peers - 1,
+            are_replaced: false,
+        });
+    }
+
+    let empty = quorum.own.iter().filter(|node| is_empty(node));
+    let empty: Vec<_> = empty.map(|node| node.key.clone()).collect();
+    // Of two consenters, each has all blocks, so the other one simply joins again.
+    if quorum.size - empty.len() >= quorum.needed || (quorum.size, empty.len()) == (2, 1) {
+        return None;
+    }
+    let can_copy =
+        quorum.own.len() == quorum.size && !desired.has_system_channel() && of_orderers > 0;
+    Some(Damage::LostQuorum {
+        channel: name.clone(),
+        empty,
+        survivor: can_copy.then(|| highest.key.clone()),
+    })
+}
+
+impl Damage {
+    /// The name of its node or its channel.
+    pub fn subject(&self) -> &String {
+        match self {
+            Self::Node { node, .. } => &node.name,
+            Self::LostBlocks { channel, .. } | Self::LostQuorum { channel, .. } => channel,
+        }
+    }
+
+    /// Whether it is the damage of this node.
+    pub fn is_of(&self, key: &Key) -> bool {
+        matches!(self, Self::Node { node, .. } if node == key)
+    }
+
+    /// Whether a cure needs no decision on who is right.
+    pub fn is_certain(&self) -> bool {
+        !matches!(
+            self,
+            Self::Node {
+                fault: Fault::Disputed { .. },
+                ..
+            }
+        )
+    }
+
+    /// Whether it is the damage of this node, or has this node among its causes.
+    pub fn concerns(&self, key: &Key) -> bool {
+        self.is_of(key) || matches!(self, Self::LostQuorum { empty, .. } if empty.contains(key))
+    }
+
+    /// Whether it keeps the orderers of this channel from ordering it correctly.
+    pub fn stops(&self, name: &str) -> bool {
+        !matches!(self, Self::Node { .. }) && self.subject() == name
+    }
+
+    /// Continues its subject.
+    pub fn message(&self) -> String {
+        match self {
+            Self::Node { fault, .. } => match fault {
+                Fault::Database => "a database or a block file is damaged".to_owned(),
+                Fault::ConsensusLog => "its consensus log is damaged or outdated".to_owned(),
+                Fault::Unloaded { channel } => format!("cannot load its ledger of `{channel}`"),
+                Fault::StaleState { channel } => format!(
+                    "has lost its ledger of `{channel}`, and would fork with the old state in its \
+                     CouchDB"
+                ),
+                Fault::OtherState { channel, block } => format!(
+                    "has forked: its state of `{channel}` differs from that of other peers since \
+                     block {block}"
+                ),
+                Fault::OtherBlocks { channel, block } => format!(
+                    "has forked: its block {block} of `{channel}` is not that of the other nodes"
+                ),
+                Fault::Disputed { channel, block } => format!(
+                    "some of these peers have forked: they disagree on the valid transactions in \
+                     block {block} of `{channel}`"
+                ),
+                Fault::RejectsBlocks => {
+                    "has forked: the orderers' next block does not follow its last one".to_owned()
+                }
+            },
+            Self::LostBlocks {
+                first,
+                are_replaced: true,
+                ..
+            } => format!("the orderers have forked: their block {first} is not that of the peers"),
+            Self::LostBlocks { first, last, .. } => {
+                let blocks = match first == last {
+                    true => format!("block {last}"),
+                    false => format!("blocks {first} to {last}"),
+                };
+                format!(
+                    "the orderers are behind the peers: they have lost {blocks}, and new \
+                     transactions will crash all peers"
+                )
+            }
+            Self::LostQuorum { empty, .. } => format!(
+                "has lost its quorum with the ledgers of {}",
+                first(5, empty.iter().map(|node| &node.name))
+            ),
+        }
+    }
+
+    /// The way out.
+    pub fn help(&self, commands: &Commands) -> String {
+        let repair = commands.on_cluster("repair");
+        let restore = format!(
+            "restore a backup ({}), which loses every transaction since then",
+            commands.on_cluster("backup list")
+        );
+        match self {
+            Self::Node {
+                node,
+                fault: Fault::OtherBlocks { .. } | Fault::RejectsBlocks,
+                ..
+            } => format!(
+                "stop all clients, and {restore}; or give up this node's private data, and the \
+                 blocks that the orderers have lost: {}, then {} (`fabkube explain damage`)",
+                commands.kubectl(&node.namespace, &format!("delete pvc,pod -l app={node}")),
+                commands.deploy()
+            ),
+            Self::Node {
+                fault: Fault::Disputed { .. },
+                ..
+            } => format!(
+                "compare {} for each organization, and run {} for each peer that is wrong",
+                commands.on_cluster("ledger blocks --org ORG"),
+                commands.on_cluster("repair PEER")
+            ),
+            Self::Node { .. } => format!("run {repair}"),
+            Self::LostQuorum {
+                survivor: Some(survivor),
+                ..
+            } => {
+                format!("run {repair}, which copies the ledger of {survivor} to them")
+            }
+            Self::LostQuorum { survivor: None, .. } => {
+                format!("restore their volumes from snapshots, or {restore}")
+            }
+            Self::LostBlocks { .. } => format!(
+                "stop all clients; put the orderers' newest volumes back, or {restore} (`fabkube \
+                 explain damage`)"
+            ),
+        }
+    }
+
+    /// For a plan.
+    pub fn problem(&self) -> Problem {
+        let message = format!("{}: {}", self.subject(), self.message());
+        Problem::new(Code::FK0927, message).help(self.help(&Commands::default()))
+    }
+}

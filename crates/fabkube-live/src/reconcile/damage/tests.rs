@@ -1,0 +1,238 @@
+use super::*;
+use crate::reconcile::plan::tests::Case;
+use crate::reconcile::status::{Health, Status};
+use crate::simulation::files::key;
+use fabkube_generate::desired::CouchDb;
+use fabric_proto::BlockHashes;
+
+const PEERS: [&str; 4] = ["a0", "a1", "b0", "b1"];
+const ORDERERS: [&str; 3] = ["o0", "o1", "o2"];
+const MVCC_READ_CONFLICT: u8 = 11;
+
+/// A running network whose nodes agree on the blocks 1 and 2.
+fn agreeing() -> Case {
+    let mut case = Case::running();
+    for node in PEERS.into_iter().chain(ORDERERS) {
+        let verdict = if PEERS.contains(&node) {
+            vec![0]
+        } else {
+            Vec::new()
+        };
+        let hashes = BlockHashes {
+            header: vec![1],
+            codes: verdict.clone(),
+            commit_hash: verdict,
+        };
+        case.ledger(node).blocks = [(1, hashes.clone()), (2, hashes)].into();
+    }
+    case
+}
+
+impl Case {
+    fn block(&mut self, node: &str, number: u64) -> &mut BlockHashes {
+        self.ledger(node).blocks.get_mut(&number).unwrap()
+    }
+
+    fn lose_ledger(&mut self, node: &str) {
+        self.observed.nodes.get_mut(&key(node)).unwrap().ledgers = Ok(Default::default());
+    }
+
+    fn crash(&mut self, node: &str, container: &str, panic: &str) {
+        self.observed.nodes.remove(&key(node));
+        let pod = &mut self.observed.workloads.get_mut(&key(node)).unwrap().pods[0];
+        pod.state = PodState::Crashing {
+            container: container.into(),
+            exit_code: 2,
+        };
+        pod.details = vec![panic.into()];
+    }
+
+    /// The subjects of the damage. Neither the plan nor the status may hide it.
+    fn damaged(&self) -> Vec<String> {
+        let plan = crate::reconcile::plan(&self.desired, &self.observed);
+        let now = time::OffsetDateTime::UNIX_EPOCH;
+        let status = Status::new(&self.desired, &self.observed, &Commands::default(), now);
+        assert!(plan.damage.is_empty() || !plan.is_empty() && status.health == Health::Unhealthy);
+        plan.damage
+            .iter()
+            .map(|damage| damage.subject().clone())
+            .collect()
+    }
+
+    fn cures(&self, done: &[Cure<'_>]) -> Result<Vec<Cure<'_>>, Problem> {
+        cures(
+            &self.desired,
+            &self.observed,
+            &diagnose(&self.desired, &self.observed),
+            done,
+        )
+    }
+
+    fn labels(&self, done: &[Cure<'_>]) -> Vec<String> {
+        let cures = self.cures(done).unwrap();
+        cures
+            .iter()
+            .map(|cure| cure.step(&self.desired).label())
+            .collect()
+    }
+}
+
+#[test]
+fn a_missing_hash_is_not_a_fork() {
+    let mut case = agreeing();
+    case.block("a0", 2).commit_hash.clear();
+    case.ledger("a1").blocks.clear();
+    assert_eq!(case.damaged(), [""; 0]);
+}
+
+#[test]
+fn the_minority_of_peers_has_forked_and_is_emptied() {
+    let mut case = agreeing();
+    case.block("a0", 2).codes = vec![MVCC_READ_CONFLICT];
+    assert_eq!(case.labels(&[]), ["empty: a0"]);
+}
+
+#[test]
+fn a_majority_that_sees_conflicts_is_not_trusted() {
+    let mut case = agreeing();
+    for peer in ["a1", "b0", "b1"] {
+        case.block(peer, 2).codes = vec![MVCC_READ_CONFLICT];
+    }
+    let damage = diagnose(&case.desired, &case.observed);
+    assert!(damage.len() == 4 && !damage.iter().any(Damage::is_certain));
+}
+
+#[test]
+fn an_orderer_is_emptied_only_if_another_has_all_blocks() {
+    let mut case = agreeing();
+    case.crash(
+        "o0",
+        "orderer",
+        "panic: tocommit(9) is out of range [lastIndex(5)]",
+    );
+    assert_eq!(case.labels(&[]), ["empty: o0"]);
+    ["o1", "o2"]
+        .into_iter()
+        .for_each(|orderer| case.ledger(orderer).height -= 1);
+    assert!(case.cures(&[]).is_err());
+}
+
+#[test]
+fn a_peer_with_an_older_volume_does_not_join_with_its_newer_couchdb() {
+    let mut case = agreeing();
+    case.desired
+        .nodes
+        .iter_mut()
+        .for_each(|node| node.couchdb = Some(CouchDb::InPod));
+    case.ready();
+    case.lose_ledger("a0");
+    assert_eq!(case.damaged(), [""; 0]);
+    let other = [("two".to_owned(), Ok(Default::default()))];
+    case.observed.nodes.get_mut(&key("a0")).unwrap().ledgers = Ok(other.into());
+    assert_eq!(case.labels(&[]), ["rebuild databases: a0"]);
+}
+
+#[test]
+fn in_a_tie_the_peers_that_see_conflicts_have_forked() {
+    let mut case = agreeing();
+    for peer in ["b0", "b1"] {
+        case.block(peer, 2).codes = vec![MVCC_READ_CONFLICT];
+    }
+    assert_eq!(case.damaged(), ["b0", "b1"]);
+}
+
+#[test]
+fn another_commit_hash_is_a_fork_unless_it_begins_with_equal_verdicts() {
+    let mut case = agreeing();
+    case.block("b0", 2).commit_hash = vec![7];
+    assert_eq!(case.damaged(), [""; 0]);
+    assert_eq!(
+        has_other_values(&case.desired, &case.observed, &case.desired.channels[0]),
+        Some(2)
+    );
+    case.ledger("b0").blocks.remove(&1);
+    assert_eq!(case.damaged(), ["b0"]);
+}
+
+#[test]
+fn a_node_with_other_blocks_has_no_cure() {
+    let mut case = agreeing();
+    case.block("o1", 2).header = vec![7];
+    assert_eq!(case.damaged(), ["o1"]);
+    assert_eq!(case.labels(&[]), [""; 0]);
+}
+
+#[test]
+fn orderers_that_no_peer_agrees_with_have_lost_blocks() {
+    let mut case = agreeing();
+    ["a1", "b0", "b1"]
+        .into_iter()
+        .for_each(|peer| case.ledger(peer).blocks.clear());
+    ORDERERS
+        .into_iter()
+        .for_each(|orderer| case.block(orderer, 2).header = vec![7]);
+    assert_eq!(case.damaged(), ["one"]);
+}
+
+#[test]
+fn orderers_are_behind_only_if_all_are_known_to_be() {
+    let mut case = agreeing();
+    ORDERERS
+        .into_iter()
+        .for_each(|orderer| case.ledger(orderer).height -= 1);
+    assert_eq!(case.damaged(), ["one"]);
+    case.observed.nodes.remove(&key("o2"));
+    assert_eq!(case.damaged(), [""; 0]);
+}
+
+#[test]
+fn a_quorum_is_rescued_only_if_the_survivor_has_every_block_of_the_peers() {
+    let mut case = agreeing();
+    case.lose_ledger("o0");
+    assert_eq!(case.damaged(), [""; 0]);
+    case.lose_ledger("o2");
+    assert_eq!(case.labels(&[]), ["copy `one` from o1: o0, o2"]);
+
+    let peer = case.observed.nodes.remove(&key("b1")).unwrap();
+    assert!(case.cures(&[]).is_err());
+    case.observed.nodes.insert(key("b1"), peer);
+    case.ledger("o1").height -= 1;
+    assert_eq!(
+        (case.damaged(), case.labels(&[])),
+        (vec!["one".into()], Vec::new())
+    );
+}
+
+#[test]
+fn a_node_is_emptied_only_after_a_rebuild_has_failed() {
+    let mut case = agreeing();
+    case.crash(
+        "a0",
+        "peer",
+        "panic: Error opening leveldb: leveldb: manifest corrupted",
+    );
+    assert_eq!(case.labels(&[]), ["rebuild databases: a0"]);
+    let rebuild = case.cures(&[]).unwrap();
+    assert_eq!(case.labels(&rebuild), ["empty: a0"]);
+    assert!(case.cures(&case.cures(&rebuild).unwrap()).is_err());
+
+    case.crash("a0", "peer", "panic: runtime error: invalid memory address");
+    assert_eq!(case.damaged(), [""; 0]);
+}
+
+#[test]
+fn a_peer_does_not_join_again_until_its_external_couchdb_is_empty() {
+    let mut case = agreeing();
+    case.desired
+        .nodes
+        .iter_mut()
+        .for_each(|node| node.couchdb = Some(CouchDb::External));
+    case.ready();
+    case.lose_ledger("a0");
+    assert_eq!(
+        (case.ready(), case.damaged()),
+        (Vec::new(), vec!["a0".into()])
+    );
+    case.desired.scope.emptied.insert(key("a0"));
+    assert_eq!(case.ready(), ["join `one`: a0"]);
+}

@@ -1,0 +1,170 @@
+//! The reasons why a step needs consent.
+
+use fabkube_generate::channel::SettingHazard;
+use fabkube_generate::desired::digest;
+use fabkube_model::diag::{count, first};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::fmt;
+
+/// What a step can destroy or give away.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Harm {
+    Setting(SettingHazard),
+    /// See [`fabkube_generate::channel::Comparison::doubts`].
+    MayBreakChannel {
+        reason: String,
+    },
+    /// Both the channel and the files have changed this value.
+    OverwritesChange {
+        what: String,
+    },
+    /// No record says who has changed this value.
+    OverwritesUnknown {
+        what: String,
+    },
+    Downgrade {
+        chaincode: String,
+        from: String,
+        to: String,
+    },
+    SharesData {
+        collection: String,
+        readers: BTreeSet<String>,
+    },
+    UndoesRevocations {
+        msp_id: String,
+        number: usize,
+    },
+    DeletesLedgers {
+        channels: Vec<String>,
+    },
+    LosesPrivateData,
+    /// Before Fabric 2.2, a peer cannot empty its external CouchDB.
+    KeepsState,
+    RemovesNode,
+    /// This channel still uses a chaincode server.
+    RemovesServer {
+        channel: String,
+    },
+    DeletesElsewhere {
+        namespace: String,
+    },
+    TakesOver,
+    LeavesFabric1,
+    ChangesConsensus,
+}
+
+/// A [`Harm`] in one particular change.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Hazard {
+    #[serde(rename = "message", serialize_with = "as_text")]
+    pub harm: Harm,
+    pub id: HazardId,
+}
+
+/// What consent is given for, also in `operator.allow`: `downgrade-3f2a9c1b7d04`. It must stay the
+/// same across releases, and so does not depend on any message.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct HazardId(String);
+
+impl Harm {
+    /// `change` tells this change from all others with the same harm: its place, and the values
+    /// before and after it.
+    pub(super) fn of(self, change: &[&str]) -> Hazard {
+        let digest = digest(change.join("\0").as_bytes());
+        Hazard {
+            id: HazardId(format!("{}-{digest:.12}", self.code())),
+            harm: self,
+        }
+    }
+
+    fn code(&self) -> &'static str {
+        match self {
+            Self::Setting(SettingHazard::RemovesMember(_)) => "remove-member",
+            Self::Setting(SettingHazard::RemovesConsenter) => "remove-consenter",
+            Self::Setting(SettingHazard::AddsRoot(_)) => "add-root",
+            Self::Setting(SettingHazard::DropsRoot(_)) => "drop-root",
+            Self::Setting(SettingHazard::ChangesCapabilities) => "capabilities",
+            Self::Setting(SettingHazard::UndoesRevocation(_)) | Self::UndoesRevocations { .. } => {
+                "undo-revocation"
+            }
+            Self::OverwritesChange { .. } | Self::OverwritesUnknown { .. } => "overwrite",
+            Self::MayBreakChannel { .. } => "break-channel",
+            Self::Downgrade { .. } => "downgrade",
+            Self::SharesData { .. } => "share-data",
+            Self::DeletesLedgers { .. } => "delete-ledger",
+            Self::LosesPrivateData => "lose-private-data",
+            Self::KeepsState => "keep-state",
+            Self::RemovesNode => "remove-node",
+            Self::RemovesServer { .. } => "remove-server",
+            Self::DeletesElsewhere { .. } => "delete-elsewhere",
+            Self::TakesOver => "take-over",
+            Self::LeavesFabric1 => "upgrade",
+            Self::ChangesConsensus => "consensus",
+        }
+    }
+}
+
+impl HazardId {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+fn as_text<S: serde::Serializer>(harm: &Harm, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(harm)
+}
+
+impl fmt::Display for Harm {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Setting(hazard) => hazard.fmt(f),
+            Self::MayBreakChannel { reason } => f.write_str(reason),
+            Self::OverwritesChange { what } => {
+                write!(f, "overwrites somebody else's change of `{what}`")
+            }
+            Self::OverwritesUnknown { what } => {
+                write!(f, "overwrites `{what}`, which fabkube has no record of")
+            }
+            Self::Downgrade {
+                chaincode,
+                from,
+                to,
+            } => {
+                write!(f, "takes `{chaincode}` back from version {from} to {to}")
+            }
+            Self::SharesData {
+                collection,
+                readers,
+            } => {
+                let readers = first(5, readers.iter());
+                write!(
+                    f,
+                    "gives {readers} all private data of `{collection}`, also older data"
+                )
+            }
+            Self::UndoesRevocations { msp_id, number } => {
+                let certificates = count(*number, "revoked certificate");
+                write!(f, "makes {certificates} of `{msp_id}` valid again")
+            }
+            Self::DeletesLedgers { channels } => {
+                write!(f, "deletes its ledger of `{}`", channels.join("`, `"))
+            }
+            Self::LosesPrivateData => f.write_str("loses the private data that no other peer has"),
+            Self::KeepsState => {
+                f.write_str("forks the peer, unless you have emptied its external CouchDB")
+            }
+            Self::RemovesNode => f.write_str("removes a node, but keeps its volumes"),
+            Self::RemovesServer { channel } => write!(f, "`{channel}` still defines its chaincode"),
+            Self::DeletesElsewhere { namespace } => {
+                write!(f, "your files do not name the namespace `{namespace}`")
+            }
+            Self::TakesOver => f.write_str("takes over an object that fabkube has not created"),
+            Self::LeavesFabric1 => f.write_str("an upgrade from Fabric 1.4 cannot be undone"),
+            Self::ChangesConsensus => {
+                f.write_str("a change of the consensus type cannot be undone")
+            }
+        }
+    }
+}

@@ -1,0 +1,504 @@
+//! What was seen in the cluster and at the nodes. A failed question never means "absent".
+
+use super::history;
+use super::record::{Record, Signature};
+use fabkube_generate::channel::{Comparison, Current};
+use fabkube_generate::desired::{self, Key, ObjectKey};
+use fabkube_model::diag::Problem;
+use fabkube_model::network::{FabricVersion, names};
+use fabric_client::Approvals;
+use fabric_proto::BlockHashes;
+use fabric_proto::rpc::lifecycle;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A fact, or why it is unknown.
+pub type Fact<T> = Result<T, fabric_client::Error>;
+
+/// The running network.
+#[derive(Clone, Debug, Default)]
+pub struct Observed {
+    /// All workloads that fabkube has rendered into the network's namespaces, for any network.
+    pub workloads: BTreeMap<Key, Workload>,
+    /// Namespaces whose workloads could not be read, each with the reason.
+    pub hidden: BTreeMap<String, String>,
+    /// Fingerprints of the CAs' keys in each org's Secret, if it exists and can be read.
+    pub authorities: BTreeMap<Key, BTreeSet<String>>,
+    /// The nodes whose main container runs.
+    pub nodes: BTreeMap<Key, Node>,
+    /// The channels that at least one node has.
+    pub channels: BTreeMap<String, Channel>,
+    /// The outdated nodes whose Secrets have other certificates than the files.
+    pub other_secrets: BTreeSet<Key>,
+    /// For the status, it has only [`Inventory::stopped`], the records, and the claims in
+    /// namespaces without workloads.
+    pub inventory: Inventory,
+    /// Empty for a plan.
+    pub activity: Activity,
+}
+
+/// What else happens in the network's namespaces. It only explains the status.
+#[derive(Clone, Debug, Default)]
+pub struct Activity {
+    /// The run that holds the Lease, by namespace.
+    pub holders: BTreeMap<String, String>,
+    /// What the operator has last written into the history, by namespace.
+    pub operators: BTreeMap<String, history::Entry>,
+    /// The pods with the network's labels, each with the name of its workload.
+    pub pods: BTreeMap<Key, Option<String>>,
+}
+
+/// What only a plan needs of Kubernetes.
+#[derive(Clone, Debug, Default)]
+pub struct Inventory {
+    /// The desired objects, and all others with the network's labels.
+    pub objects: BTreeMap<ObjectKey, Object>,
+    /// All volume claims in the network's namespaces.
+    pub claims: BTreeMap<Key, Claim>,
+    /// By channel.
+    pub records: BTreeMap<String, Record>,
+    /// Those of networks with other names in the same namespaces.
+    pub other_records: Vec<Record>,
+    /// The namespaces in which the network has records or other notes.
+    pub noted: BTreeSet<String>,
+    /// What agents have signed. See [`Signature::is_genuine`].
+    pub signatures: Vec<Signature>,
+    /// If others apply the manifests: the checksums of the operators' bundles, and of this run's.
+    pub bundles: BTreeMap<Key, String>,
+    /// The StatefulSets that a backup has stopped, each with its revision after that. An entry has
+    /// no meaning for any other revision, so none has to be removed.
+    pub stopped: BTreeMap<Key, Revision>,
+}
+
+impl Inventory {
+    /// The namespaces that records name, but the files do not, such as those of removed orgs.
+    pub fn former_namespaces(&self, desired: &desired::Desired) -> BTreeSet<&str> {
+        let records = self
+            .records
+            .values()
+            .filter(|_| desired.scope.orgs.is_none());
+        let named = desired.named_namespaces();
+        let recorded = records
+            .flat_map(|record| &record.namespaces)
+            .map(String::as_str);
+        recorded
+            .filter(|name| names::check_namespace(name).is_ok() && !named.contains(name))
+            .collect()
+    }
+
+    /// The signatures for one version of a channel's configuration, and for the files with this
+    /// checksum.
+    pub fn signatures_for(
+        &self,
+        channel: &str,
+        sequence: u64,
+        checksum: &str,
+    ) -> impl Iterator<Item = &Signature> {
+        self.signatures.iter().filter(move |signature| {
+            (
+                &*signature.channel,
+                signature.sequence,
+                &*signature.checksum,
+            ) == (channel, sequence, checksum)
+        })
+    }
+}
+
+/// An object, compared with its manifest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Object {
+    Missing,
+    Same,
+    /// It looks the same, but does not say which fields its last manifest had.
+    Unadopted,
+    Changed(Changed),
+    /// A dry run failed.
+    Rejected {
+        reason: String,
+        /// See [`Changed::applier`].
+        applier: Option<&'static str>,
+    },
+    /// A workload that has to be applied, but a dry run of its pod failed with this message.
+    PodRefused(String),
+    /// It belongs to the network with this name.
+    Foreign(String),
+    /// Its manifest redirects to another company's node, but it serves another purpose.
+    Occupied,
+    /// Kubernetes is deleting it.
+    Deleting,
+    /// It has the network's labels, but no manifest.
+    Extra {
+        org: String,
+        component: String,
+    },
+}
+
+/// How an object differs from its manifest.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Changed {
+    /// A line for each field, which begins with its path. Values of Secrets are left out.
+    pub fields: Vec<String>,
+    /// Whether it has an applier, or nothing shows that fabkube has created it for this network.
+    pub is_unowned: bool,
+    /// The tool that has applied it, such as `Helm`.
+    pub applier: Option<&'static str>,
+    /// The names of a StatefulSet's claim templates, if these templates differ. They are
+    /// immutable.
+    pub claims: Option<Vec<String>>,
+}
+
+/// A volume claim.
+#[derive(Clone, Debug, Default)]
+pub struct Claim {
+    /// The requested quantity.
+    pub size: String,
+    pub class: Option<String>,
+    /// The label `app`: the name of its workload.
+    pub app: String,
+    /// The name of its network, if fabkube has deleted its workload.
+    pub network: String,
+    /// Why a dry run could not enlarge it to the desired size.
+    pub refusal: Option<String>,
+}
+
+impl Observed {
+    /// The only pod of a node.
+    pub fn pod(&self, node: &desired::Node) -> Option<&Pod> {
+        self.workloads.get(&node.key)?.pods.first()
+    }
+
+    /// The version of Fabric that a node reports.
+    pub fn version(&self, node: &desired::Node) -> Option<FabricVersion> {
+        self.nodes.get(&node.key)?.version.as_ref()?.parse().ok()
+    }
+
+    /// A node's ledger of a channel, if it was seen.
+    pub fn ledger(&self, node: &desired::Node, channel: &str) -> Option<&Ledger> {
+        let ledgers = self.nodes.get(&node.key)?.ledgers.as_ref().ok()?;
+        ledgers.get(channel)?.as_ref().ok()
+    }
+
+    /// The network's peers and orderers that the files lack.
+    pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &Key> {
+        let known: BTreeSet<_> = desired.nodes.iter().map(|node| &node.key).collect();
+        let nodes = self
+            .workloads
+            .iter()
+            .filter(|(_, workload)| workload.is_node && workload.network == desired.name);
+        nodes
+            .filter(move |(key, _)| !known.contains(key))
+            .map(|(key, _)| key)
+    }
+
+    /// Whether a backup has stopped a StatefulSet, and nobody has changed it since.
+    pub fn is_stopped_by_backup(&self, key: &Key) -> bool {
+        self.workloads.get(key).is_some_and(|found| {
+            found.replicas == 0 && self.inventory.stopped.get(key) == Some(&found.revision)
+        })
+    }
+
+    /// Whether the cluster has this org with other CAs than the project.
+    pub fn is_foreign(&self, org: &desired::Org) -> bool {
+        let found = self.authorities.get(&org.secret);
+        found.is_some_and(|found| !found.is_empty() && found.is_disjoint(&org.authorities))
+    }
+}
+
+/// One state of a workload.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Revision {
+    pub uid: String,
+    pub generation: u64,
+}
+
+/// A StatefulSet or a Deployment.
+#[derive(Clone, Debug, Default)]
+pub struct Workload {
+    /// The name of the network that it belongs to.
+    pub network: String,
+    /// Whether it is a peer or an orderer.
+    pub is_node: bool,
+    /// Whether it belongs to a release of Helm.
+    pub is_of_helm: bool,
+    /// Of the main container in its pod template.
+    pub image: String,
+    /// Digests of the annotations and the variables in its pod template, and of the tag of its
+    /// image. These show whether a manifest was applied, even if other tools have added to it.
+    pub settings: BTreeSet<String>,
+    /// The package ID, if it is a chaincode server.
+    pub package: Option<String>,
+    pub replicas: u32,
+    /// Its UID and its generation, which change with each change.
+    pub revision: Revision,
+    /// Whether Kubernetes has not processed its last change yet, or still replaces its pods.
+    pub is_changing: bool,
+    pub pods: Vec<Pod>,
+    /// If it has no pods, why Kubernetes cannot create them.
+    pub failure: Option<String>,
+}
+
+impl Workload {
+    /// Whether a pod is ready, and is not being deleted.
+    pub fn is_ready(&self) -> bool {
+        self.pods.iter().any(|pod| pod.state == PodState::Ready)
+    }
+}
+
+/// A pod.
+#[derive(Clone, Debug, Default)]
+pub struct Pod {
+    pub name: String,
+    pub uid: String,
+    pub state: PodState,
+    /// Whether its main container runs.
+    pub is_running: bool,
+    /// Of all its containers.
+    pub restarts: u32,
+    /// Whether its StatefulSet has changed since the pod was created.
+    pub is_outdated: bool,
+    /// The event or the log lines that explain its state.
+    pub details: Vec<String>,
+}
+
+/// The state of a pod, by the cause that comes first.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum PodState {
+    #[default]
+    Ready,
+    /// All containers run, but a probe fails.
+    NotReady,
+    Starting,
+    Stopping,
+    /// A container cannot be created, usually because a Secret is missing.
+    Misconfigured,
+    Unschedulable,
+    UnboundClaim {
+        claim: String,
+    },
+    NoImage {
+        image: String,
+    },
+    Crashing {
+        container: String,
+        exit_code: i32,
+    },
+    OutOfMemory {
+        container: String,
+    },
+}
+
+/// The answers of a peer or an orderer.
+#[derive(Clone, Debug)]
+pub struct Node {
+    /// Of Fabric.
+    pub version: Option<String>,
+    /// The channels that it has joined.
+    pub ledgers: Fact<BTreeMap<String, Fact<Ledger>>>,
+    /// The packages of a peer that an administrator could ask.
+    pub packages: Option<Fact<Packages>>,
+    /// Why no administrator could ask it. Its ledgers are then those in its metrics.
+    pub anonymous: Option<String>,
+    /// Why the admin port of an orderer did not answer. Its ledgers are then those that it
+    /// delivers.
+    pub admin_error: Option<fabric_client::Error>,
+    /// The channels whose ledgers a peer has failed to load, each with the line of its log.
+    pub unloaded: BTreeMap<String, String>,
+    /// Failed health checks, or the last warning in its log if it lags.
+    pub details: Vec<String>,
+}
+
+impl Node {
+    /// The errors of all questions to it that have failed.
+    pub fn errors(&mut self) -> Vec<&mut fabric_client::Error> {
+        let mut errors = Vec::new();
+        match &mut self.ledgers {
+            Err(error) => errors.push(error),
+            Ok(ledgers) => {
+                for ledger in ledgers.values_mut() {
+                    match ledger {
+                        Err(error) => errors.push(error),
+                        Ok(ledger) => errors.extend(
+                            ledger
+                                .chaincodes
+                                .values_mut()
+                                .filter_map(|fact| fact.as_mut().err()),
+                        ),
+                    }
+                }
+            }
+        }
+        errors
+    }
+}
+
+/// The definitions that use each installed package, by its ID. In Fabric 1.4, the ID is
+/// `name:version`, and the uses are unknown.
+pub type Packages = BTreeMap<String, Vec<PackageUse>>;
+
+/// A committed definition that a peer runs with a package.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PackageUse {
+    pub channel: String,
+    pub chaincode: String,
+    pub version: String,
+}
+
+/// One channel at one node.
+#[derive(Clone, Debug, Default)]
+pub struct Ledger {
+    /// The number of its blocks.
+    pub height: u64,
+    /// `None` without metrics, and for nodes that take no part in Raft or BFT.
+    pub is_leader: Option<bool>,
+    /// Whether an orderer knows a leader. Only Raft consenters ever deny it.
+    pub has_leader: Option<bool>,
+    /// How many Raft consenters the leader reaches.
+    pub active_consenters: Option<usize>,
+    /// The hash of the data in its block 0, if the files have a genesis block and the node has
+    /// one.
+    pub genesis: Option<Vec<u8>>,
+    /// By number, for the blocks at which nodes are compared: the last one of each node, and those
+    /// at which commit hashes begin to differ. A block that it has not delivered has no entry.
+    pub blocks: BTreeMap<u64, BlockHashes>,
+    /// Whether an orderer says that it does not order this channel.
+    pub is_passive: bool,
+    /// The desired chaincodes that this peer should run, by name.
+    pub chaincodes: BTreeMap<String, Fact<Runnable>>,
+}
+
+/// Whether a peer can serve the clients of a chaincode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Runnable {
+    Yes,
+    /// It lacks the package that its org has approved.
+    NoPackage,
+    /// It knows too few other peers for the endorsement policy.
+    NoEndorsers,
+}
+
+/// A channel, as its most advanced nodes have it.
+#[derive(Clone, Debug, Default)]
+pub struct Channel {
+    /// The highest ledger when the observation began. Nodes had some seconds to reach it.
+    pub height: u64,
+    /// `None` if no node could be asked.
+    pub config: Option<Fact<fabkube_generate::channel::Membership>>,
+    /// For a plan: its configuration beside that in the files, or why no update can lead there.
+    pub comparison: Option<Result<Compared, Vec<Problem>>>,
+    /// The desired chaincodes by name, if a peer could be asked.
+    pub chaincodes: BTreeMap<String, Fact<Chaincode>>,
+}
+
+/// One version of a channel's configuration.
+#[derive(Clone, Debug)]
+pub struct Compared {
+    /// It grows with each update.
+    pub sequence: u64,
+    pub current: Current,
+    pub comparison: Comparison,
+}
+
+/// What an org has approved.
+#[derive(Clone, Debug, Default)]
+pub struct Approved {
+    /// For the committed sequence.
+    pub current: Option<lifecycle::Definition>,
+    /// For the next one; only known if the files need it.
+    pub next: Option<lifecycle::Definition>,
+    /// Whether none of its peers knows which package it has approved. That is private data, which
+    /// they lose with their volumes.
+    pub is_lost: bool,
+}
+
+/// The definitions of a chaincode in a channel.
+#[derive(Clone, Debug, Default)]
+pub struct Chaincode {
+    pub committed: Option<Definition>,
+    /// The next one, if the files want another definition and an org of theirs has approved it.
+    pub pending: Option<Definition>,
+    /// By MSP ID, for orgs with a peer that has all blocks.
+    pub approved: BTreeMap<String, Approved>,
+    /// For a plan, if the committed definition requires a first call.
+    pub is_initialized: Option<Fact<bool>>,
+}
+
+impl Chaincode {
+    /// Whether an org has approved the definition in the files as the next one.
+    pub fn is_approved_by(&self, msp_id: &str) -> bool {
+        let mut pending = self.pending.iter();
+        pending.any(|definition| definition.approvals.get(msp_id) == Some(&true))
+    }
+}
+
+/// The collections of a definition, by name.
+pub fn collections(
+    of: &lifecycle::Definition,
+) -> BTreeMap<&str, &lifecycle::StaticCollectionConfig> {
+    let all = of.collections.iter().flat_map(|package| &package.config);
+    all.filter_map(|config| config.static_collection_config.as_ref())
+        .map(|collection| (&*collection.name, collection))
+        .collect()
+}
+
+/// A chaincode definition.
+#[derive(Clone, Debug, Default, serde::Serialize)]
+pub struct Definition {
+    pub version: String,
+    /// Fabric 1.4 has neither sequences nor approvals.
+    pub sequence: Option<u64>,
+    pub approvals: Approvals,
+    /// All its fields.
+    #[serde(skip)]
+    pub content: lifecycle::Definition,
+}
+
+impl Definition {
+    /// From a peer's answers.
+    pub fn new(content: lifecycle::Definition, approvals: Approvals) -> Self {
+        Self {
+            version: content.version.clone(),
+            sequence: content
+                .sequence
+                .try_into()
+                .ok()
+                .filter(|sequence| *sequence > 0),
+            approvals,
+            content,
+        }
+    }
+
+    /// The first key of network.yaml in which it differs from the files.
+    pub fn difference(&self, desired: &desired::Chaincode) -> Option<&'static str> {
+        let wanted = &desired.definition;
+        if self.version != wanted.version {
+            return Some("version");
+        }
+
+        let found = &self.content;
+        let differences = [
+            ("sequence", found.sequence < wanted.sequence),
+            (
+                "policy",
+                found.validation_parameter != wanted.validation_parameter,
+            ),
+            ("collections", collections(found) != collections(wanted)),
+            ("initRequired", found.init_required != wanted.init_required),
+            (
+                "endorsementPlugin",
+                found.endorsement_plugin != wanted.endorsement_plugin,
+            ),
+            (
+                "validationPlugin",
+                found.validation_plugin != wanted.validation_plugin,
+            ),
+        ];
+        differences
+            .iter()
+            .find(|(_, differs)| *differs)
+            .map(|(what, _)| *what)
+    }
+
+    /// Whether it is the definition in the files.
+    pub fn is(&self, desired: &desired::Chaincode) -> bool {
+        self.difference(desired).is_none()
+    }
+}

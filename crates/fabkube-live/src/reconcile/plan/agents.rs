@@ -1,0 +1,135 @@
+//! What differs for an agent: the operator or a flow, which runs in the cluster without a person.
+
+use super::draft::Plan;
+use super::planner::Planner;
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Key, Workload};
+use fabkube_model::diag::{Code, Problem, first};
+use fabkube_model::network::names;
+use std::collections::BTreeSet;
+
+/// Two writers with different files would undo each other's work. A run that applies the manifests
+/// itself gives the operators its files first.
+pub(super) fn other_files(desired: &Desired, observed: &Observed) -> Option<Problem> {
+    let (found, operator) = (&observed.inventory.bundles, names::operator(&desired.name));
+    let operated = desired.operated_namespaces();
+    let operators = operated
+        .iter()
+        .map(|namespace| Key::new(namespace, &operator));
+    let missing = desired.agent().and_then(|own| {
+        let mut needed = [own.clone()].into_iter().chain(operators);
+        needed.find(|bundle| !found.contains_key(bundle))
+    });
+    let other = found
+        .iter()
+        .find(|(_, checksum)| **checksum != desired.scope.checksum);
+    let key = other.map(|(key, _)| key).or(missing.as_ref())?;
+
+    let message = format!("`{}` was rendered from other files", key.qualified());
+    let help = if key.name == operator && operated.is_empty() {
+        "your files have no operator, so remove it with `fabkube apply`"
+    } else {
+        "apply the current manifests to all namespaces first: `fabkube render | kubectl apply -f -`"
+    };
+    Some(Problem::new(Code::FK0929, message).help(help))
+}
+
+impl Planner<'_> {
+    /// The plan for an agent. The steps that it may not take are held back, and reported.
+    pub(super) fn without_a_person(&self, mut plan: Plan) -> Plan {
+        plan.obstacles.extend(self.removed_nodes());
+        let mut plan = self.until_manifests_are_applied(plan);
+
+        // The setting in the help replaces the present one, so it has to permit the whole plan.
+        let permissible = plan
+            .steps
+            .iter()
+            .filter(|step| step.effect != Effect::Remove);
+        let ids: BTreeSet<_> = permissible
+            .flat_map(|step| &step.hazards)
+            .map(|hazard| hazard.id.as_str())
+            .collect();
+        let ids = ids.into_iter().collect::<Vec<_>>().join(", ");
+        let objections: Vec<_> = plan
+            .steps
+            .iter()
+            .map(|step| self.objection(step, &ids))
+            .collect();
+        let is_blocked = (plan.steps.iter().zip(&objections))
+            .any(|(step, objection)| objection.is_some() && !step.hazards.is_empty());
+        for (step, objection) in plan.steps.iter_mut().zip(objections) {
+            // Repairs continue. All other steps need the record, which would note a blocked change.
+            let continues = step.action.is_repair() || step.action == Action::Wait;
+            if objection.is_some() || is_blocked && !continues {
+                step.wait = Some(Wait::Earlier);
+            }
+            plan.obstacles.extend(objection);
+        }
+        plan
+    }
+
+    /// kubectl applies objects one by one, and can fail for some. Until then, only other nodes are
+    /// repaired, and none restarts.
+    fn until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
+        let desired = self.desired;
+        let is_unapplied = |Workload { key, .. }: &&Workload| match self.observed.workloads.get(key)
+        {
+            Some(_) => self.unapplied.contains(key),
+            None => desired.nodes.iter().any(|node| node.key == *key),
+        };
+        let unapplied = desired.managed_workloads().filter(is_unapplied);
+        let unapplied: Vec<_> = unapplied.map(|workload| &workload.key).collect();
+        let Some(key) = unapplied.first() else {
+            return plan;
+        };
+
+        plan.steps.retain(|step| {
+            step.action.is_repair()
+                && step.action.kind() != Kind::Restart
+                && step
+                    .explains
+                    .as_ref()
+                    .is_some_and(|node| !unapplied.contains(&node))
+        });
+        plan.add(Step::waiting(key, "its manifest has not been applied yet"));
+        let problem = Problem::new(Code::FK0929, format!("`{key}` differs from its manifest"));
+        plan.obstacles
+            .push(problem.help("if kubectl cannot apply it, run `fabkube apply`"));
+        plan
+    }
+
+    /// Why an agent may not take a step. `ids` is the list for `operator.allow`.
+    fn objection(&self, step: &Step, ids: &str) -> Option<Problem> {
+        let label = step.label();
+        if step.action.kind() == Kind::Snapshot {
+            let problem = Problem::new(Code::FK0928, format!("{label}: this copies a snapshot"));
+            return Some(problem.help("run `fabkube apply`"));
+        }
+
+        let can_be_allowed = step.effect != Effect::Remove;
+        let harms: Vec<_> = (step.hazards.iter())
+            .filter(|hazard| !can_be_allowed || !self.desired.allowed.contains(hazard.id.as_str()))
+            .map(|hazard| hazard.harm.to_string())
+            .collect();
+        let mut help = "if you want this, run `fabkube apply`".to_owned();
+        if can_be_allowed {
+            help += &format!(
+                ", or write `allow: [{ids}]` below `operator` in values.yaml and apply the manifests"
+            );
+        }
+        let message = format!("{label}: needs consent: {}", harms.join("; "));
+        (!harms.is_empty()).then(|| Problem::new(Code::FK0928, message).help(help))
+    }
+
+    fn removed_nodes(&self) -> Option<Problem> {
+        let removed: Vec<_> = self.observed.removed_nodes(self.desired).collect();
+        let message = format!(
+            "your files no longer have {}",
+            first(5, removed.iter().map(|key| &key.name))
+        );
+        let help = "to remove these nodes, run `fabkube apply`";
+        (!removed.is_empty()).then(|| Problem::new(Code::FK0928, message).help(help))
+    }
+}

@@ -1,0 +1,443 @@
+//! Approves, commits and initializes chaincode definitions.
+
+use super::definitions::record_key;
+use super::draft::Draft;
+use super::planner::Planner;
+use super::view::View;
+use crate::reconcile::action::{Action, Call, Effect, Step, Wait};
+use crate::reconcile::observed::{self, Runnable};
+use fabkube_generate::desired::{Chaincode, Node};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{Lifecycle, Rule};
+use fabric_proto::common::Empty;
+use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition, LocalPackage};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// One chaincode in one channel.
+struct Rollout<'v, 'a> {
+    view: &'v View<'a>,
+    chaincode: &'a Chaincode,
+    found: &'v observed::Chaincode,
+    /// The project's peers in the channel, by MSP ID.
+    orgs: &'v BTreeMap<&'a str, Vec<&'a Node>>,
+    /// See [`Draft::is_changing`].
+    is_changing: bool,
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn chaincodes(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let mut orgs = BTreeMap::<_, Vec<_>>::new();
+        for &peer in &view.peers {
+            orgs.entry(&*peer.msp_id).or_default().push(peer);
+        }
+        let is_visible = view
+            .peers
+            .iter()
+            .any(|peer| self.synced(peer, view).is_some());
+        // Until the first peer has joined, a channel without transactions has no definitions.
+        let is_unused = view.desired.others.is_empty() && (view.is_new || view.height == 1);
+        let undefined = observed::Chaincode::default();
+        let has_peers = view
+            .peers
+            .iter()
+            .any(|peer| self.desired.manages(&peer.org));
+
+        for chaincode in &view.desired.chaincodes {
+            if !self.is_selected(chaincode) || !has_peers {
+                // An agent's own record would become outdated.
+                let is_blind = !has_peers && self.desired.agent().is_some();
+                let known = view.recorded.filter(|_| !is_blind);
+                out.record.keep(known, record_key(chaincode));
+                continue;
+            }
+            let found = match view
+                .found
+                .and_then(|channel| channel.chaincodes.get(&chaincode.name))
+            {
+                Some(Ok(found)) if is_visible => found,
+                _ if is_unused => &undefined,
+                found => {
+                    out.record.keep(view.recorded, record_key(chaincode));
+                    // Otherwise, the peers have steps of their own.
+                    if let Some(Err(error)) = found
+                        && !view.peers.iter().any(|peer| self.is_outdated(peer))
+                    {
+                        let reason =
+                            format!("cannot read its definition in `{}`: {error}", view.name());
+                        out.plan.add(Step::waiting(&chaincode.name, reason));
+                    }
+                    continue;
+                }
+            };
+            let Some(hazards) =
+                self.check_definition(view, chaincode, found.committed.as_ref(), out)
+            else {
+                continue;
+            };
+
+            let rollout = Rollout {
+                view,
+                chaincode,
+                found,
+                orgs: &orgs,
+                is_changing: out.is_changing,
+            };
+            let is_committed = found
+                .committed
+                .as_ref()
+                .is_some_and(|committed| committed.is(chaincode));
+            let is_lost = found
+                .approved
+                .iter()
+                .any(|(org, approved)| approved.is_lost && self.acts_for(&rollout, org))
+                // That is why a partner approves the committed definition again.
+                || view.desired.others.is_empty()
+                    && self.desired.partners().any(|partner| found.is_approved_by(&partner.msp_id));
+            let mut is_unconfirmed = false;
+            let mut steps = match chaincode.lifecycle {
+                Lifecycle::Instantiation if is_committed => Vec::new(),
+                Lifecycle::Instantiation => self.instantiate(&rollout).into_iter().collect(),
+                Lifecycle::Definition if is_committed && !is_lost => self.complete(&rollout),
+                Lifecycle::Definition => self.define(&rollout, out),
+            };
+            match steps.last_mut() {
+                _ if hazards.is_empty() => {}
+                Some(last) => last.hazards = hazards,
+                // No step asks for `--allow-destructive`, so the hazards are not confirmed.
+                None => is_unconfirmed = true,
+            }
+
+            if is_committed && !is_lost && steps.is_empty() {
+                self.endorsers(&rollout, out);
+            }
+            let is_early = out.is_changing || !view.takes_transactions();
+            for step in steps {
+                out.plan.add(step.later_if(is_early));
+            }
+            if is_unconfirmed {
+                out.record.keep(view.recorded, record_key(chaincode));
+            }
+        }
+    }
+
+    pub(super) fn is_selected(&self, chaincode: &Chaincode) -> bool {
+        let selected = self.desired.scope.chaincodes.as_ref();
+        selected.is_none_or(|names| names.contains(&chaincode.name))
+    }
+
+    fn acts_for(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
+        let mut peers = rollout.orgs.get(org).into_iter().flatten();
+        peers.any(|peer| self.desired.manages(&peer.org))
+    }
+
+    /// The approvals and the commit of the next definition.
+    fn define(&self, rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) -> Vec<Step> {
+        let Rollout {
+            view,
+            chaincode,
+            found,
+            orgs,
+            ..
+        } = *rollout;
+        let committed = found.committed.as_ref();
+        let sequence = committed
+            .map_or(0, |committed| committed.content.sequence)
+            .saturating_add(1);
+        let reason = match committed.map(|committed| committed.difference(chaincode)) {
+            None => String::new(),
+            Some(Some(key)) => format!("your files change `{key}`"),
+            Some(None) if view.desired.others.is_empty() => {
+                "the peers of an organization have lost its approval".to_owned()
+            }
+            Some(None) => {
+                let message = format!(
+                    "your peers have lost their approval of `{}` with their volumes",
+                    chaincode.name
+                );
+                let help = format!(
+                    "write `sequence: {sequence}` in network.yaml, as the other companies must"
+                );
+                let problem = Problem::new(Code::FK0925, message).at(&chaincode.place);
+                out.plan.obstacles.push(problem.help(help));
+                return Vec::new();
+            }
+        };
+
+        let mut steps = Vec::new();
+        for &org in orgs.keys().filter(|org| self.acts_for(rollout, org)) {
+            let wanted = approval(chaincode, org, sequence);
+            let approved = found
+                .approved
+                .get(org)
+                .and_then(|approved| approved.next.as_ref());
+            let is_counted = found.is_approved_by(org);
+            // If the org has lost this approval, its hash still counts, and it cannot approve
+            // again.
+            if !is_counted || approved.is_some_and(|approved| approved.source != wanted.source) {
+                steps.push(self.approve(rollout, org, wanted).because(&reason));
+            }
+        }
+        let is_approving = !steps.is_empty();
+        if orgs.keys().any(|org| self.acts_for(rollout, org)) {
+            steps.push(
+                self.commit(rollout, sequence)
+                    .because(reason)
+                    .later_if(is_approving),
+            );
+        }
+        steps
+    }
+
+    /// What a committed definition can still lack: approvals of the right packages, and `Init`.
+    fn complete(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
+        let Rollout {
+            view,
+            chaincode,
+            found,
+            ..
+        } = *rollout;
+        let committed = found.committed.as_ref().map(|committed| &committed.content);
+        let sequence = committed.map_or(0, |committed| committed.sequence);
+        let mut steps = Vec::new();
+        for &org in rollout
+            .orgs
+            .keys()
+            .filter(|org| self.acts_for(rollout, org))
+        {
+            let wanted = approval(chaincode, org, sequence);
+            let mut committed = found.committed.iter();
+            let is_counted = committed.any(|committed| committed.approvals.get(org) == Some(&true));
+            // Only its own peers know an org's package, but all know whether it has approved.
+            let has_other_package = found.approved.get(org).is_some_and(|approved| {
+                approved
+                    .current
+                    .as_ref()
+                    .is_none_or(|current| current.source != wanted.source)
+            });
+            if !is_counted || has_other_package {
+                let reason = if is_counted {
+                    "its package has changed"
+                } else {
+                    ""
+                };
+                steps.push(self.approve(rollout, org, wanted).because(reason));
+            }
+        }
+
+        if let Some(Err(error)) = &found.is_initialized {
+            let reason = format!("cannot find out whether it is initialized: {error}");
+            steps.push(Step::waiting(&chaincode.name, reason));
+        } else if found.is_initialized == Some(Ok(false)) {
+            let runs = |peer: &Node| {
+                self.desired.manages(&peer.org)
+                    && self.runnable(rollout, peer) == Some(Runnable::Yes)
+            };
+            let peer: Vec<_> = view
+                .peers
+                .iter()
+                .copied()
+                .find(|peer| runs(peer))
+                .into_iter()
+                .collect();
+            let step = self.call(rollout, Call::Init, chaincode.definition.clone(), &peer);
+            let reason = format!(
+                "{}: the peers have not found enough endorsers yet",
+                chaincode.name
+            );
+            let wait = match steps.is_empty() {
+                true => peer.is_empty().then_some(Wait::Network(reason)),
+                false => Some(Wait::Earlier),
+            };
+            steps.push(Step { wait, ..step });
+        }
+        steps
+    }
+
+    /// All peers of the org endorse, so that each has the approval's private data without gossip.
+    fn approve(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
+        let mut step = self.call(
+            rollout,
+            Call::Approve,
+            definition,
+            &self.endorsing(rollout, org),
+        );
+        step.subject = org.to_owned();
+        step.signers = vec![org.to_owned()];
+        step.later_if(!rollout.found.approved.contains_key(org))
+            .later_if(self.awaits_package(rollout, org))
+    }
+
+    fn commit(&self, rollout: &Rollout<'_, 'a>, sequence: i64) -> Step {
+        let Rollout {
+            view,
+            chaincode,
+            found,
+            orgs,
+            ..
+        } = *rollout;
+        let has_approved = |org: &str| self.acts_for(rollout, org) || found.is_approved_by(org);
+        let own: Vec<_> = orgs.keys().filter(|org| has_approved(org)).collect();
+        let mut endorsers: Vec<_> = own
+            .iter()
+            .filter_map(|org| self.endorsing(rollout, org).first().copied())
+            .collect();
+        endorsers.sort_by_key(|peer| !self.desired.manages(&peer.org));
+
+        let policy = view.comparison.map(|comparison| &comparison.commit_policy);
+        let holds = |endorses: &dyn Fn(&str) -> bool| {
+            policy.is_none_or(|rule| {
+                rule.holds(&|principal| principal.role.is_of_peers() && endorses(&principal.msp_id))
+            })
+        };
+        let reached: BTreeSet<_> = endorsers.iter().map(|peer| &*peer.msp_id).collect();
+        let call = if holds(&|org| reached.contains(org)) {
+            Call::Commit
+        } else {
+            Call::CommitWithOthers
+        };
+        let definition = Definition {
+            sequence,
+            ..chaincode.definition.clone()
+        };
+        let mut step = self.call(rollout, call, definition, &endorsers);
+        // Transactions that were endorsed with the old definition are invalid after the commit.
+        step.interrupts = found.committed.is_some();
+        // A partner approves when its peers and its server are ready for the commit.
+        let partners = self.desired.partners().map(|partner| &*partner.msp_id);
+        let mut missing: BTreeSet<_> = partners.filter(|org| orgs.contains_key(org)).collect();
+        if !holds(&has_approved) {
+            missing.extend(policy.into_iter().flat_map(Rule::msp_ids));
+        }
+        missing.retain(|org| !has_approved(org));
+        if (!missing.is_empty() || !holds(&has_approved)) && !rollout.is_changing {
+            step.others = missing.into_iter().map(str::to_owned).collect();
+            return step.after(Some(Wait::Others));
+        }
+
+        let mut managed = orgs.keys().filter(|org| self.acts_for(rollout, org));
+        step.later_if(
+            managed.any(|org| !reached.contains(org) || self.awaits_package(rollout, org)),
+        )
+    }
+
+    fn instantiate(&self, rollout: &Rollout<'_, 'a>) -> Option<Step> {
+        let Rollout {
+            chaincode, found, ..
+        } = *rollout;
+        let mut orgs = chaincode
+            .orgs
+            .iter()
+            .filter(|org| self.acts_for(rollout, org));
+        let mut peers = self.endorsing(rollout, orgs.clone().next()?);
+        peers.truncate(1);
+        let call = if found.committed.is_some() {
+            Call::Upgrade
+        } else {
+            Call::Instantiate
+        };
+        let step = self.call(rollout, call, chaincode.definition.clone(), &peers);
+        Some(step.later_if(orgs.any(|org| self.awaits_package(rollout, org))))
+    }
+
+    fn call(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        call: Call,
+        definition: Definition,
+        peers: &[&Node],
+    ) -> Step {
+        let (verb, effect) = match (call, &rollout.found.committed) {
+            (Call::Approve, None) => ("approve", Effect::Add),
+            (Call::Approve, Some(_)) => ("approve", Effect::Change),
+            (Call::Commit | Call::CommitWithOthers, None) => ("commit", Effect::Add),
+            (Call::Commit | Call::CommitWithOthers, Some(_)) => ("commit", Effect::Change),
+            (Call::Init, _) => ("initialize", Effect::Change),
+            (Call::Instantiate, _) => ("instantiate", Effect::Add),
+            (Call::Upgrade, _) => ("upgrade to", Effect::Change),
+        };
+        let (name, channel) = (&definition.name, rollout.view.name());
+        let mut title = format!("{verb} `{name}` {}", definition.version);
+        if call == Call::Approve {
+            title += &format!(" in `{channel}`");
+        }
+        if matches!(call, Call::Approve | Call::Commit | Call::CommitWithOthers) {
+            title += &format!(" as sequence {}", definition.sequence);
+        }
+        let action = Action::Chaincode {
+            channel: channel.to_owned(),
+            call,
+            definition,
+            endorsers: peers.iter().map(|peer| peer.key.clone()).collect(),
+        };
+        Step::new(action, effect, title, &channel).later_if(peers.is_empty())
+    }
+
+    /// The peers of an org that have all blocks, and are not about to restart.
+    fn endorsing(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Vec<&'a Node> {
+        let peers = rollout.orgs.get(org).into_iter().flatten().copied();
+        let stays = |peer: &Node| !self.is_outdated(peer) || !self.desired.manages(&peer.org);
+        peers
+            .filter(|peer| self.synced(peer, rollout.view).is_some() && stays(peer))
+            .collect()
+    }
+
+    /// After the approval or the commit, peers no longer call the old package. So each of them
+    /// needs the new one, and its server must run.
+    fn awaits_package(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
+        let chaincode = rollout.chaincode;
+        let Some(package) = chaincode.packages.get(org) else {
+            return false;
+        };
+        let peers = &rollout.orgs[org];
+        let mut starting = self.starting.get(&*peers[0].org).into_iter().flatten();
+        peers.iter().any(|peer| !self.has_package(peer, package))
+            || starting.any(|workload| chaincode.servers.contains(workload))
+    }
+
+    fn runnable(&self, rollout: &Rollout<'_, 'a>, peer: &Node) -> Option<Runnable> {
+        let ledger = self.synced(peer, rollout.view)?;
+        ledger.chaincodes.get(&rollout.chaincode.name)?.clone().ok()
+    }
+
+    /// Waits until each peer can serve the clients of a committed chaincode.
+    fn endorsers(&self, rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) {
+        let Rollout {
+            view, chaincode, ..
+        } = *rollout;
+        let (name, channel) = (&chaincode.name, view.name());
+        let orgs: BTreeSet<_> = chaincode.orgs.iter().collect();
+        let others: Vec<_> = self.others(view).into_iter().collect();
+        for &peer in &view.peers {
+            let is_checked = self.desired.manages(&peer.org) && orgs.contains(&peer.msp_id);
+            if !is_checked || self.synced(peer, view).is_none() {
+                continue;
+            }
+            let step = match self.runnable(rollout, peer) {
+                Some(Runnable::Yes) => continue,
+                Some(Runnable::NoEndorsers) => Step {
+                    others: others.clone(),
+                    ..Step::waiting(
+                        &peer.key,
+                        format!("has not found enough endorsers of `{name}` in `{channel}`"),
+                    )
+                },
+                _ => Step::waiting(&peer.key, format!("cannot run `{name}` in `{channel}` yet")),
+            };
+            out.plan.add(step);
+        }
+    }
+}
+
+/// The definition that an org approves. Members that do not run the chaincode approve it too,
+/// because the channel's policy may need them.
+fn approval(chaincode: &Chaincode, org: &str, sequence: i64) -> Definition {
+    let package = chaincode.packages.get(org).cloned();
+    Definition {
+        sequence,
+        source: Some(ChaincodeSource {
+            unavailable: package.is_none().then_some(Empty {}),
+            local_package: package.map(|package_id| LocalPackage { package_id }),
+        }),
+        ..chaincode.definition.clone()
+    }
+}

@@ -1,0 +1,204 @@
+//! The order in which the parts of a channel are planned.
+
+use super::draft::{Draft, Plan};
+use super::planner::Planner;
+use super::view::View;
+use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
+use crate::reconcile::observed::Object;
+use crate::reconcile::record::Record;
+use fabkube_generate::desired::{Key, Node};
+use fabkube_model::network::Beginning;
+use fabric_client::Error;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The steps of all channels, and what follows from them for restarts.
+#[derive(Default)]
+pub(super) struct Channels<'a> {
+    pub plan: Plan,
+    /// See [`Draft`].
+    pub stale_gateways: BTreeMap<&'a Key, bool>,
+    pub migrating: Vec<&'a Node>,
+    /// Whether the files lack a revocation that a record has.
+    pub undoes_revocations: bool,
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn channels(&self, views: &[View<'a>]) -> Channels<'a> {
+        let mut all = Channels {
+            plan: Plan::refused(self.impossible_migrations(views)),
+            ..Channels::default()
+        };
+        let has_old_types = views.iter().any(View::may_have_old_type);
+        let (mut is_system_changing, mut has_snapshot) = (false, false);
+        for view in views {
+            if let Some(Some(Err(problems))) = view.found.map(|found| &found.comparison) {
+                all.plan.refusals.extend(problems.iter().cloned());
+                continue;
+            }
+
+            let out = &mut Draft {
+                record: self.next_record(view),
+                ..Draft::default()
+            };
+            self.record_keys(view, out);
+            self.check_genesis(view, out);
+            let lost = self.lost_orderers(view, out);
+            self.create(view, is_system_changing.then_some(Wait::Earlier), out);
+            self.join_orderers(view, &lost, out);
+            self.join_peers(view, has_snapshot.then_some(Wait::Earlier), out);
+            self.set_goals(view, out);
+            self.find_stale_gateways(view, out);
+            self.config(view, &lost, out);
+            self.migrate(view, has_old_types.then_some(Wait::Earlier), out);
+            self.chaincodes(view, out);
+            self.health(view, out);
+
+            let undoing = view.undo_revocations(&out.record);
+            all.undoes_revocations |= undoing.is_some();
+            let plan = std::mem::take(&mut out.plan);
+            let plan = match undoing.or_else(|| record_step(view, &out.record)) {
+                Some(record) => after_record(plan, record),
+                None => plan,
+            };
+
+            is_system_changing |=
+                view.desired.beginning == Beginning::SystemBlock && out.is_changing;
+            has_snapshot |= plan
+                .ready()
+                .any(|step| step.action.kind() == Kind::Snapshot);
+            for (peer, is_due) in &out.stale_gateways {
+                *all.stale_gateways.entry(peer).or_default() |= is_due;
+            }
+            all.migrating.append(&mut out.migrating);
+            all.plan.append(plan);
+        }
+        all
+    }
+
+    /// The record without its values, which the comparisons add.
+    fn next_record(&self, view: &View<'a>) -> Record {
+        let mut before = view.recorded.cloned().unwrap_or_default();
+        before
+            .nodes
+            .extend(self.desired.nodes.iter().map(|node| node.key.name.clone()));
+        let orgs = self.desired.orgs.iter();
+        let oldest = self
+            .desired
+            .nodes
+            .iter()
+            .filter_map(|node| self.observed.version(node))
+            .min();
+        // See `Fault::StaleState`.
+        let has_state = |peer: &&&Node| {
+            let found = self.observed.nodes.get(&peer.key);
+            let is_empty =
+                found.is_some_and(|found| found.ledgers.as_ref().is_ok_and(BTreeMap::is_empty));
+            let has_forgotten = (is_empty || view.is_new) && !self.desired.keeps_state(peer);
+            let has_ledger = self.observed.ledger(peer, view.name()).is_some();
+            peer.couchdb.is_some()
+                && (has_ledger || before.peers.contains(&peer.key.name) && !has_forgotten)
+        };
+        let peers = view
+            .peers
+            .iter()
+            .filter(has_state)
+            .map(|peer| peer.key.name.clone())
+            .collect();
+        // A namespace stays until its last object is deleted.
+        let objects = self.observed.inventory.objects.iter();
+        let extra = objects.filter(|(_, state)| matches!(state, Object::Extra { .. }));
+        let namespaces = (self.desired.namespaces().into_iter())
+            .chain(extra.map(|(object, _)| &*object.key.namespace));
+        Record {
+            channel: view.name().to_owned(),
+            authorities: orgs.flat_map(|org| org.authorities.clone()).collect(),
+            namespaces: &namespaces.map(str::to_owned).collect() | &self.desired.other_namespaces,
+            is_shared: !view.desired.others.is_empty(),
+            fabric_version: oldest
+                .map(|version| version.to_string())
+                .or(before.fabric_version.clone()),
+            values: Default::default(),
+            peers,
+            ..before
+        }
+    }
+
+    /// Waits for the nodes and the leader of a channel.
+    fn health(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let (name, quorum) = (view.name(), &view.quorum);
+        // Those that the files no longer have may also be needed to admit a new member.
+        let own: BTreeSet<_> = self
+            .desired
+            .nodes
+            .iter()
+            .map(|node| &*node.msp_id)
+            .collect();
+        let mut companies = view.desired.others.clone();
+        let running = view.members().into_iter().flatten();
+        companies.extend(running.filter(|id| !own.contains(id)).map(str::to_owned));
+        // Other orderers fetch blocks only now and then.
+        for &node in quorum.own.iter().chain(&view.peers) {
+            let found = self.observed.nodes.get(&node.key);
+            let reason = match found.and_then(|found| found.ledgers.as_ref().ok()?.get(name)) {
+                _ if !self.desired.manages(&node.org) => continue,
+                Some(Err(Error::Denied(_))) if !companies.is_empty() => {
+                    let mut step =
+                        Step::waiting(&node.key, format!("is not a member of `{name}` yet"));
+                    step.others = companies.iter().cloned().collect();
+                    out.plan.add_for(node, step);
+                    continue;
+                }
+                Some(Err(error)) => format!("cannot read `{name}`: {error}"),
+                Some(Ok(ledger)) if ledger.is_passive && view.has_consenter(node) => {
+                    format!("does not order `{name}` yet")
+                }
+                Some(Ok(ledger)) if !ledger.is_passive && view.lags(node, ledger) => {
+                    format!("is fetching the blocks of `{name}`")
+                }
+                _ => continue,
+            };
+            out.plan.add_for(node, Step::waiting(&node.key, reason));
+        }
+
+        let Some(found) = view.found else { return };
+        let reason = match &found.config {
+            Some(Err(error)) => format!("cannot read its configuration: {error}"),
+            _ if view.comparison.is_none() => "cannot read its configuration".to_owned(),
+            _ if quorum.up < quorum.needed => "too few orderers take part".to_owned(),
+            _ if !quorum.has_leader => "the orderers have no leader".to_owned(),
+            _ => return,
+        };
+        let mut step = Step::waiting(&name, reason);
+        let managed = quorum
+            .own
+            .iter()
+            .filter(|node| self.desired.manages(&node.org));
+        if quorum.size > managed.count() {
+            step.others = self.others(view).into_iter().collect();
+        }
+        out.plan.add(step);
+    }
+}
+
+/// Writes the record, if it has changed.
+fn record_step(view: &View<'_>, record: &Record) -> Option<Step> {
+    if view.comparison.is_none() || view.recorded == Some(record) {
+        return None;
+    }
+    let action = Action::Record(Record {
+        revision: record.revision.saturating_add(1),
+        ..record.clone()
+    });
+    Some(Step::new(action, Effect::None, "record", &view.name()))
+}
+
+/// The record comes before the changes that it announces.
+fn after_record(mut plan: Plan, record: Step) -> Plan {
+    for step in &mut plan.steps {
+        if step.action.kind().needs_record() {
+            step.wait = Some(Wait::Earlier);
+        }
+    }
+    plan.add(record);
+    plan
+}

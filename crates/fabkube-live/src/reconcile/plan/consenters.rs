@@ -1,0 +1,317 @@
+//! Adds, removes and replaces consenters, one at a time, and never gives up a quorum.
+//!
+//! A new consenter first joins as a follower, fetches blocks up to its *goal*, and is then added to
+//! the configuration. A Raft consenter that has lost its ledger has also forgotten its votes, and
+//! would crash at the leader's first message. So it is first removed from the configuration, and
+//! then goes the way of a new one.
+//!
+//! For each channel, `lost_orderers` runs first, then `wait_to_rejoin` as a part of the joins,
+//! `set_goals`, and `consenter_updates`. The later ones read what the earlier ones have put into
+//! the record.
+
+use super::difference::Difference;
+use super::draft::Draft;
+use super::planner::{Planner, Presence};
+use super::view::View;
+use crate::reconcile::action::{Effect, Step, Wait};
+use crate::reconcile::quorum::Vote;
+use fabkube_generate::channel::{ConsenterChange, Part};
+use fabkube_generate::desired::{Key, Node};
+use fabkube_model::diag::{Code, Problem, first};
+
+/// When the update of a consenter runs, compared with the others of its channel.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Turn {
+    /// Those that do not work come first: changing them costs no vote. One that fabkube cannot ask
+    /// counts as working, which is the cautious assumption.
+    is_working: bool,
+    change: ConsenterChange,
+    /// The leader comes last, so that there is only one election.
+    leads: bool,
+}
+
+impl<'a> Planner<'a> {
+    fn has_ledger(&self, node: &Node, view: &View<'_>) -> bool {
+        matches!(self.presence(node, view.name()), Presence::Has(_))
+    }
+
+    /// Whether it is certain that a node has no ledger of the channel.
+    fn lacks_ledger(&self, node: &Node, view: &View<'_>) -> bool {
+        matches!(
+            self.presence(node, view.name()),
+            Presence::Lacks | Presence::New
+        )
+    }
+
+    /// The Raft consenters that have lost their ledger, and that this run can replace. Also notes
+    /// in the record which consenters have ever taken part: only that tells a lost ledger from one
+    /// that has not been created yet.
+    pub(super) fn lost_orderers(&self, view: &View<'a>, out: &mut Draft<'a>) -> Vec<&'a Node> {
+        if view.membership().is_none() {
+            return Vec::new();
+        }
+        let quorum = &view.quorum;
+        let is_recorded = |node: &Node| {
+            view.recorded
+                .is_some_and(|record| record.orderers.contains(&node.key.name))
+        };
+        // The record can miss a consenter. So once the channel is in use, every consenter without a
+        // ledger counts as lost. Replacing one that has never voted does no harm, but it could need
+        // the signatures of other companies, so shared channels go by the record only.
+        let with_ledger = quorum.own.iter().filter(|node| self.has_ledger(node, view));
+        let can_vote = with_ledger.count() >= quorum.needed;
+        let is_in_use = self.others(view).is_empty() && (view.height > 1 || can_vote);
+
+        let (mut known, mut lost) = (Vec::new(), Vec::new());
+        for &node in quorum.own.iter().filter(|_| !view.is_new) {
+            match self.presence(node, view.name()) {
+                Presence::Has(_) => known.push(node),
+                Presence::Unknown if is_recorded(node) => known.push(node),
+                Presence::Lacks | Presence::New if is_recorded(node) || is_in_use => {
+                    lost.push(node)
+                }
+                Presence::Unknown | Presence::Lacks | Presence::New => {}
+            }
+        }
+        let names = known.iter().chain(&lost).map(|node| node.key.name.clone());
+        out.record.orderers = names.collect();
+
+        // The removal is an update, which needs a quorum. With a system channel, orderers cannot
+        // join on request.
+        let can_replace = view.is_raft()
+            && !self.desired.has_system_channel()
+            && quorum.size - lost.len() >= quorum.needed;
+        lost.retain(|node| can_replace && self.desired.manages(&node.org));
+        lost
+    }
+
+    /// Notes the height that each follower must reach before it becomes a consenter. It is fixed
+    /// when the follower is first seen, because in a busy channel it never has the newest block.
+    pub(super) fn set_goals(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let known = std::mem::take(&mut out.record.goals);
+        for orderer in &view.orderers {
+            let name = &orderer.key.name;
+            let goal = match self.presence(orderer, view.name()) {
+                Presence::Has(ledger) if ledger.is_passive => {
+                    known.get(name).or(Some(&view.height))
+                }
+                Presence::Unknown => known.get(name),
+                Presence::Has(_) | Presence::Lacks | Presence::New => None,
+            };
+            if let Some(goal) = goal
+                && view.desired.consenters.contains(&orderer.key)
+            {
+                out.record.goals.insert(name.clone(), *goal);
+            }
+        }
+    }
+
+    /// Why a consenter without a ledger may not simply join. If too many start again without their
+    /// blocks, they form a quorum of their own, and create other blocks with the same numbers.
+    pub(super) fn wait_to_rejoin(
+        &self,
+        node: &Node,
+        view: &View<'a>,
+        out: &mut Draft<'a>,
+    ) -> Option<Wait> {
+        let quorum = &view.quorum;
+        let empty: Vec<_> = quorum
+            .own
+            .iter()
+            .filter(|node| self.lacks_ledger(node, view))
+            .collect();
+        let has_quorum = quorum.size - empty.len() >= quorum.needed;
+        if has_quorum && !view.is_raft() {
+            // BFT tolerates a consenter that has forgotten its votes.
+            return None;
+        }
+
+        // One that does not answer may be empty too, or may be the only one with the blocks.
+        let is_away = |node: &&Node| {
+            self.desired.manages(&node.org)
+                && matches!(
+                    self.presence(node, view.name()),
+                    Presence::Unknown | Presence::New
+                )
+        };
+        if let Some(away) = quorum.own.iter().copied().find(is_away) {
+            return Some(Wait::Network(format!(
+                "{}: the pod does not answer",
+                away.key
+            )));
+        }
+        // It has never voted, or the others keep the channel going. In the second case, it is among
+        // the `lost_orderers`, whose join waits for their removal anyway.
+        if !out.record.orderers.contains(&node.key.name) || has_quorum {
+            return None;
+        }
+
+        // The quorum is lost. Joining is still safe in two cases. Of two consenters, each has all
+        // blocks, because every block needs both.
+        let synced: Vec<_> = quorum
+            .own
+            .iter()
+            .filter_map(|node| self.synced(node, view))
+            .collect();
+        let is_complete = quorum.size == 2 && synced.len() == 1;
+        // And a channel with only its genesis block has nothing to lose. Peers of other companies
+        // and peers that do not answer may have more blocks.
+        let may_be_unused = view.height < 2 && view.desired.others.is_empty();
+        let is_unused = may_be_unused && !view.peers.iter().any(is_away);
+        if is_complete || is_unused {
+            // Only a new leader does not expect the empty consenter to remember its votes.
+            let has_old_leader = synced.iter().any(|ledger| ledger.is_leader == Some(true));
+            let reason = format!("{}: waiting until the leader has stepped down", view.name());
+            return has_old_leader.then_some(Wait::Network(reason));
+        }
+
+        let message = format!(
+            "`{}` has lost its quorum with the ledgers of {}",
+            view.name(),
+            first(5, empty.iter().map(|node| &node.key.name))
+        );
+        let problem = Problem::new(Code::FK0927, message)
+            .help("restore their volumes from a backup (`fabkube explain damage`)");
+        // If it may be unused, a peer is away. `readiness` waits for that, and then the case is
+        // clear.
+        if !may_be_unused && !view.is_damaged && !out.plan.obstacles.contains(&problem) {
+            out.plan.obstacles.push(problem);
+        }
+        Some(Wait::Earlier)
+    }
+
+    /// One update for each consenter that differs, in the order of their [`Turn`]s. The caller lets
+    /// only the first one that is ready run. `lost` is the result of [`Self::lost_orderers`].
+    pub(super) fn consenter_updates(
+        &self,
+        view: &View<'a>,
+        differences: &[&Difference<'a>],
+        lost: &[&'a Node],
+        out: &Draft<'a>,
+    ) -> Vec<Step> {
+        let quorum = &view.quorum;
+        let first_added = differences
+            .iter()
+            .find(|difference| difference.running.is_none());
+        let first_added = first_added.map(|difference| difference.key);
+
+        let mut steps = Vec::new();
+        for difference in differences {
+            // `None` if it belongs to another company, or if the files no longer have it.
+            let node = view.orderers.iter().copied().find(|node| {
+                matches!(&difference.key.part, Part::Consenter(key) if node.tls_key.as_ref() == Some(key))
+            });
+            let ledger = node.and_then(|node| self.ordering(node, view));
+            let is_working = node.is_none() || ledger.is_some();
+            let leads = ledger.is_some_and(|ledger| ledger.is_leader == Some(true));
+            let name = match (node, difference.running.or(difference.wanted)) {
+                (Some(node), _) => node.key.name.as_str(),
+                (None, setting) => {
+                    self.short_name(setting.map_or("", |setting| setting.fact("address")))
+                }
+            };
+
+            let mut step = self.update(view, &[difference]);
+            step.details.clear();
+            let change = match (difference.running, difference.wanted) {
+                (None, _) => ConsenterChange::Add,
+                (_, None) => ConsenterChange::Remove,
+                _ => ConsenterChange::Replace,
+            };
+            let verb = if change == ConsenterChange::Add {
+                step.effect = Effect::Add;
+                step.interrupts = quorum.size == 1 && Some(difference.key) == first_added;
+                step = step.after(self.wait_to_add(node, view, out));
+                "add"
+            } else if change == ConsenterChange::Remove {
+                step.effect = Effect::Remove;
+                // The leader may be one that the files no longer have.
+                step.interrupts = leads || node.is_none();
+                if lost.iter().any(|lost| lost.key.name == name) {
+                    step.hazards.clear();
+                    step = step.because("it has lost its ledger, and is added again");
+                }
+                // One that works stays until its successors vote, and until no peer sends the
+                // transactions of its clients there (see `gateways`).
+                let is_needed = is_working && (first_added.is_some() || out.has_stale_gateways);
+                step = step
+                    .later_if(is_needed)
+                    .after(self.wait_to_remove(node, view));
+                "remove"
+            } else if let Some(node) = node.filter(|node| view.has_old_key(node)) {
+                step.interrupts = leads;
+                // This wait comes before that for signatures, so that others sign only when it is
+                // due.
+                step.wait = self.wait_to_replace(node, view).or(step.wait);
+                "replace the key of"
+            } else {
+                // With a new address, it is away for a moment.
+                step.details = difference.lines();
+                step = step.later_if(quorum.up < quorum.size);
+                "change"
+            };
+            step.title = format!("{verb} consenter {name}");
+            steps.push((
+                Turn {
+                    is_working,
+                    change,
+                    leads,
+                },
+                step,
+            ));
+        }
+        steps.sort_by_key(|(turn, _)| *turn);
+        steps.into_iter().map(|(_, step)| step).collect()
+    }
+
+    /// The name of the StatefulSet at an address, if there is one; otherwise the address.
+    fn short_name<'s>(&self, address: &'s str) -> &'s str {
+        let mut labels = address.split('.');
+        let name = labels.next().unwrap_or_default();
+        let key = Key::new(labels.next().unwrap_or_default(), name);
+        if self.observed.workloads.contains_key(&key) {
+            name
+        } else {
+            address
+        }
+    }
+
+    /// A new consenter raises the quorum at once, but votes only when it has all blocks. So the
+    /// present ones must be able to reach the new quorum without it.
+    fn wait_to_add(&self, node: Option<&Node>, view: &View<'a>, out: &Draft<'a>) -> Option<Wait> {
+        if let Some(node) = node {
+            let goal = out.record.goals.get(&node.key.name);
+            let ledger = self.observed.ledger(node, view.name());
+            let has_blocks = ledger
+                .zip(goal)
+                .is_some_and(|(ledger, goal)| ledger.height >= *goal);
+            // With a system channel, an orderer gets the blocks only as a consenter.
+            if !self.is_ready(node) || !has_blocks && !self.desired.has_system_channel() {
+                let reason = format!("{}: is fetching the blocks of `{}`", node.key, view.name());
+                return Some(Wait::Network(reason));
+            }
+        }
+        let quorum = &view.quorum;
+        // From one consenter to two, a pause cannot be avoided.
+        let needed = view
+            .membership()?
+            .quorum_of(quorum.size + 1)?
+            .min(quorum.size);
+        (quorum.up < needed).then(|| view.too_few())
+    }
+
+    /// Those that stay must be a quorum of the smaller channel. If `node` is unknown, it is
+    /// assumed to be one that works.
+    fn wait_to_remove(&self, node: Option<&Node>, view: &View<'a>) -> Option<Wait> {
+        let quorum = &view.quorum;
+        let is_leaving = |other: &Node| node.is_some_and(|node| node.key == other.key);
+        let own = quorum
+            .with(Vote::Reliable)
+            .filter(|other| !is_leaving(other))
+            .count();
+        let is_working = node.is_none_or(|node| self.ordering(node, view).is_some());
+        // `up` includes the consenters of others, but the leader's count can be some seconds old.
+        let left = own.max(quorum.up.saturating_sub(usize::from(is_working)));
+        (left < view.membership()?.quorum_of(quorum.size - 1)?).then(|| view.too_few())
+    }
+}

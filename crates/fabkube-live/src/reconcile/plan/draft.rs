@@ -1,0 +1,95 @@
+//! A plan, and its part for one channel while that is being planned.
+
+use crate::reconcile::action::{Step, Wait};
+use crate::reconcile::damage::Damage;
+use crate::reconcile::hazard::HazardId;
+use crate::reconcile::record::Record;
+use fabkube_generate::desired::{Key, Node};
+use fabkube_model::diag::Problem;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What has to happen, and what cannot.
+#[derive(Clone, Debug, Default)]
+pub struct Plan {
+    /// In the order in which they usually run.
+    pub steps: Vec<Step>,
+    /// If there is one, no step may run.
+    pub refusals: Vec<Problem>,
+    /// Differences that no step resolves. They do not stop the steps.
+    pub obstacles: Vec<Problem>,
+    /// Each is also an obstacle.
+    pub damage: Vec<Damage>,
+}
+
+impl Plan {
+    /// Whether the network equals the files, and works.
+    pub fn is_empty(&self) -> bool {
+        self.steps.is_empty() && self.refusals.is_empty() && self.obstacles.is_empty()
+    }
+
+    /// The steps that can run now.
+    pub fn ready(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().filter(|step| step.wait.is_none())
+    }
+
+    /// The steps that change the network, without waits and bookkeeping.
+    pub fn changes(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().filter(|step| step.is_change())
+    }
+
+    /// The steps that wait for something to happen without fabkube, each with its reason.
+    pub fn waits(&self) -> impl Iterator<Item = (&Step, &str)> {
+        self.steps
+            .iter()
+            .filter_map(|step| match step.wait.as_ref()? {
+                Wait::Network(reason) => Some((step, reason.as_str())),
+                Wait::Earlier | Wait::Others => None,
+            })
+    }
+
+    /// Everything that needs consent. If the plan has a step without consent, none of its steps
+    /// may run, because the record notes changes before they happen.
+    pub fn hazards(&self) -> BTreeSet<HazardId> {
+        let all = self.steps.iter().flat_map(|step| &step.hazards);
+        all.map(|hazard| hazard.id.clone()).collect()
+    }
+
+    pub(super) fn refused(refusals: impl IntoIterator<Item = Problem>) -> Self {
+        Self {
+            refusals: refusals.into_iter().collect(),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn append(&mut self, other: Self) {
+        self.steps.extend(other.steps);
+        self.refusals.extend(other.refusals);
+        self.obstacles.extend(other.obstacles);
+    }
+
+    pub(super) fn add(&mut self, step: Step) {
+        self.steps.push(step);
+    }
+
+    /// Adds a step that a node needs before it works.
+    pub(super) fn add_for(&mut self, node: &Node, step: Step) {
+        let explains = Some(node.key.clone());
+        self.add(Step { explains, ..step });
+    }
+}
+
+/// What the stages of one channel have decided.
+#[derive(Default)]
+pub(super) struct Draft<'a> {
+    pub plan: Plan,
+    /// The record as it should be.
+    pub record: Record,
+    /// Whether an update of settings has to come before new chaincode definitions.
+    pub is_changing: bool,
+    /// Whether peers still send transactions to orderers that the configuration no longer lists.
+    pub has_stale_gateways: bool,
+    /// The peers that have to restart for that reason, and whether they can do so now.
+    pub stale_gateways: BTreeMap<&'a Key, bool>,
+    /// The orderers that have to restart for a new consensus type.
+    pub migrating: Vec<&'a Node>,
+}

@@ -1,0 +1,58 @@
+//! Restarts peers when their channel loses an orderer. The gateway of a peer that had the channel
+//! at its start keeps the orderers of that moment, because it subscribes to updates too late
+//! (fabric 2.5 and 3.1 `internal/peer/node/start.go`, serve).
+
+use super::draft::Draft;
+use super::planner::{Planner, Presence};
+use super::view::View;
+use fabkube_generate::channel::Settings;
+use std::collections::BTreeSet;
+
+/// The orderers' addresses, each with the value that lists it.
+fn endpoints(settings: &Settings) -> BTreeSet<String> {
+    let all = settings.iter().filter(|(key, _)| key.lists_orderers());
+    all.flat_map(|(key, setting)| {
+        setting
+            .facts
+            .keys()
+            .map(move |address| format!("{key} {address}"))
+    })
+    .collect()
+}
+
+impl<'a> Planner<'a> {
+    /// Notes the pods that know removed orderers, in the record and for [`Self::restarts`].
+    pub(super) fn find_stale_gateways(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let Some(comparison) = view
+            .comparison
+            .filter(|_| self.desired.version.features().gateway)
+        else {
+            return;
+        };
+        let running = endpoints(&comparison.running);
+        let has_lost = !out.record.endpoints.is_subset(&running) && !view.is_new;
+        let will_lose = !running.is_subset(&endpoints(&comparison.wanted)) && !view.is_new;
+        let known = std::mem::take(&mut out.record.stale_gateways);
+        out.record.endpoints = running;
+
+        for &peer in &view.peers {
+            let has_channel = matches!(
+                self.presence(peer, view.name()),
+                Presence::Has(_) | Presence::Unknown
+            );
+            let Some(pod) = self.pod(peer).filter(|_| has_channel) else {
+                continue;
+            };
+            let is_stale = has_lost || known.contains(&pod.uid);
+            if is_stale {
+                out.record.stale_gateways.insert(pod.uid.clone());
+            }
+            if (is_stale || will_lose) && self.desired.manages(&peer.org) {
+                out.has_stale_gateways |= is_stale;
+                // It must be in the record, and must have the new configuration when it starts.
+                let is_due = known.contains(&pod.uid) && self.synced(peer, view).is_some();
+                out.stale_gateways.insert(&peer.key, is_due);
+            }
+        }
+    }
+}

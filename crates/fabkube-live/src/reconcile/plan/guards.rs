@@ -1,0 +1,215 @@
+//! Reasons to change nothing at all: another network, missing keys, or a jump between versions.
+
+use super::planner::Planner;
+use crate::reconcile::Observed;
+use crate::reconcile::observed::Object;
+use crate::reconcile::record::Record;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::Node;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Role;
+use fabric_client::Error;
+use std::collections::BTreeSet;
+
+/// Why the cluster has another project's network, if it has.
+pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> {
+    let reason = other_keys(desired, observed).or_else(|| other_objects(desired, observed));
+    let Some(reason) = reason else {
+        return other_channel(desired, observed);
+    };
+    let remedy = match desired.agent() {
+        Some(_) => {
+            "restore its keys: in the right project, run `fabkube render | kubectl apply -f -`"
+        }
+        None => {
+            "if a colleague has replaced a CA, update your files and run `fabkube crypto unseal`; \
+             otherwise, select the right project with `-C`, namespace with `-n`, or cluster with \
+             `--context`"
+        }
+    };
+    let help = format!("{remedy}; to replace that network and lose its data, delete its namespace");
+    Some(Problem::new(Code::FK0920, reason).help(help))
+}
+
+fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
+    if let Some(org) = desired.orgs.iter().find(|org| observed.is_foreign(org)) {
+        return Some(format!(
+            "the namespace `{}` contains another project's network: the CAs in its Secret `{}` \
+             are not in your `crypto-config`",
+            org.secret.namespace, org.secret
+        ));
+    }
+
+    // The Secrets prove nothing if they cannot be read, or if kubectl has just overwritten them.
+    let own: BTreeSet<_> = desired
+        .orgs
+        .iter()
+        .flat_map(|org| &org.authorities)
+        .collect();
+    let is_own = |record: &Record| {
+        record
+            .authorities
+            .iter()
+            .any(|authority| own.contains(authority))
+    };
+    let inventory = &observed.inventory;
+    let is_proven = !observed.authorities.is_empty() && inventory.records.values().any(is_own);
+    let mut nodes = observed.nodes.iter().filter(|_| !is_proven);
+    if let Some((key, _)) =
+        nodes.find(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)))
+    {
+        return Some(format!(
+            "the TLS certificate of `{key}` is not from a CA in your `crypto-config`"
+        ));
+    }
+
+    let records = inventory.records.values().chain(&inventory.other_records);
+    let foreign = records.filter(|record| !is_own(record));
+    let names: BTreeSet<_> = foreign.flat_map(|record| &record.nodes).collect();
+    let nodes = desired
+        .nodes
+        .iter()
+        .filter(|node| names.contains(&node.key.name));
+    let claim = nodes
+        .map(|node| node.key.claim("data"))
+        .find(|claim| inventory.claims.contains_key(claim))?;
+    Some(format!(
+        "the volume `{}/{claim}` belongs to another project's network, with other CAs",
+        claim.namespace
+    ))
+}
+
+fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
+    for (object, found) in &observed.inventory.objects {
+        if let Object::Foreign(network) = found {
+            return Some(format!(
+                "the {} `{}/{}` belongs to the network `{network}`, but `network.name` in your \
+                 files is `{}`",
+                object.kind, object.key.namespace, object.key, desired.name
+            ));
+        }
+    }
+
+    // Two projects can have the same name, and no organization in common.
+    let mut all = observed.workloads.iter();
+    let (key, _) =
+        all.find(|(_, workload)| workload.is_node && workload.network == desired.name)?;
+    let is_known = |node: &Node| observed.workloads.contains_key(&node.key);
+    (observed.authorities.is_empty() && !desired.nodes.iter().any(is_known)).then(|| {
+        format!(
+            "the namespace `{}` contains another project's network, with nodes such as `{key}`",
+            key.namespace
+        )
+    })
+}
+
+fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
+    desired.channels.iter().find_map(|channel| {
+        let own = &channel.genesis.as_ref()?.hash;
+        let node = desired.members(channel).find(|node| {
+            let ledger = observed.ledger(node, &channel.name);
+            ledger.is_some_and(|ledger| ledger.genesis.as_ref().is_some_and(|found| found != own))
+        })?;
+        let name = &channel.name;
+        let message = format!(
+            "`{}` has another channel `{name}`: its genesis block is not the one in your \
+             `channel-artifacts`",
+            node.key
+        );
+        Some(Problem::new(Code::FK0920, message).help(format!(
+            "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` and \
+             its entry in `fabkube.lock`, and run `fabkube channel fetch 0 --channel {name} -o \
+             channel-artifacts/{name}.block`"
+        )))
+    })
+}
+
+impl Planner<'_> {
+    /// Without an administrator, a node's state is unknown, and stays so.
+    pub(super) fn unusable_keys(&self) -> Vec<Problem> {
+        let (desired, mut refusals) = (self.desired, Vec::new());
+        for org in desired
+            .orgs
+            .iter()
+            .filter(|org| org.is_locked_out && desired.manages(&org.name))
+        {
+            let message = format!(
+                "your files revoke `{}`, which would lock you out",
+                org.admin
+            );
+            let help = format!("run `fabkube crypto renew --new-key --node {}`", org.admin);
+            refusals.push(Problem::new(Code::FK0370, message).help(help));
+        }
+
+        let found = self
+            .managed_nodes()
+            .filter_map(|node| self.observed.nodes.get(&node.key));
+        let reasons: BTreeSet<_> = found.filter_map(|node| node.anonymous.as_ref()).collect();
+        refusals.extend(reasons.into_iter().map(|reason| {
+            Problem::new(Code::FK0307, reason).help(
+                "run `fabkube crypto unseal`, renew the certificate with `fabkube crypto \
+                 renew`, or select another organization with `--org`",
+            )
+        }));
+        refusals
+    }
+
+    /// Why a node cannot change to the version of Fabric in the files.
+    pub(super) fn version_jump(&self) -> Option<Problem> {
+        let wanted = self.desired.version;
+        let records = self.observed.inventory.records.values();
+        let recorded = records
+            .filter_map(|record| record.fabric_version.as_ref()?.parse().ok())
+            .max();
+        self.managed_nodes().find_map(|node| {
+            // After `destroy`, only the volumes and the record are left.
+            let has_pod = self.pod(node).is_some();
+            let recorded = recorded.filter(|_| !has_pod && !self.is_new(node));
+            let running = self.observed.version(node).or(recorded)?;
+            let stage = match (running.major, wanted.major) {
+                (old, new) if old > new && (self.is_outdated(node) || !has_pod) => {
+                    format!("set `fabric.version` to {running} or later in values.yaml")
+                }
+                (1, 3..) => "first upgrade to Fabric 2.5".to_owned(),
+                (1, 2) if !self.desired.has_system_channel() => {
+                    "keep the system channel during the upgrade".to_owned()
+                }
+                (2, 3..) => self.stage_before_fabric_3(node)?.to_owned(),
+                _ => return None,
+            };
+            let message = format!(
+                "`{}` cannot change from Fabric {running} to {wanted}",
+                node.key
+            );
+            let help = format!("{stage}, and run `fabkube apply` (`fabkube explain upgrade`)");
+            Some(Problem::new(Code::FK0924, message).help(help))
+        })
+    }
+
+    fn stage_before_fabric_3(&self, node: &Node) -> Option<&'static str> {
+        if node.role == Role::Peer {
+            return None;
+        }
+
+        let mut configs = self
+            .observed
+            .channels
+            .values()
+            .filter_map(|channel| channel.config.as_ref());
+        if configs.any(|answer| {
+            answer
+                .as_ref()
+                .is_ok_and(|config| config.quorum().is_none())
+        }) {
+            return Some("keep Fabric 2.5, change to Raft");
+        }
+        self.has_former_system_channel(node)
+            .then_some("keep Fabric 2.5, remove the system channel")
+    }
+
+    /// Whether an orderer still has the system channel that the files no longer have.
+    pub(super) fn has_former_system_channel(&self, orderer: &Node) -> bool {
+        let name = self.desired.former_system_channel.as_ref();
+        name.is_some_and(|name| self.observed.ledger(orderer, name).is_some())
+    }
+}

@@ -1,0 +1,335 @@
+//! Which nodes join and leave channels, and with which block.
+
+use super::draft::{Draft, Plan};
+use super::planner::{Planner, Presence};
+use super::view::View;
+use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
+use crate::reconcile::hazard::Harm;
+use fabkube_generate::channel::{Part, Setting};
+use fabkube_generate::desired::{Key, Node};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{Beginning, JoinBy, Role};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The steps by which orderers leave channels, and the channels that each peer has to leave.
+#[derive(Default)]
+pub(super) struct Departures<'a> {
+    pub plan: Plan,
+    pub unjoins: BTreeMap<&'a Key, Vec<String>>,
+}
+
+impl<'a> Planner<'a> {
+    /// Creates a channel through the system channel.
+    pub(super) fn create(&self, view: &View<'a>, wait: Option<Wait>, out: &mut Draft<'a>) {
+        if view.desired.beginning != Beginning::Transaction || !view.is_new {
+            return;
+        }
+
+        let (name, channel) = (view.name(), view.name().to_owned());
+        if view.orderers.is_empty() {
+            let message = format!("fabkube cannot reach the orderers that create `{name}`");
+            let help =
+                "let Jobs in the cluster do this: `fabkube render --populate | kubectl apply -f -`";
+            let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
+            return out.plan.obstacles.push(problem.help(help));
+        }
+        let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
+        let step = Step {
+            signers: members
+                .intersection(&self.desired.scope.signers)
+                .cloned()
+                .collect(),
+            ..Step::new(
+                Action::Create { channel },
+                Effect::Add,
+                "create channel",
+                &name,
+            )
+        };
+        if !step.signers.is_empty() {
+            let is_starting = view.orderers.iter().any(|orderer| {
+                !self.is_ready(orderer) && !self.desired.is_partner(&orderer.key.namespace)
+            });
+            out.plan.add(step.after(wait).later_if(is_starting));
+        }
+    }
+
+    /// A channel that starts again, for example after `destroy --delete-volumes`, has the
+    /// consenters and the CAs of its genesis block.
+    pub(super) fn check_genesis(&self, view: &View<'a>, out: &mut Draft<'a>) {
+        let genesis = view
+            .desired
+            .genesis
+            .as_ref()
+            .filter(|_| view.is_new && view.desired.others.is_empty());
+        let Some(comparison) = genesis.and_then(|genesis| genesis.comparison.as_ref()) else {
+            return;
+        };
+        let consenters = comparison
+            .running
+            .keys()
+            .filter(|key| matches!(key.part, Part::Consenter(_)));
+        let staying = consenters
+            .filter(|key| comparison.wanted.contains_key(key))
+            .count();
+        let has_left_ca = |(key, old): (_, &Setting)| {
+            let has_left = |root: &String| self.desired.orgs.iter().any(|org| org.has_left(root));
+            let new = comparison.wanted.get(key);
+            old.roots.iter().any(has_left)
+                && new.is_some_and(|new| !new.roots.is_subset(&old.roots))
+        };
+        let needed = comparison.membership.quorum();
+        let lacking = match needed.is_some_and(|needed| staying < needed) {
+            true => Some("the orderers"),
+            false => comparison.running.iter().any(has_left_ca).then_some("a CA"),
+        };
+        if let Some(lacking) = lacking {
+            let name = view.name();
+            let message = format!(
+                "`{name}` cannot start: your files no longer have {lacking} in its genesis block"
+            );
+            let help = format!(
+                "to start it with a new ledger, run `fabkube channel genesis --replace --channel \
+                 {name}`"
+            );
+            let problem = Problem::new(Code::FK0927, message).at(&view.desired.place);
+            out.plan.refusals.push(problem.help(help));
+        }
+    }
+
+    /// `lost` are the consenters that must leave the configuration before they join again.
+    pub(super) fn join_orderers(&self, view: &View<'a>, lost: &[&'a Node], out: &mut Draft<'a>) {
+        let name = view.name();
+        let quorum = &view.quorum;
+        for &node in view
+            .orderers
+            .iter()
+            .filter(|orderer| self.desired.manages(&orderer.org))
+        {
+            let is_wanted = view.desired.consenters.contains(&node.key);
+            let is_consenter = quorum.has(node);
+            match self.presence(node, name) {
+                Presence::Unknown => continue,
+                Presence::Has(ledger) => {
+                    let is_raft = view.is_raft();
+                    // It has missed its removal, and would keep using its old Raft ID.
+                    let is_stale = is_raft && is_wanted && !is_consenter && !ledger.is_passive;
+                    if is_stale && !self.desired.has_system_channel() {
+                        let step = leave(node, name).because("it joins again as a new consenter");
+                        out.plan
+                            .add_for(node, step.later_if(!view.takes_transactions()));
+                    }
+                    continue;
+                }
+                Presence::Lacks | Presence::New => {}
+            }
+            if self.desired.has_system_channel() {
+                if is_consenter && view.found.is_some() {
+                    let reason = format!("has not received `{name}` from the other orderers");
+                    out.plan.add_for(node, Step::waiting(&node.key, reason));
+                }
+                continue;
+            }
+
+            let from = view.source.map_or(Source::Genesis, |source| {
+                Source::ConfigBlock(source.key.clone())
+            });
+            let mut step = self.join(node, view, from);
+            // Blocks that only an unreachable node has must not be created a second time.
+            let is_certain = view.is_new || view.comparison.is_some();
+            // A follower delivers no blocks, so nobody could read a channel that only it has.
+            let is_founded_here = quorum
+                .own
+                .iter()
+                .any(|consenter| self.desired.manages(&consenter.org));
+            step = step
+                .later_if(!is_certain)
+                .later_if(view.is_new && is_founded_here && !is_consenter)
+                .later_if(lost.iter().any(|lost| lost.key == node.key));
+            if is_consenter {
+                step = step.after(self.wait_to_rejoin(node, view, out));
+            }
+            if view
+                .recorded
+                .is_some_and(|record| !view.is_new && record.orderers.contains(&node.key.name))
+            {
+                step = step.because("it has lost its ledger");
+            }
+            out.plan.add_for(node, step);
+        }
+    }
+
+    /// `snapshot_wait` is set while a peer joins another channel by a snapshot.
+    pub(super) fn join_peers(
+        &self,
+        view: &View<'a>,
+        mut snapshot_wait: Option<Wait>,
+        out: &mut Draft<'a>,
+    ) {
+        let name = view.name();
+        let (mut sources, mut may_have) = (BTreeMap::new(), BTreeSet::new());
+        for &peer in &view.peers {
+            if matches!(
+                self.presence(peer, name),
+                Presence::Unknown | Presence::Has(_)
+            ) {
+                may_have.insert(&peer.org);
+            }
+            if self.synced(peer, view).is_some() {
+                // The last one, because peers make no blocks meanwhile, and most clients use the
+                // first.
+                sources.insert(&peer.org, &peer.key);
+            }
+        }
+        let members = view.members();
+        // See `View::is_new`.
+        let is_early = view.desired.beginning == Beginning::Block
+            && view.desired.others.is_empty()
+            && view
+                .quorum
+                .own
+                .iter()
+                .any(|consenter| self.desired.manages(&consenter.org))
+            && view
+                .recorded
+                .is_none_or(|record| record.orderers.is_empty())
+            && view.height < 2;
+
+        for &peer in view
+            .peers
+            .iter()
+            .filter(|peer| self.desired.manages(&peer.org))
+        {
+            if !matches!(self.presence(peer, name), Presence::Lacks | Presence::New) {
+                continue;
+            }
+            let wants_snapshot = peer.join_by == JoinBy::Snapshot
+                && self.desired.version.features().snapshots
+                && view.height > 1;
+            let snapshot = sources.get(&peer.org).filter(|_| wants_snapshot);
+            let mut step = match (snapshot, &view.desired.genesis) {
+                (Some(&source), _) => Step {
+                    interrupts: true,
+                    ..self.join(peer, view, Source::Snapshot(source.clone()))
+                }
+                .because(format!(
+                    "from a snapshot of {source}, which commits no blocks meanwhile"
+                ))
+                // A peer makes or imports one snapshot at a time.
+                .after(snapshot_wait.clone()),
+                (None, Some(_)) => self.join(peer, view, Source::Genesis),
+                (None, None) => {
+                    let source = view.source.map(|source| source.key.clone());
+                    self.join(peer, view, Source::FirstBlock(source.unwrap_or_default()))
+                        .later_if(view.source.is_none())
+                }
+            };
+            // A peer that is about to get a snapshot must not start with all blocks instead.
+            let is_source_away =
+                wants_snapshot && snapshot.is_none() && may_have.contains(&peer.org);
+            let is_outside = members
+                .as_ref()
+                .is_some_and(|members| !members.contains(&*peer.msp_id));
+            // In a shared channel, the peer's own blocks may be the only ones that show the update.
+            let is_outside = is_outside && view.desired.others.is_empty();
+            step = step.later_if(is_early || is_outside || is_source_away);
+            if snapshot.is_some() && step.wait.is_none() {
+                snapshot_wait = Some(Wait::Earlier);
+            }
+            out.plan.add_for(peer, step);
+        }
+    }
+
+    fn join(&self, node: &Node, view: &View<'a>, from: Source) -> Step {
+        let name = view.name();
+        let action = Action::Join {
+            node: node.key.clone(),
+            channel: name.to_owned(),
+            from,
+        };
+        // An old version crashes on new capabilities.
+        let is_old = self.is_outdated(node)
+            && (node.role == Role::Peer
+                || self.observed.version(node) != Some(self.desired.version));
+        let is_away = !matches!(self.presence(node, name), Presence::Lacks);
+        Step::new(action, Effect::Add, format!("join `{name}`"), &node.key)
+            .after(is_away.then(|| Wait::Network(format!("{}: the pod does not run", node.key))))
+            .later_if(is_old)
+    }
+
+    /// Removes nodes from channels that the files do not give them.
+    pub(super) fn departures(&self, views: &[View<'a>]) -> Departures<'a> {
+        let mut all = Departures::default();
+        let version = self.desired.version;
+        for node in self.managed_nodes() {
+            let found = self.observed.nodes.get(&node.key);
+            let ledgers = found
+                .into_iter()
+                .flat_map(|found| found.ledgers.iter().flatten());
+            for (name, _) in ledgers.filter(|(name, _)| !node.channels.contains(name)) {
+                let refusal = match node.role {
+                    Role::Peer if version.features().unjoin => {
+                        all.unjoins.entry(&node.key).or_default().push(name.clone());
+                        None
+                    }
+                    Role::Peer => {
+                        let message =
+                            format!("peers of Fabric {version} cannot leave the channel `{name}`");
+                        let help = "keep the channel and its `orgs` in network.yaml, or upgrade \
+                                    to Fabric 2.5";
+                        Some(Problem::new(Code::FK0923, message).help(help))
+                    }
+                    // Fabric lets orderers keep all channels that the system channel has created.
+                    Role::Orderer if self.desired.has_system_channel() => None,
+                    Role::Orderer => {
+                        let view = views.iter().find(|view| view.name() == name);
+                        let is_needed = view.is_some_and(|view| {
+                            view.comparison.is_none() || view.has_consenter(node)
+                        });
+                        let harm = Harm::DeletesLedgers {
+                            channels: vec![name.clone()],
+                        };
+                        let step =
+                            leave(node, name).destroying(harm.of(&[&node.key.qualified(), name]));
+                        all.plan
+                            .add(step.because("not in your files").later_if(is_needed));
+                        self.needed_by_others(node, name).filter(|_| view.is_none())
+                    }
+                };
+                if let Some(refusal) =
+                    refusal.filter(|refusal| !all.plan.refusals.contains(refusal))
+                {
+                    all.plan.refusals.push(refusal);
+                }
+            }
+        }
+        all
+    }
+
+    /// Other companies keep a channel that the files no longer have, and need its consenters.
+    fn needed_by_others(&self, orderer: &Node, channel: &str) -> Option<Problem> {
+        let record = self.observed.inventory.records.get(channel)?;
+        let ledger = self.observed.ledger(orderer, channel)?;
+        (record.is_shared && !ledger.is_passive).then(|| {
+            let message =
+                format!("other companies use `{channel}`, and your orderers are its consenters");
+            Problem::new(Code::FK0923, message).help(
+                "keep the channel in network.yaml, and first remove your consenters or these \
+                 companies from its profile",
+            )
+        })
+    }
+}
+
+fn leave(orderer: &Node, channel: &str) -> Step {
+    let action = Action::Leave {
+        node: orderer.key.clone(),
+        channel: channel.to_owned(),
+    };
+    Step::new(
+        action,
+        Effect::Remove,
+        format!("leave `{channel}`"),
+        &orderer.key,
+    )
+}

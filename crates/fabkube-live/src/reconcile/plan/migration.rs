@@ -1,0 +1,201 @@
+//! Changes the consensus type: maintenance mode, the update, a restart of all orderers, and the end
+//! of maintenance mode (fabric `docs/source/raft_bft_migration.md`).
+
+use super::difference::Difference;
+use super::draft::Draft;
+use super::planner::Planner;
+use super::view::View;
+use crate::reconcile::action::{Step, Wait};
+use crate::reconcile::hazard::Harm;
+use crate::reconcile::record::Migration;
+use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey, Settings};
+use fabkube_model::diag::{Code, Problem};
+use std::collections::BTreeSet;
+
+fn type_key() -> SettingKey {
+    SettingKey::new(&["Orderer"], Part::Value("ConsensusType".to_owned()))
+}
+
+fn consensus(settings: &Settings) -> Option<&str> {
+    Some(settings.get(&type_key())?.fact("type"))
+}
+
+fn consenters(settings: &Settings) -> Vec<&SettingKey> {
+    settings
+        .keys()
+        .filter(|key| matches!(key.part, Part::Consenter(_)))
+        .collect::<Vec<_>>()
+}
+
+/// The running and the wanted consensus type, if they differ.
+pub(super) fn types(comparison: &Comparison) -> Option<(&str, &str)> {
+    let both = consensus(&comparison.running).zip(consensus(&comparison.wanted));
+    both.filter(|(old, new)| old != new)
+}
+
+/// Whether a setting changes together with the consensus type.
+pub(super) fn is_part(key: &SettingKey) -> bool {
+    key.is_value("ConsensusType")
+        || key.is_value("KafkaBrokers")
+        || matches!(&key.part, Part::Policy(name) if name == "BlockValidation")
+}
+
+impl View<'_> {
+    /// Whether the channel has another consensus type than the files, or that is unknown.
+    pub(super) fn may_have_old_type(&self) -> bool {
+        self.comparison
+            .is_none_or(|comparison| types(comparison).is_some())
+    }
+}
+
+impl<'a> Planner<'a> {
+    /// The changes of the consensus type that Fabric does not allow.
+    pub(super) fn impossible_migrations(&self, views: &[View<'a>]) -> Vec<Problem> {
+        let known = || {
+            views
+                .iter()
+                .filter_map(|view| Some((view, view.comparison?)))
+        };
+        let mut refusals = Vec::new();
+        for (view, comparison) in known() {
+            let Some((old, new)) = types(comparison) else {
+                continue;
+            };
+            let (before, after) = (
+                consenters(&comparison.running),
+                consenters(&comparison.wanted),
+            );
+            let stays = known().find(|(_, other)| consensus(&other.wanted) == Some(old));
+            let help = match (old, new, stays) {
+                _ if view
+                    .orderers
+                    .iter()
+                    .any(|orderer| self.has_former_system_channel(orderer)) =>
+                {
+                    "first change the type with the system channel, and remove that afterwards"
+                        .to_owned()
+                }
+                ("solo" | "kafka", "etcdraft", Some((other, _)))
+                    if self.desired.has_system_channel() =>
+                {
+                    format!(
+                        "also change it in the profile of `{}`, because all channels change \
+                         together",
+                        other.name()
+                    )
+                }
+                ("solo", "etcdraft", _) if after.len() > 1 => {
+                    "first change to Raft with only the running orderer, and add others later"
+                        .to_owned()
+                }
+                ("etcdraft", "BFT", _) if before != after => "first add or remove consenters with \
+                                                              Raft, and then change to BFT with \
+                                                              the same ones"
+                    .to_owned(),
+                ("solo" | "kafka", "etcdraft", _) | ("etcdraft", "BFT", _) => continue,
+                (_, "BFT", _) => "first change to Raft".to_owned(),
+                _ => format!("write `OrdererType: {old}` in configtx.yaml again"),
+            };
+            let message = format!("`{}` cannot change from `{old}` to `{new}`", view.name());
+            let problem = Problem::new(Code::FK0924, message).at(&view.desired.place);
+            refusals.push(problem.help(format!("{help} (`fabkube explain upgrade`)")));
+        }
+        refusals
+    }
+
+    /// The steps up to the new type in the configuration.
+    pub(super) fn begin_migration(
+        &self,
+        view: &View<'a>,
+        differences: &[&Difference<'a>],
+        out: &mut Draft<'a>,
+    ) -> Vec<Step> {
+        out.record.migration = Some(Migration::Begun);
+        let mut orderers = view.orderers.iter();
+        let is_early = orderers.any(|node| self.is_outdated(node) || !self.is_ready(node));
+        let start = self.change_state(view, ConsensusState::Maintenance);
+
+        let mut update = self.update(view, differences).later_if(start.is_some());
+        update.title = "change the consensus type".to_owned();
+        update.details = view
+            .comparison
+            .and_then(types)
+            .map(|(old, new)| format!("{old} → {new}"))
+            .into_iter()
+            .collect::<Vec<_>>();
+        update.interrupts = true;
+        let hazard = Harm::ChangesConsensus.of(&[view.name(), &update.details.concat()]);
+        update = update
+            .because("all orderers restart, and transactions stop until the end")
+            .destroying(hazard);
+        start
+            .into_iter()
+            .chain([update])
+            .map(|step| step.later_if(is_early))
+            .collect()
+    }
+
+    /// The steps after it. `wait` is set while other channels still have their old type.
+    pub(super) fn migrate(&self, view: &View<'a>, wait: Option<Wait>, out: &mut Draft<'a>) {
+        let (Some(comparison), Some(migration)) = (view.comparison, out.record.migration.clone())
+        else {
+            return;
+        };
+        if types(comparison).is_some() {
+            return;
+        }
+        let orderers = view
+            .orderers
+            .iter()
+            .filter(|orderer| self.desired.manages(&orderer.org));
+        let orderers: Vec<_> = orderers.copied().collect();
+        let are_synced = orderers
+            .iter()
+            .all(|orderer| self.synced(orderer, view).is_some());
+        let Some(end) = self.change_state(view, ConsensusState::Normal) else {
+            // Peers get no blocks in maintenance mode, so only orderers know that it has ended.
+            out.record.migration.take_if(|_| are_synced);
+            return;
+        };
+        out.is_changing = true;
+
+        let Migration::Restarting(old) = migration else {
+            if wait.is_none() && are_synced {
+                let pods = orderers.iter().filter_map(|orderer| self.pod(orderer));
+                let pods: BTreeSet<_> = pods.map(|pod| pod.uid.clone()).collect();
+                out.record.migration = Some(Migration::Restarting(pods));
+            }
+            return out.plan.add(end.after(Some(Wait::Earlier)));
+        };
+
+        let mut is_restarting = false;
+        for node in orderers {
+            if self.pod(node).is_some_and(|pod| old.contains(&pod.uid)) {
+                is_restarting = true;
+                out.migrating.push(node);
+            }
+        }
+        out.plan.add(
+            end.later_if(is_restarting)
+                .later_if(!view.takes_transactions()),
+        );
+    }
+
+    /// `None` if the channel has this state.
+    fn change_state(&self, view: &View<'a>, state: ConsensusState) -> Option<Step> {
+        let comparison = view
+            .comparison
+            .filter(|comparison| comparison.state != state)?;
+        let guard = comparison
+            .running
+            .get(&type_key())
+            .map(|setting| &setting.guard);
+        let mut step = self.signed(view, Edit::State(state), guard.into_iter());
+        step.interrupts = state == ConsensusState::Maintenance;
+        step.title = format!(
+            "{} maintenance mode",
+            if step.interrupts { "start" } else { "end" }
+        );
+        Some(step)
+    }
+}

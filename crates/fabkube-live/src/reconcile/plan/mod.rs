@@ -1,0 +1,88 @@
+//! Decides how a network becomes equal to the files: what changes, in which order, and what needs
+//! consent. A plan lists all steps that can be foreseen. Those without a [`Wait`] can run at the
+//! same time; then the network is observed and planned again.
+//!
+//! [`plan`] calls the stages in order. Each reads the `Planner`, which never changes, and
+//! returns its part of the plan.
+//!
+//! [`Wait`]: super::action::Wait
+
+mod draft;
+mod planner;
+mod view;
+
+mod agents;
+mod chaincodes;
+mod channel;
+mod config;
+mod consenters;
+mod definitions;
+mod difference;
+mod gateways;
+mod guards;
+mod joins;
+mod keys;
+mod migration;
+mod objects;
+mod packages;
+mod readiness;
+mod restarts;
+mod signatures;
+#[cfg(test)]
+pub(super) mod tests;
+
+pub use draft::Plan;
+pub use guards::other_network;
+
+use super::Observed;
+use super::damage::Damage;
+use fabkube_generate::desired::Desired;
+use planner::Planner;
+use restarts::Reasons;
+
+/// Plans the next steps. Takes time in proportion to the number of nodes times channels.
+pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
+    let refusal =
+        other_network(desired, observed).or_else(|| agents::other_files(desired, observed));
+    if let Some(refusal) = refusal {
+        return Plan::refused([refusal]);
+    }
+
+    let planner = Planner::new(desired, observed);
+    let views = planner.views();
+    let planner = Planner {
+        rotation: planner.rotation(&views),
+        ..planner
+    };
+
+    let objects = planner.objects();
+    let channels = planner.channels(&views);
+    let departures = planner.departures(&views);
+    let reasons = Reasons {
+        migrating: channels.migrating,
+        stale_gateways: channels.stale_gateways,
+        unjoins: departures.unjoins,
+        is_early: objects.are_changing || channels.undoes_revocations,
+    };
+
+    let mut plan = Plan::refused(planner.unusable_keys());
+    plan.obstacles
+        .extend(planner.damage.iter().map(Damage::problem));
+    plan.damage.clone_from(&planner.damage);
+    plan.append(objects.plan);
+    plan.refusals.extend(planner.version_jump());
+    plan.append(planner.starts());
+    plan.append(planner.packages());
+    plan.append(channels.plan);
+    plan.append(departures.plan);
+    // These stages depend on what else happens.
+    plan.append(planner.restarts(&views, &reasons, &plan));
+    plan.append(planner.readiness(&plan));
+    plan.append(planner.prune(&views, &plan));
+
+    if desired.agent().is_some() {
+        plan = planner.without_a_person(plan);
+    }
+    plan.steps.sort_by_key(|step| step.action.kind().rank());
+    plan
+}

@@ -1,0 +1,334 @@
+//! Kubernetes objects: applying them, enlarging volumes, and deleting what the files no longer
+//! have.
+
+use super::draft::Plan;
+use super::planner::Planner;
+use super::view::View;
+use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::reconcile::hazard::Harm;
+use crate::reconcile::observed::{Changed, Object, PackageUse};
+use fabkube_generate::channel::Part;
+use fabkube_generate::desired::{Key, ObjectKey, Volume};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{Role, names, quantity};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The steps for objects that differ from their manifests.
+pub(super) struct Objects {
+    pub plan: Plan,
+    /// Whether an object changes before any pod may restart.
+    pub are_changing: bool,
+}
+
+/// The remedy for an object that another tool has applied.
+fn applied_by(tool: &str) -> String {
+    format!("{tool} has applied this object: let it apply the change, and add `--skip-manifests`")
+}
+
+impl<'a> Planner<'a> {
+    /// Applies namespaces first, and workloads after everything that their pods mount.
+    pub(super) fn objects(&self) -> Objects {
+        let mut plan = Plan::default();
+        if self.desired.applies_manifests() {
+            self.volumes(&mut plan);
+            self.check_templates(&mut plan);
+        }
+
+        let mut steps = Vec::new();
+        for object in self.desired.objects() {
+            match self.object(object, &mut plan) {
+                Some(step) if self.rotation.holds_object(object) => {
+                    plan.add(step.after(Some(Wait::Earlier)))
+                }
+                Some(step) => steps.push((object, step)),
+                None => {}
+            }
+        }
+
+        let stage = |object: &ObjectKey| (object.kind != "Namespace", object.is_workload());
+        let first = steps.iter().map(|(object, _)| stage(object)).min();
+        for (object, step) in steps {
+            plan.add(Step {
+                explains: object.is_workload().then(|| object.key.clone()),
+                ..step.later_if(Some(stage(object)) > first)
+            });
+        }
+        Objects {
+            plan,
+            are_changing: first.is_some(),
+        }
+    }
+
+    fn object(&self, object: &ObjectKey, plan: &mut Plan) -> Option<Step> {
+        let (kind, key) = (&object.kind, &object.key);
+        let apply = |effect, verb| {
+            Step::new(
+                Action::Apply(object.clone()),
+                effect,
+                format!("{verb} {kind}"),
+                key,
+            )
+        };
+        let found = self.observed.inventory.objects.get(object);
+        Some(match found.unwrap_or(&Object::Missing) {
+            Object::Same | Object::Foreign(_) | Object::Extra { .. } => return None,
+            Object::Missing => apply(Effect::Add, "create"),
+            Object::Unadopted => apply(Effect::None, "adopt"),
+            Object::Deleting => Step::waiting(key, format!("Kubernetes is deleting this {kind}")),
+            Object::Rejected { reason, applier } => {
+                let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
+                let help = match (&**kind, applier) {
+                    (_, Some(tool)) => applied_by(tool),
+                    ("Namespace", None) => "if the cluster's administrator creates it, write \
+                                            `namespaces: {create: false}` in values.yaml"
+                        .to_owned(),
+                    (_, None) => "correct the setting in values.yaml, or get the rights in \
+                                  `fabkube explain troubleshoot`; if another tool applies the \
+                                  manifests, add `--skip-manifests`"
+                        .to_owned(),
+                };
+                plan.refusals
+                    .push(Problem::new(Code::FK0922, message).help(help));
+                return None;
+            }
+            Object::PodRefused(reason) => {
+                let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
+                let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
+                            `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
+                            memory: 1Gi}}`, or ask the cluster's administrator";
+                plan.refusals
+                    .push(Problem::new(Code::FK0922, message).help(help));
+                return None;
+            }
+            Object::Occupied => {
+                let namespace = &key.namespace;
+                let message = format!(
+                    "the address of another company's node would replace the {kind} \
+                     `{namespace}/{key}`"
+                );
+                let help = "ask that company to use another namespace, or to set a `host` in \
+                            `expose`, and import its new file";
+                plan.refusals
+                    .push(Problem::new(Code::FK0930, message).help(help));
+                return None;
+            }
+            Object::Changed(Changed {
+                fields,
+                claims,
+                is_unowned,
+                applier,
+            }) => {
+                let mut step = apply(Effect::Change, "update");
+                step.details.clone_from(fields);
+                step.details.extend(applier.map(applied_by));
+                if claims.is_some() {
+                    step.action = Action::Recreate(object.clone());
+                }
+                if *is_unowned {
+                    step.subject = key.qualified();
+                    step = step.destroying(Harm::TakesOver.of(&[kind, &key.qualified()]));
+                }
+                step
+            }
+        })
+    }
+
+    /// A peer that has blocks cannot change its state database, and Kafka's volumes never change.
+    fn check_templates(&self, plan: &mut Plan) {
+        let volumes = self.desired.local.volumes.iter();
+        let wanted: BTreeSet<_> = volumes
+            .map(|volume| (&volume.workload, volume.name))
+            .collect();
+        let inventory = &self.observed.inventory;
+        let has_claim = |of: &Key, name| inventory.claims.contains_key(&of.claim(name));
+        for (ObjectKey { kind, key }, found) in &inventory.objects {
+            let has_couchdb = match found {
+                Object::Changed(Changed {
+                    claims: Some(names),
+                    ..
+                }) => names.iter().any(|name| name == "couchdb"),
+                Object::Missing if kind == "StatefulSet" => has_claim(key, "couchdb"),
+                _ => continue,
+            };
+            if *found != Object::Missing && !wanted.contains(&(key, "data")) {
+                let message = format!("the volumes of `{key}` cannot change");
+                self.refuse_volume(key, message, "restore its `storage`", plan);
+            } else if has_claim(key, "data") && has_couchdb != wanted.contains(&(key, "couchdb")) {
+                let message = format!("the peer `{key}` cannot change its state database");
+                self.refuse_volume(key, message, "restore its `stateDatabase`", plan);
+            }
+        }
+    }
+
+    fn volumes(&self, plan: &mut Plan) {
+        let desired = self.desired;
+        let managed = desired.managed_workloads();
+        let managed: BTreeSet<_> = managed.map(|workload| &workload.key).collect();
+        for Volume {
+            workload,
+            name,
+            storage,
+        } in &desired.local.volumes
+        {
+            let key = workload.claim(name);
+            let claim = self.observed.inventory.claims.get(&key);
+            let Some(claim) = claim.filter(|_| managed.contains(workload)) else {
+                continue;
+            };
+
+            let (old, new) = (&claim.size, &storage.size);
+            let remedy = format!("set its `storage.size` to {old} again");
+            if let Some(class) = &storage.class
+                && claim.class != storage.class
+            {
+                let message = format!("the volume `{key}` cannot move to the class `{class}`");
+                self.refuse_volume(workload, message, "restore its `storage.className`", plan);
+            } else if quantity(new) < quantity(old) {
+                let message = format!("the volume `{key}` cannot shrink from {old} to {new}");
+                self.refuse_volume(workload, message, &remedy, plan);
+            } else if let Some(reason) = &claim.refusal {
+                let message =
+                    format!("the volume `{key}` cannot grow from {old} to {new}: {reason}");
+                self.refuse_volume(workload, message, &remedy, plan);
+            } else if quantity(new) > quantity(old) {
+                let grow = Action::Grow {
+                    claim: key.clone(),
+                    size: new.clone(),
+                };
+                let step = Step::new(grow, Effect::Change, "enlarge volume", &key);
+                plan.add(step.because(format!("{old} → {new}")));
+            }
+        }
+    }
+
+    /// Only the first volume is reported: they usually have the same cause.
+    fn refuse_volume(&self, workload: &Key, message: String, remedy: &str, plan: &mut Plan) {
+        if plan
+            .refusals
+            .iter()
+            .all(|refusal| refusal.code != Code::FK0921)
+        {
+            let mut help = format!("{remedy} in values.yaml");
+            // Only a copy may be deleted. Of two consenters, neither can be spared.
+            let nodes = &self.desired.nodes;
+            if let Some(node) = nodes.iter().find(|node| node.key == *workload)
+                && nodes.iter().filter(|other| other.org == node.org).count()
+                    > 1 + usize::from(node.role == Role::Orderer)
+                && (node.role == Role::Peer || !self.desired.has_system_channel())
+            {
+                help += &format!(
+                    "; or change one node at a time, and let it fetch its ledgers again: `kubectl \
+                     -n {} delete statefulset,pvc -l app={workload}`",
+                    workload.namespace
+                );
+            }
+            plan.refusals
+                .push(Problem::new(Code::FK0921, message).help(help));
+        }
+    }
+
+    /// Deletes objects last, after the `other` steps, when no channel needs them.
+    pub(super) fn prune(&self, views: &[View<'a>], other: &Plan) -> Plan {
+        let mut plan = Plan::default();
+        let objects = self.observed.inventory.objects.iter();
+        let extra: Vec<_> = objects
+            .filter_map(|(object, found)| match found {
+                Object::Extra { org, component }
+                    if self.desired.manages(org)
+                        && self.desired.can_own(&object.key.namespace, component) =>
+                {
+                    Some((object, component))
+                }
+                _ => None,
+            })
+            .collect();
+        if extra.is_empty() {
+            return plan;
+        }
+
+        let (uses, named) = (self.package_uses(), self.desired.named_namespaces());
+        let mut is_early = !other.steps.is_empty() || !other.obstacles.is_empty();
+        let mut steps = Vec::new();
+        for (object, component) in extra {
+            let key = &object.key;
+            let change = [&*object.kind, &key.qualified()];
+            let title = format!("delete {}", object.kind);
+            let mut step = Step::new(Action::Delete(object.clone()), Effect::Remove, title, key);
+            if object.kind == "StatefulSet" {
+                self.check_consenter(key, views, &mut plan);
+                step = step.destroying(Harm::RemovesNode.of(&change));
+            } else if object.is_workload() && component == names::CHAINCODE {
+                let server = self.observed.workloads.get(key);
+                let users = server.and_then(|server| uses.get(server.package.as_ref()?));
+                for used in users.into_iter().flatten() {
+                    if self.is_replaced(used, views) {
+                        is_early = true;
+                    } else {
+                        let channel = used.channel.clone();
+                        step = step.destroying(Harm::RemovesServer { channel }.of(&change));
+                    }
+                }
+            }
+            if !named.contains(&*key.namespace) {
+                step.subject = key.qualified();
+                let namespace = key.namespace.clone();
+                step = step.destroying(Harm::DeletesElsewhere { namespace }.of(&change));
+            }
+            let step = step.because("not in your files");
+            match &**component {
+                // It would undo the changes of this run.
+                names::OPERATOR => plan.add(step),
+                _ => steps.push(step),
+            }
+        }
+        for step in steps {
+            plan.add(step.later_if(is_early));
+        }
+        plan
+    }
+
+    fn package_uses(&self) -> BTreeMap<&'a String, Vec<&'a PackageUse>> {
+        let mut uses = BTreeMap::<_, Vec<_>>::new();
+        let peers = self.observed.nodes.values();
+        for (package, users) in peers.flat_map(|peer| peer.packages.iter().flatten().flatten()) {
+            uses.entry(package).or_default().extend(users);
+        }
+        uses
+    }
+
+    /// Whether other steps end this use: by a new definition, or because peers leave the channel.
+    fn is_replaced(&self, used: &PackageUse, views: &[View<'a>]) -> bool {
+        let view = views.iter().find(|view| view.name() == used.channel);
+        let is_defined = |view: &View<'_>| {
+            view.desired
+                .chaincodes
+                .iter()
+                .any(|chaincode| chaincode.name == used.chaincode)
+        };
+        view.is_none_or(is_defined)
+    }
+
+    /// Deleting an orderer that stays a consenter would cost the channel a vote.
+    fn check_consenter(&self, orderer: &Key, views: &[View<'a>], plan: &mut Plan) {
+        let prefix = format!("{orderer}.{}.", orderer.namespace);
+        for view in views {
+            let mut wanted = view
+                .comparison
+                .into_iter()
+                .flat_map(|comparison| &comparison.wanted);
+            if wanted.any(|(key, setting)| {
+                matches!(key.part, Part::Consenter(_))
+                    && setting.fact("address").starts_with(&prefix)
+            }) {
+                let message = format!(
+                    "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",
+                    view.name()
+                );
+                let problem = Problem::new(Code::FK0923, message).at(&view.desired.place);
+                let help =
+                    "also remove it from `Consenters` and `OrdererEndpoints` in configtx.yaml";
+                plan.refusals.push(problem.help(help));
+            }
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Installs chaincode packages on peers.
+
+use super::draft::Plan;
+use super::planner::Planner;
+use crate::reconcile::action::{Action, Effect, Step, Wait};
+use fabkube_generate::desired::Node;
+use std::collections::BTreeSet;
+
+impl Planner<'_> {
+    pub(super) fn packages(&self) -> Plan {
+        let mut plan = Plan::default();
+        let selected = self
+            .desired
+            .chaincodes()
+            .filter(|chaincode| self.is_selected(chaincode));
+        let selected: BTreeSet<_> = selected
+            .flat_map(|chaincode| chaincode.packages.values())
+            .collect();
+        let has_selection = self.desired.scope.chaincodes.is_some();
+        for peer in self
+            .managed_nodes()
+            .filter(|node| !node.packages.is_empty())
+        {
+            let found = self.observed.nodes.get(&peer.key);
+            let wait = match found.and_then(|found| found.packages.as_ref()) {
+                // A restart can bring the builder that the package needs.
+                Some(Ok(_)) => self.is_outdated(peer).then_some(Wait::Earlier),
+                Some(Err(error)) if !self.is_outdated(peer) => {
+                    plan.add_for(peer, Step::waiting(&peer.key, error.to_string()));
+                    continue;
+                }
+                None if self.is_new(peer) => Some(Wait::Earlier),
+                _ => continue,
+            };
+            for package in &peer.packages {
+                if self.has_package(peer, package) || has_selection && !selected.contains(package) {
+                    continue;
+                }
+                let action = Action::Install {
+                    node: peer.key.clone(),
+                    package: package.clone(),
+                };
+                let label = package.split(':').next().unwrap_or_default();
+                let step = Step::new(action, Effect::Add, format!("install `{label}`"), &peer.key);
+                plan.add_for(peer, step.after(wait.clone()));
+            }
+        }
+        plan
+    }
+
+    pub(super) fn has_package(&self, peer: &Node, package: &str) -> bool {
+        let found = self.observed.nodes.get(&peer.key);
+        matches!(found.and_then(|found| found.packages.as_ref()), Some(Ok(all)) if all.contains_key(package))
+    }
+}

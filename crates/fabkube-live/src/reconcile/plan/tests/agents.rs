@@ -1,0 +1,278 @@
+//! Plans of the operator, alone and with the operators of other namespaces.
+
+use super::lessons::{approve, upgrade};
+use super::*;
+use crate::reconcile::action::Delivery;
+use crate::reconcile::record::Signature;
+use fabkube_generate::desired::{Key, Org};
+
+/// The plan is that of the only operator.
+fn operated(change: impl FnOnce(&mut World)) -> Case {
+    let mut case = Case::new(change);
+    case.desired.scope.mode = Mode::Agent {
+        bundle: key("operator"),
+    };
+    case.observed.inventory.objects.clear();
+    case.observed
+        .inventory
+        .bundles
+        .insert(key("operator"), String::new());
+    case
+}
+
+/// The plan is that of the operator of `a`. The other orgs have their own.
+fn with_partners(change: impl FnOnce(&mut World)) -> Case {
+    let mut case = operated(change);
+    case.desired.scope.orgs = Some(["a".into()].into());
+    case.desired.scope.signers = ["a".into()].into();
+    case.desired.orgs.extend(["b", "o"].map(|name| Org {
+        msp_id: name.into(),
+        secret: Key::new(name, "msp"),
+        ..Org::default()
+    }));
+    case
+}
+
+fn obstacles(case: &mut Case) -> Vec<Code> {
+    case.plan()
+        .obstacles
+        .iter()
+        .map(|obstacle| obstacle.code)
+        .collect()
+}
+
+/// Version 2 is committed, and the files have version 1 again.
+fn revert(world: &mut World) {
+    world.files.version = 2;
+    world.converge();
+    world.files.version = 1;
+    for server in ["a-1", "b-1"] {
+        world.execute(&Action::Apply(files::object(server)), Consent::Withheld);
+    }
+    world.tick(|| true);
+}
+
+#[test]
+fn a_revert_needs_consent_in_the_files() {
+    let mut case = operated(revert);
+    assert_eq!(
+        (case.ready().len(), obstacles(&mut case)),
+        (0, vec![Code::FK0928])
+    );
+
+    // Users have this ID in their files, so it must never change.
+    assert_eq!(case.hazards(), ["downgrade-5874c997aba6"]);
+    let problem = case.plan().obstacles.remove(0);
+    assert!(
+        problem
+            .message
+            .ends_with("takes `cc` back from version 2 to 1")
+    );
+    assert!(
+        problem
+            .help
+            .unwrap()
+            .contains("`allow: [downgrade-5874c997aba6]`")
+    );
+    case.desired.allowed = case.hazards().into_iter().collect();
+    assert_eq!((case.ready().len(), obstacles(&mut case)), (2, vec![]));
+}
+
+#[test]
+fn consent_for_one_revert_does_not_permit_the_next() {
+    let mut second = operated(|world| {
+        revert(world);
+        world.converge();
+        revert(world);
+    });
+    second.desired.allowed = operated(revert).hazards().into_iter().collect();
+    assert_eq!(obstacles(&mut second), [Code::FK0928]);
+}
+
+#[test]
+fn a_blocked_operator_still_repairs() {
+    let mut case = operated(|world| {
+        revert(world);
+        world.volumes.get_mut("a1").unwrap().heights.clear();
+    });
+    assert_eq!(case.ready(), ["join `one`: a1"]);
+}
+
+#[test]
+fn an_operator_removes_nothing_even_with_consent() {
+    let mut case = operated(|world| {
+        world.files.channels.insert("two");
+        world.converge();
+        world.files.channels.remove("two");
+    });
+    case.desired.allowed = case.hazards().into_iter().collect();
+    assert_eq!(case.ready(), [""; 0]);
+    assert!(obstacles(&mut case).contains(&Code::FK0928));
+}
+
+#[test]
+fn an_operator_with_older_files_does_nothing() {
+    let mut case = operated(outdate);
+    case.desired.scope.checksum = "old".into();
+    assert_eq!(case.refusals(), [Code::FK0929]);
+}
+
+#[test]
+fn only_an_operator_that_the_files_lack_has_to_be_removed() {
+    let is_removed = |bundle| {
+        let mut case = Case::running();
+        case.observed
+            .inventory
+            .bundles
+            .insert(key(bundle), "old".into());
+        case.plan()
+            .refusals
+            .remove(0)
+            .help
+            .unwrap()
+            .contains("remove it")
+    };
+    assert!(is_removed("fabric-operator") && !is_removed("flow"));
+}
+
+#[test]
+fn an_operator_reports_removed_nodes() {
+    let mut case = operated(|_| {});
+    let node = observed::Workload {
+        is_node: true,
+        network: "fabric".into(),
+        ..Default::default()
+    };
+    case.observed.workloads.insert(key("gone"), node);
+    assert_eq!(obstacles(&mut case), [Code::FK0928]);
+}
+
+#[test]
+fn an_operator_neither_restarts_nor_touches_a_node_whose_manifest_is_missing() {
+    let mut case = operated(|world| {
+        outdate(world);
+        world.workloads.get_mut("a1").unwrap().setting = 1;
+        world.volumes.get_mut("a1").unwrap().heights.clear();
+    });
+    case.desired.workloads[4].settings.insert("new".into());
+    assert_eq!(case.plan().changes().count(), 0);
+
+    let without = |name: &str| obstacles(&mut operated(|world| _ = world.workloads.remove(name)));
+    assert_eq!(
+        (without("a1"), without("a-1")),
+        (vec![Code::FK0929], vec![])
+    );
+}
+
+#[test]
+fn an_operator_only_repairs_until_all_manifests_are_applied() {
+    let mut case = operated(|world| {
+        world.files.batch_size = 1;
+        world.volumes.get_mut("b1").unwrap().heights.clear();
+    });
+    case.desired.workloads[4].settings.insert("new".into());
+    assert_eq!(case.ready(), ["join `one`: b1"]);
+    assert_eq!(obstacles(&mut case), [Code::FK0929]);
+}
+
+#[test]
+fn an_operator_ignores_the_channels_of_its_partners() {
+    let mut case = with_partners(|world| world.files.channels = ["one", "two"].into());
+    let own = case.desired.nodes.iter_mut().filter(|node| node.org == "a");
+    own.for_each(|node| node.channels.truncate(1));
+    assert!(case.plan().is_empty());
+}
+
+#[test]
+fn no_node_restarts_with_different_keys() {
+    let mut case = operated(outdate);
+    assert_eq!(case.ready(), ["restart: o1"]);
+    case.observed.other_secrets.insert(key("o1"));
+    assert_eq!(case.ready(), [""; 0]);
+}
+
+#[test]
+fn a_commit_waits_for_the_approvals_of_partners() {
+    assert_eq!(
+        with_partners(upgrade).ready(),
+        ["approve `cc` 2 in `one` as sequence 2: a"]
+    );
+    assert_eq!(
+        with_partners(|world| approve(world, &["a"])).first().others,
+        ["b"]
+    );
+    assert_eq!(
+        with_partners(|world| approve(world, &["a", "b"])).ready(),
+        ["commit `cc` 2 as sequence 2: one"]
+    );
+}
+
+/// An update that `a` and `b` must sign, and how the operator of `a` delivers it.
+fn delivery(published: impl Fn(Signature) -> Vec<Signature>) -> Option<Delivery> {
+    let mut case = with_partners(|_| {});
+    let msp = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
+    case.comparison().wanted.get_mut(&msp).unwrap().digest = "new".into();
+    case.observed.inventory.signatures = published(Signature {
+        channel: "one".into(),
+        sequence: 0,
+        checksum: String::new(),
+        edit: Edit::Settings(vec![msp]),
+        msp_id: "b".into(),
+        header: String::new(),
+        signature: String::new(),
+    });
+    case.plan().ready().find_map(|step| match step.action {
+        Action::Update { delivery, .. } => Some(delivery),
+        _ => None,
+    })
+}
+
+#[test]
+fn the_operator_that_completes_the_signatures_submits() {
+    assert_eq!(delivery(|_| vec![]), Some(Delivery::Publish));
+    assert_eq!(
+        delivery(|signature| vec![Signature {
+            msp_id: "a".into(),
+            ..signature
+        }]),
+        None
+    );
+    assert_eq!(
+        delivery(|signature| vec![signature]),
+        Some(Delivery::Submit)
+    );
+}
+
+#[test]
+fn signatures_for_other_files_or_configurations_do_not_count() {
+    let other_files = |signature| {
+        vec![Signature {
+            checksum: "old".into(),
+            ..signature
+        }]
+    };
+    assert_eq!(delivery(other_files), Some(Delivery::Publish));
+    assert_eq!(
+        delivery(|signature| vec![Signature {
+            sequence: 7,
+            ..signature
+        }]),
+        Some(Delivery::Publish)
+    );
+}
+
+#[test]
+fn partner_cannot_request_changes_that_are_not_in_the_files() {
+    let mut case = with_partners(|_| {});
+    let member = SettingKey::new(&["Application", "a"], Part::Group);
+    case.observed.inventory.signatures.push(Signature {
+        channel: "one".into(),
+        sequence: 0,
+        checksum: String::new(),
+        edit: Edit::Settings(vec![member]),
+        msp_id: "b".into(),
+        header: String::new(),
+        signature: String::new(),
+    });
+    assert_eq!(case.ready(), [""; 0]);
+}

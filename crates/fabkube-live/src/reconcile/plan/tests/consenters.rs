@@ -1,0 +1,327 @@
+//! The quorum, in the rare cases that few random histories reach.
+
+use super::*;
+use crate::reconcile::observed::PodState;
+use crate::reconcile::quorum::{Quorum, Vote};
+use fabkube_model::network::Beginning;
+
+const NOTHING: [&str; 0] = [];
+const REMOVAL: [&str; 1] = ["remove consenter o2: one"];
+const JOIN: [&str; 1] = ["join `one`: o2"];
+
+/// A running network with this many orderers, of which some have lost their ledger.
+fn emptied(orderers: usize, empty: &[&str], change: impl FnOnce(&mut World)) -> Case {
+    let mut world = World::default();
+    world.files.orderers = orderers;
+    world.converge();
+    for node in empty {
+        world.volumes.get_mut(*node).unwrap().heights.clear();
+    }
+    change(&mut world);
+    Case::of(world)
+}
+
+fn set_height(world: &mut World, height: u64) {
+    world.channels.get_mut("one").unwrap().height = height;
+    let ledgers = world
+        .volumes
+        .values_mut()
+        .flat_map(|volume| volume.heights.values_mut());
+    ledgers.for_each(|known| *known = height);
+}
+
+fn forget_orderers(world: &mut World) {
+    world.records.get_mut("one").unwrap().orderers.clear();
+}
+
+fn make_bft(world: &mut World) {
+    world.files.consensus = "BFT";
+    world.channels.get_mut("one").unwrap().config.consensus = "BFT";
+}
+
+fn consenter(name: &str) -> SettingKey {
+    SettingKey::new(&["Orderer"], Part::Consenter(name.into()))
+}
+
+impl Case {
+    fn shared(mut self) -> Self {
+        self.desired.channels[0].others.insert("x".into());
+        self
+    }
+
+    /// Gives an orderer to an org that this run does not act for.
+    fn without_rights_to(mut self, name: &str) -> Self {
+        let mut nodes = self.desired.nodes.iter_mut();
+        nodes.find(|node| node.key.name == name).unwrap().org = "p".into();
+        self.desired.scope.orgs = Some(["o", "a", "b"].map(Into::into).into());
+        self
+    }
+
+    fn step(&mut self, title: &str) -> Option<Step> {
+        self.plan()
+            .steps
+            .into_iter()
+            .find(|step| step.title.starts_with(title))
+    }
+
+    fn has_lost_quorum(&mut self) -> bool {
+        let plan = self.plan();
+        let is_reported = matches!(&plan.obstacles[..], [only] if only.code == Code::FK0927);
+        is_reported && plan.ready().next().is_none()
+    }
+
+    fn waits_for_quorum(&mut self, title: &str) -> bool {
+        let wait = self.step(title).unwrap().wait;
+        matches!(wait, Some(Wait::Network(reason)) if reason.contains("too few"))
+    }
+}
+
+#[test]
+fn only_a_ready_consenter_with_all_blocks_is_reliable() {
+    let has = |vote, change: fn(&mut Case)| {
+        let mut case = Case::running();
+        change(&mut case);
+        let quorum = Quorum::new(
+            &case.desired,
+            &case.observed,
+            &case.desired.channels[0],
+            None,
+        );
+        quorum.with(vote).any(|node| node.key.name == "o1")
+    };
+    assert!(has(Vote::Reliable, |_| {}));
+    assert!(has(Vote::Missing, |case| case.ledger("o1").is_passive = true));
+    assert!(has(Vote::Doubtful, |case| case.ledger("o1").height -= 1));
+    assert!(has(Vote::Doubtful, |case| case
+        .observed
+        .workloads
+        .get_mut(&key("o1"))
+        .unwrap()
+        .pods[0]
+        .state = PodState::NotReady));
+    assert!(has(Vote::Doubtful, |case| case
+        .observed
+        .nodes
+        .get_mut(&key("o1"))
+        .unwrap()
+        .anonymous =
+        Some(String::new())));
+}
+
+#[test]
+fn without_a_record_only_a_channel_in_use_has_lost_consenters() {
+    let unrecorded = |empty, height| {
+        emptied(3, empty, |world| {
+            forget_orderers(world);
+            set_height(world, height);
+        })
+    };
+    assert_eq!(unrecorded(&["o2"], 1).ready(), REMOVAL);
+    assert_eq!(unrecorded(&["o2"], 2).shared().ready(), JOIN);
+    assert!(unrecorded(&["o1", "o2"], 2).has_lost_quorum());
+
+    let mut young = unrecorded(&["o1", "o2"], 1);
+    assert_eq!(young.ready(), ["join `one`: o1", "join `one`: o2"]);
+    assert_eq!(young.observed.inventory.records["one"].orderers.len(), 1);
+}
+
+#[test]
+fn a_silent_consenter_stays_as_it_is_in_the_record() {
+    let is_recorded = |before: fn(&mut World)| {
+        let mut case = emptied(3, &[], |world| {
+            before(world);
+            world.unreachable.insert("o1".into());
+        });
+        case.plan();
+        case.observed.inventory.records["one"]
+            .orderers
+            .contains("o1")
+    };
+    assert!(is_recorded(|_| {}) && !is_recorded(forget_orderers));
+}
+
+#[test]
+fn a_lost_consenter_is_only_removed_if_it_can_be_added_again() {
+    let lost = || emptied(3, &["o2"], |_| {});
+    assert_eq!(lost().shared().ready(), REMOVAL);
+    assert_eq!(lost().hazards(), NOTHING);
+    assert!(!lost().first().interrupts && lost().plan().obstacles.is_empty());
+
+    let mut with_system_channel = lost();
+    with_system_channel.desired.channels[0].beginning = Beginning::SystemBlock;
+    for mut case in [
+        with_system_channel,
+        lost().without_rights_to("o2"),
+        emptied(3, &["o1", "o2"], |_| {}),
+        emptied(4, &["o2"], make_bft),
+    ] {
+        assert!(case.step("remove").is_none());
+    }
+}
+
+#[test]
+fn empty_consenters_never_form_a_quorum_of_their_own() {
+    let at = |height| emptied(3, &["o1", "o2"], |world| set_height(world, height));
+    assert!(at(2).has_lost_quorum());
+    assert!(at(1).shared().has_lost_quorum());
+    assert_eq!(at(1).ready().len(), 2);
+    assert!(emptied(4, &["o1", "o2"], make_bft).has_lost_quorum());
+
+    // This peer may have more blocks.
+    let mut unsure = emptied(3, &["o1", "o2"], |world| {
+        set_height(world, 1);
+        world.unreachable.insert("a0".into());
+    });
+    assert!(unsure.ready().is_empty() && unsure.plan().obstacles.is_empty());
+}
+
+#[test]
+fn only_raft_waits_for_all_consenters_before_an_empty_one_joins() {
+    let with_silent = |change: fn(&mut World)| {
+        emptied(5, &["o2"], |world| {
+            change(world);
+            world.unreachable.insert("o1".into());
+        })
+    };
+    assert_eq!(with_silent(make_bft).ready(), JOIN);
+    assert_eq!(with_silent(forget_orderers).shared().ready(), NOTHING);
+    assert_eq!(
+        with_silent(forget_orderers).without_rights_to("o1").ready(),
+        JOIN
+    );
+}
+
+#[test]
+fn one_of_two_consenters_rejoins_if_the_other_has_all_blocks_and_does_not_lead() {
+    let lost = || emptied(2, &["o1"], |_| {});
+    assert_eq!(lost().ready(), ["join `one`: o1"]);
+    let (mut led, mut incomplete) = (lost(), lost());
+    led.ledger("o0").is_leader = Some(true);
+    assert_eq!(led.ready(), NOTHING);
+    incomplete.ledger("o0").height -= 1;
+    assert!(incomplete.has_lost_quorum());
+}
+
+/// The files add orderers, which follow the channel and have all its blocks.
+fn with_followers(from: usize, to: usize, down: &[&str]) -> Case {
+    emptied(from, &[], |world| {
+        world.files.orderers = to;
+        world.apply_all();
+        for number in from..to {
+            world
+                .volumes
+                .get_mut(&format!("o{number}"))
+                .unwrap()
+                .heights
+                .insert("one".into(), 1);
+        }
+        world.tick(|| true);
+        world.down.extend(down.iter().map(ToString::to_string));
+    })
+}
+
+#[test]
+fn a_follower_is_added_when_it_works_and_the_others_are_the_new_quorum() {
+    let is_ready = |case: &mut Case| case.ready() == ["add consenter o3: one"];
+    let mut case = with_followers(3, 4, &[]);
+    assert!(is_ready(&mut case) && !case.step("add").unwrap().interrupts);
+    assert!(
+        case.observed.inventory.records["one"]
+            .goals
+            .keys()
+            .eq(["o3"])
+    );
+    case.ledger("o3").height -= 1;
+    assert!(!is_ready(&mut case));
+
+    let mut case = with_followers(3, 4, &[]);
+    case.observed.workloads.get_mut(&key("o3")).unwrap().pods[0].state = PodState::NotReady;
+    assert!(!is_ready(&mut case));
+    assert!(with_followers(3, 4, &["o1"]).waits_for_quorum("add"));
+    assert!(!with_followers(4, 5, &["o1"]).waits_for_quorum("add"));
+}
+
+#[test]
+fn only_the_second_consenter_interrupts_clients() {
+    let plan = with_followers(1, 3, &[]).plan();
+    let additions = plan
+        .steps
+        .iter()
+        .filter(|step| step.title.starts_with("add"));
+    assert!(additions.map(|step| step.interrupts).eq([true, false]));
+}
+
+/// The files keep an orderer, but not as a consenter.
+fn demoted(orderers: usize, name: &str, down: &[&str]) -> Case {
+    let mut case = emptied(orderers, &[], |world| {
+        world.down.extend(down.iter().map(ToString::to_string))
+    });
+    case.comparison().wanted.remove(&consenter(name));
+    case
+}
+
+#[test]
+fn a_consenter_is_removed_if_the_others_are_the_new_quorum() {
+    assert!(demoted(3, "o2", &["o1"]).waits_for_quorum("remove"));
+    assert_eq!(demoted(3, "o2", &["o2"]).ready(), REMOVAL);
+    assert_eq!(demoted(4, "o2", &["o1"]).ready(), REMOVAL);
+    assert!(demoted(3, "o0", &[]).first().interrupts);
+
+    assert!(demoted(2, "o0", &["o1"]).waits_for_quorum("remove"));
+    let mut gone = emptied(3, &[], |world| {
+        world.files.orderers = 2;
+        world.down.insert("o2".into());
+    });
+    assert!(!gone.waits_for_quorum("remove"));
+
+    // The leader has not counted the others yet.
+    let mut case = demoted(3, "o2", &[]);
+    for orderer in ["o0", "o1", "o2"] {
+        case.ledger(orderer).active_consenters = Some(1);
+    }
+    assert_eq!(case.ready(), REMOVAL);
+}
+
+#[test]
+fn a_working_consenter_stays_until_its_successor_votes() {
+    let wait = |down: &[&str]| {
+        let mut case = with_followers(3, 4, down);
+        case.comparison().wanted.remove(&consenter("o2"));
+        case.ledger("o3").height = 0;
+        case.step("remove").unwrap().wait
+    };
+    assert_eq!((wait(&[]), wait(&["o2"])), (Some(Wait::Earlier), None));
+}
+
+#[test]
+fn a_consenter_changes_its_address_only_while_all_work() {
+    let moved = |down: &[&str]| {
+        let mut case = emptied(3, &[], |world| {
+            world.down.extend(down.iter().map(ToString::to_string))
+        });
+        case.comparison()
+            .wanted
+            .get_mut(&consenter("o2"))
+            .unwrap()
+            .digest = "new".into();
+        case.ready()
+    };
+    assert_eq!(
+        (moved(&[]), moved(&["o1"])),
+        (vec!["change consenter o2: one".to_owned()], vec![])
+    );
+}
+
+#[test]
+fn a_removed_orderer_is_named_after_its_stateful_set() {
+    let mut case = Case::new(|world| world.files.orderers = 2);
+    let removed = case.comparison().running.get_mut(&consenter("o2")).unwrap();
+    removed
+        .facts
+        .insert("address".into(), "o2.fabric.svc:7050".into());
+    let step = case.step("remove").unwrap();
+    assert!(
+        step.title == "remove consenter o2" && step.interrupts,
+        "{step:?}"
+    );
+}

@@ -1,0 +1,404 @@
+//! Plans for a simulated network: the cases that random histories do not contain.
+
+mod agents;
+mod consenters;
+mod keys;
+mod lessons;
+mod ownership;
+mod progress;
+
+use super::{Plan, plan};
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Source, Step, Wait};
+use crate::reconcile::observed::{self, Claim};
+use crate::reconcile::record::Migration;
+use crate::simulation::files::{self, key};
+use crate::simulation::{Consent, World};
+use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey};
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Mode, ObjectKey, Volume};
+use fabkube_model::diag::Code;
+use fabkube_model::network::{FabricVersion, JoinBy, Storage};
+use fabric_client::Error;
+use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
+
+/// A running network, whose files and observation a test changes.
+pub struct Case {
+    pub desired: Desired,
+    pub observed: Observed,
+}
+
+impl Case {
+    pub fn running() -> Self {
+        Self::new(|_| {})
+    }
+
+    fn new(change: impl FnOnce(&mut World)) -> Self {
+        let mut world = World::default();
+        world.converge();
+        change(&mut world);
+        Self::of(world)
+    }
+
+    fn of(mut world: World) -> Self {
+        let desired = world.desired();
+        Self {
+            observed: world.observe(&desired),
+            desired,
+        }
+    }
+
+    /// The plan after the record is written.
+    fn plan(&mut self) -> Plan {
+        for step in plan(&self.desired, &self.observed).ready() {
+            if let Action::Record(record) = &step.action {
+                self.observed
+                    .inventory
+                    .records
+                    .insert(record.channel.clone(), record.clone());
+            }
+        }
+        plan(&self.desired, &self.observed)
+    }
+
+    fn add_manifest(&mut self, object: ObjectKey) {
+        self.desired.scope.mode = Mode::WithManifests([self.desired.objects(), &[object]].concat());
+    }
+
+    /// The IDs of all hazards.
+    fn hazards(&mut self) -> Vec<String> {
+        self.plan()
+            .hazards()
+            .iter()
+            .map(|id| id.as_str().to_owned())
+            .collect()
+    }
+
+    pub fn ready(&mut self) -> Vec<String> {
+        self.plan().ready().map(Step::label).collect()
+    }
+
+    fn refusals(&mut self) -> Vec<Code> {
+        self.plan()
+            .refusals
+            .iter()
+            .map(|refusal| refusal.code)
+            .collect()
+    }
+
+    fn comparison(&mut self) -> &mut Comparison {
+        let channel = self.observed.channels.get_mut("one").unwrap();
+        &mut channel
+            .comparison
+            .as_mut()
+            .unwrap()
+            .as_mut()
+            .unwrap()
+            .comparison
+    }
+
+    fn chaincode(&mut self) -> &mut observed::Chaincode {
+        let channel = self.observed.channels.get_mut("one").unwrap();
+        channel.chaincodes.get_mut("cc").unwrap().as_mut().unwrap()
+    }
+
+    fn collection(&mut self) -> &mut StaticCollectionConfig {
+        let all = self.desired.channels[0].chaincodes[0]
+            .definition
+            .collections
+            .as_mut()
+            .unwrap();
+        all.config[0].static_collection_config.as_mut().unwrap()
+    }
+}
+
+/// Applies a new setting, but restarts nothing.
+fn outdate(world: &mut World) {
+    world.files.setting = 1;
+    world
+        .workloads
+        .values_mut()
+        .for_each(|workload| workload.template = 1);
+}
+
+#[test]
+fn the_first_plan_lists_all_steps() {
+    let titles: Vec<_> = World::default()
+        .plan()
+        .changes()
+        .map(|step| step.title.clone())
+        .collect();
+    for verb in ["create", "join", "install", "approve", "commit"] {
+        assert!(titles.iter().any(|title| title.starts_with(verb)), "{verb}");
+    }
+}
+
+#[test]
+fn another_network_is_refused() {
+    let mut keys = Case::running();
+    keys.observed
+        .authorities
+        .insert(key("msp"), ["other".into()].into());
+    let mut volumes = Case::new(|world| world.workloads.clear());
+    volumes.desired.orgs[0].authorities = ["other".into()].into();
+    let mut blocks = Case::running();
+    let ledgers = blocks
+        .observed
+        .nodes
+        .get_mut(&key("a0"))
+        .unwrap()
+        .ledgers
+        .as_mut()
+        .unwrap();
+    ledgers.get_mut("one").unwrap().as_mut().unwrap().genesis = Some(vec![1]);
+
+    for mut case in [keys, volumes, blocks] {
+        assert_eq!(case.refusals(), [Code::FK0920]);
+    }
+}
+
+#[test]
+fn volumes_only_grow() {
+    let resized = |size: &str, refusal: Option<&str>| {
+        let mut case = Case::running();
+        let storage = Storage {
+            size: size.into(),
+            class: None,
+        };
+        case.desired.local.volumes.push(Volume {
+            workload: key("a0"),
+            name: "data",
+            storage,
+        });
+        let claim = Claim {
+            size: "1Gi".into(),
+            refusal: refusal.map(Into::into),
+            ..Claim::default()
+        };
+        case.observed
+            .inventory
+            .claims
+            .insert(key("a0").claim("data"), claim);
+        case
+    };
+    assert_eq!(resized("2Gi", None).ready(), ["enlarge volume: data-a0-0"]);
+    assert!(resized("1024Mi", None).plan().is_empty());
+    assert_eq!(resized("1G", None).refusals(), [Code::FK0921]);
+    assert_eq!(
+        resized("2Gi", Some("not expandable")).refusals(),
+        [Code::FK0921]
+    );
+}
+
+#[test]
+fn the_leader_restarts_last_and_peers_after_orderers() {
+    assert_eq!(Case::new(outdate).ready(), ["restart: o1"]);
+}
+
+#[test]
+fn orderers_with_expired_certificates_restart_one_by_one() {
+    let mut case = Case::new(outdate);
+    case.observed.channels.clear();
+    for node in case.observed.nodes.values_mut() {
+        node.ledgers = Err(Error::CertificateExpired);
+    }
+    assert_eq!(case.ready(), ["restart: o0"]);
+}
+
+#[test]
+fn a_jump_between_versions_is_refused() {
+    let mut case = Case::new(outdate);
+    case.desired.version = FabricVersion::new(3, 1, 5);
+    assert_eq!(case.refusals(), []);
+    case.desired.former_system_channel = Some("one".into());
+    assert_eq!(case.refusals(), [Code::FK0924]);
+    case.desired.version = FabricVersion::new(1, 4, 12);
+    assert_eq!(case.refusals(), [Code::FK0924]);
+}
+
+#[test]
+fn old_peers_cannot_leave_a_channel() {
+    let mut case = Case::new(|world| world.files.channels = ["two"].into());
+    case.desired.version = FabricVersion::new(2, 2, 15);
+    assert_eq!(case.refusals(), [Code::FK0923]);
+}
+
+#[test]
+fn a_collection_keeps_its_name_and_its_lifetime() {
+    let mut case = Case::running();
+    case.collection().block_to_live = 5;
+    assert_eq!(case.refusals(), [Code::FK0923]);
+    let mut case = Case::running();
+    case.collection().name = "other".into();
+    assert_eq!(case.refusals(), [Code::FK0923]);
+}
+
+#[test]
+fn shared_channels_need_the_next_sequence() {
+    let mut case = Case::new(|world| world.files.version = 2);
+    case.desired.channels[0].others.insert("x".into());
+    for (sequence, refusals) in [(0, 1), (1, 1), (2, 0)] {
+        case.desired.channels[0].chaincodes[0].definition.sequence = sequence;
+        assert_eq!(case.refusals().len(), refusals, "{sequence}");
+    }
+}
+
+#[test]
+fn a_lost_approval_leads_to_the_next_sequence() {
+    let mut case = Case::running();
+    case.chaincode().approved.get_mut("a").unwrap().is_lost = true;
+    assert!(case.ready()[0].ends_with("as sequence 2: a"));
+}
+
+#[test]
+fn update_lists_its_required_signers() {
+    let mut case = Case::new(|world| world.files.batch_size = 1);
+    case.desired.scope.signers.remove("o");
+    let steps = case.plan().steps;
+    assert_eq!(
+        (&steps[0].wait, &steps[0].others),
+        (&Some(Wait::Others), &vec!["o".to_owned()])
+    );
+}
+
+#[test]
+fn new_roots_and_lost_revocations_need_consent() {
+    let msp = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
+    let changed = || {
+        let mut case = Case::running();
+        case.comparison().wanted.get_mut(&msp).unwrap().digest = "new".into();
+        case
+    };
+    assert!(changed().plan().hazards().is_empty());
+
+    let (mut root, mut revocation) = (changed(), changed());
+    root.comparison()
+        .wanted
+        .get_mut(&msp)
+        .unwrap()
+        .roots
+        .insert("new".into());
+    revocation
+        .comparison()
+        .running
+        .get_mut(&msp)
+        .unwrap()
+        .facts
+        .insert("crls 1".into(), String::new());
+    assert_eq!(
+        (
+            root.plan().hazards().len(),
+            revocation.plan().hazards().len()
+        ),
+        (1, 1)
+    );
+}
+
+#[test]
+fn only_a_value_that_is_lost_counts_as_overwritten() {
+    let hazards = |extend: bool| {
+        let mut case = Case::running();
+        case.observed.inventory.records.clear();
+        let size = SettingKey::new(&["Orderer"], Part::Value("BatchSize".into()));
+        let wanted = case.comparison().wanted.get_mut(&size).unwrap();
+        wanted.digest = "new".into();
+        wanted
+            .facts
+            .insert(if extend { "more" } else { "" }.into(), "new".into());
+        plan(&case.desired, &case.observed).hazards().len()
+    };
+    assert_eq!((hazards(true), hazards(false)), (0, 1));
+}
+
+#[test]
+fn a_new_peer_can_start_from_a_snapshot() {
+    let mut case = Case::new(|world| world.volumes.get_mut("a1").unwrap().heights.clear());
+    case.desired
+        .nodes
+        .iter_mut()
+        .for_each(|node| node.join_by = JoinBy::Snapshot);
+    let from = Source::Snapshot(key("a0"));
+    assert_eq!(
+        case.plan().steps[0].action,
+        Action::Join {
+            node: key("a1"),
+            channel: "one".into(),
+            from
+        }
+    );
+}
+
+#[test]
+fn a_migration_restarts_all_orderers_in_maintenance_mode() {
+    let mut case = Case::new(|world| world.files.consensus = "BFT");
+    assert_eq!(case.ready(), ["start maintenance mode: one"]);
+    case.comparison().state = ConsensusState::Maintenance;
+    assert_eq!(case.ready(), ["change the consensus type: one"]);
+    case.comparison().running = case.comparison().wanted.clone();
+    assert_eq!(case.ready(), ["restart: o0", "restart: o1", "restart: o2"]);
+
+    let record = case.observed.inventory.records.get_mut("one").unwrap();
+    record.migration = Some(Migration::Restarting(Default::default()));
+    let end = Edit::State(ConsensusState::Normal);
+    assert!(matches!(&case.plan().steps[0].action, Action::Update { edit, .. } if *edit == end));
+}
+
+#[test]
+fn peers_cannot_show_that_maintenance_mode_has_ended() {
+    let mut case = Case::new(|world| world.down.extend(["o0", "o1", "o2"].map(Into::into)));
+    let migration = Some(Migration::Restarting(Default::default()));
+    case.observed
+        .inventory
+        .records
+        .get_mut("one")
+        .unwrap()
+        .migration = migration.clone();
+    case.plan();
+    assert_eq!(case.observed.inventory.records["one"].migration, migration);
+}
+
+#[test]
+fn peers_restart_before_an_orderer_is_removed() {
+    let mut world = World::default();
+    world.converge();
+    world.files.orderers = 2;
+    let mut done = Vec::new();
+    while !world.plan().is_empty() {
+        for step in world.plan().ready() {
+            world.execute(&step.action, Consent::Given);
+            done.extend(
+                step.title
+                    .split(' ')
+                    .next()
+                    .filter(|verb| *verb != "record")
+                    .map(str::to_owned),
+            );
+        }
+        world.tick(|| true);
+    }
+    done.dedup();
+    assert_eq!(done, ["update", "restart", "remove", "delete"]);
+}
+
+#[test]
+fn a_follower_need_not_have_the_newest_block_of_a_busy_channel() {
+    let mut world = World::default();
+    world.converge();
+    world.files.orderers = 4;
+    for _ in 0..10 {
+        for step in world.plan().ready() {
+            world.execute(&step.action, Consent::Withheld);
+        }
+        world.tick(|| true);
+        world.add_block("one");
+    }
+    assert_eq!(world.channels["one"].config.consenters.len(), 4);
+}
+
+#[test]
+fn a_channel_cannot_start_without_the_orderers_of_its_genesis_block() {
+    let mut world = World::default();
+    world.plan();
+    world.files.orderers = 1;
+    assert_eq!(world.plan().refusals[0].code, Code::FK0927);
+}

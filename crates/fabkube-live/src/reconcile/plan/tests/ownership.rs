@@ -1,0 +1,76 @@
+//! Objects that may be somebody else's.
+
+use super::*;
+use crate::reconcile::observed::{Changed, Object};
+use fabkube_generate::desired::{Key, ObjectKey};
+
+fn service(namespace: &str) -> ObjectKey {
+    ObjectKey {
+        kind: "Service".to_owned(),
+        key: Key::new(namespace, "db"),
+    }
+}
+
+/// A network whose files have the Service `shop/db`, which exists in this state.
+fn with_manifest(found: Object) -> Case {
+    let mut case = Case::running();
+    case.add_manifest(service("shop"));
+    case.observed
+        .inventory
+        .objects
+        .insert(service("shop"), found);
+    case
+}
+
+#[test]
+fn a_redirection_never_replaces_another_service() {
+    assert_eq!(with_manifest(Object::Occupied).refusals(), [Code::FK0930]);
+}
+
+#[test]
+fn taking_over_an_object_needs_consent() {
+    let unowned = Object::Changed(Changed {
+        is_unowned: true,
+        ..Changed::default()
+    });
+    assert!(with_manifest(unowned).hazards()[0].starts_with("take-over-"));
+}
+
+#[test]
+fn deleting_outside_of_the_named_namespaces_needs_consent() {
+    let mut case = Case::running();
+    let extra = Object::Extra {
+        org: String::new(),
+        component: String::new(),
+    };
+    case.observed
+        .inventory
+        .objects
+        .insert(service("shop"), extra);
+    assert!(case.hazards()[0].starts_with("delete-elsewhere-"));
+
+    case.desired.other_namespaces.insert("shop".to_owned());
+    assert!(case.plan().hazards().is_empty() && case.ready() == ["delete Service: db"]);
+
+    // A partner has proposed this namespace, so it may contain another network with this name.
+    case.desired
+        .local
+        .partner_namespaces
+        .insert("shop".to_owned());
+    assert!(case.plan().is_empty());
+}
+
+#[test]
+fn steps_for_objects_with_one_name_have_different_ids() {
+    let mut case = with_manifest(Object::Missing);
+    case.add_manifest(service("mall"));
+    case.observed
+        .inventory
+        .objects
+        .insert(service("mall"), Object::Missing);
+    let plan = case.plan();
+    let [one, other] = &plan.steps[..] else {
+        panic!("{plan:?}")
+    };
+    assert!(one.label() == other.label() && one.id() != other.id());
+}

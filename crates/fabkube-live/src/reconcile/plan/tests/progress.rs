@@ -1,0 +1,174 @@
+//! When a run gives up.
+
+use super::*;
+use crate::reconcile::observed::PodState;
+use crate::reconcile::progress::{Attempt, Consent, Ending, Progress};
+use crate::reconcile::status::{Commands, Status};
+use fabkube_model::diag::Problem;
+use std::time::Duration;
+use time::OffsetDateTime;
+
+fn at(seconds: u64) -> Duration {
+    Duration::from_secs(seconds)
+}
+
+/// A plan whose only step is an update.
+fn update() -> Plan {
+    Case::new(|world| world.files.batch_size = 1).plan()
+}
+
+/// The first second at which a run with this plan gives up, and how.
+fn end(plan: Plan, mut round: impl FnMut(&mut Progress, u64)) -> Option<(u64, Ending)> {
+    let mut progress = Progress::default();
+    (0..200).find_map(|second| {
+        let ending = progress.note_plan(plan.clone(), &Consent::All);
+        round(&mut progress, second);
+        Some((second, ending.or(progress.gives_up(at(second)))?))
+    })
+}
+
+#[test]
+fn consent_covers_only_what_was_shown() {
+    let removal = |orderers| Case::new(|world| world.files.orderers = orderers).plan();
+    let is_covered = |plan, consent| Progress::default().note_plan(plan, &consent).is_none();
+    assert!(is_covered(removal(2), Consent::Only(removal(2).hazards())));
+    assert!(!is_covered(removal(1), Consent::Only(removal(2).hazards())));
+    assert!(is_covered(removal(1), Consent::All));
+    assert!(!is_covered(update(), Consent::Nothing));
+    assert!(is_covered(Plan::default(), Consent::Nothing));
+}
+
+#[test]
+fn only_a_lasting_refusal_ends_a_run() {
+    let step = &update().steps[0];
+    let with = |attempt: fn(u64) -> Attempt| {
+        end(update(), |progress, second| {
+            progress.note_attempt(step, attempt(second), at(second))
+        })
+    };
+    assert!(matches!(
+        with(|_| Attempt::Refused(String::new())),
+        Some((21, Ending::Failed { .. }))
+    ));
+    assert!(matches!(
+        with(|second| if second < 10 {
+            Attempt::Missed
+        } else {
+            Attempt::Refused(String::new())
+        }),
+        Some((31, _))
+    ));
+    assert!(with(|_| Attempt::Missed).is_none());
+    assert!(matches!(
+        with(|_| Attempt::Succeeded),
+        Some((5, Ending::Ineffective(_)))
+    ));
+}
+
+#[test]
+fn a_record_can_be_written_again_and_again() {
+    let case = Case::new(|world| world.files.batch_size = 1);
+    let plan = plan(&case.desired, &case.observed);
+    let record = plan.ready().next().unwrap().clone();
+    assert!(
+        end(plan, |progress, second| progress.note_attempt(
+            &record,
+            Attempt::Succeeded,
+            at(second)
+        ))
+        .is_none()
+    );
+}
+
+#[test]
+fn the_success_of_another_step_gives_a_refused_one_more_time() {
+    let (step, other) = (&update().steps[0], &Case::new(outdate).first());
+    let ended = end(update(), |progress, second| {
+        progress.note_attempt(step, Attempt::Refused(String::new()), at(second));
+        if second == 10 {
+            progress.note_attempt(other, Attempt::Succeeded, at(second));
+        }
+    });
+    assert!(matches!(ended, Some((31, _))));
+}
+
+#[test]
+fn other_companies_and_obstacles_end_a_run_when_nothing_else_can_happen() {
+    let step = |wait, others: &[&str]| Step {
+        wait: Some(wait),
+        others: others.iter().map(ToString::to_string).collect(),
+        ..update().steps.remove(0)
+    };
+    let with = |steps: &[Step], obstacles: usize| {
+        let obstacles = vec![Problem::new(Code::FK0926, ""); obstacles];
+        end(
+            Plan {
+                steps: steps.to_vec(),
+                obstacles,
+                ..Plan::default()
+            },
+            |_, _| {},
+        )
+    };
+    let network = || Wait::Network(String::new());
+    let (signature, gossip, pod) = (
+        step(Wait::Others, &["x"]),
+        step(network(), &["x"]),
+        step(network(), &[]),
+    );
+
+    assert!(with(&[signature.clone(), pod.clone()], 0).is_none());
+    assert!(with(&[step(Wait::Earlier, &[])], 0).is_none());
+    assert!(matches!(
+        with(&[signature], 0),
+        Some((0, Ending::Others(_)))
+    ));
+    assert!(matches!(with(&[gossip], 0), Some((46, Ending::Others(_)))));
+    assert!(matches!(with(&[], 1), Some((0, Ending::Refused(_)))));
+    assert!(matches!(with(&[pod], 1), Some((46, Ending::Refused(_)))));
+}
+
+/// When the state of a pod is reported, and when it ends the run.
+fn with_pod(mut case: Case, state: PodState) -> (Vec<u64>, Option<u64>) {
+    case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].state = state;
+    let status = Status::new(
+        &case.desired,
+        &case.observed,
+        &Commands::default(),
+        OffsetDateTime::UNIX_EPOCH,
+    );
+    let mut reports = Vec::new();
+    let ended = end(case.plan(), |progress, second| {
+        let new = progress.note_pods(&case.desired, status.problems.clone(), at(second));
+        reports.extend(new.iter().map(|_| second));
+    });
+    (reports, ended.map(|(second, _)| second))
+}
+
+#[test]
+fn a_pod_that_cannot_heal_ends_a_run() {
+    let no_image = || PodState::NoImage {
+        image: String::new(),
+    };
+    assert_eq!(with_pod(Case::running(), no_image()), (vec![0], Some(21)));
+    assert_eq!(
+        with_pod(Case::running(), PodState::Unschedulable),
+        (vec![10], None)
+    );
+    assert_eq!(
+        with_pod(Case::running(), PodState::Starting),
+        (vec![], None)
+    );
+    // Its next pod may run.
+    assert_eq!(with_pod(Case::new(outdate), no_image()), (vec![], None));
+}
+
+#[test]
+fn an_agent_keeps_the_lease_while_its_restarted_node_starts() {
+    let mut progress = Progress::new(Case::new(|world| _ = world.down.insert("o0".into())).plan());
+    assert!(!progress.awaits_restart(at(1)));
+    progress.note_attempt(&Case::new(outdate).first(), Attempt::Missed, at(10));
+    assert!(progress.awaits_restart(at(129)) && !progress.awaits_restart(at(130)));
+    progress.note_plan(Plan::default(), &Consent::All);
+    assert!(!progress.awaits_restart(at(11)));
+}

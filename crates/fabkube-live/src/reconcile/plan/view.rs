@@ -1,0 +1,204 @@
+//! What is known about one channel.
+
+use super::planner::{Planner, Presence};
+use crate::reconcile::action::Wait;
+use crate::reconcile::observed::{self, Ledger, PodState};
+use crate::reconcile::quorum::{Quorum, is_consenter};
+use crate::reconcile::record::Record;
+use fabkube_generate::channel::{Comparison, Membership};
+use fabkube_generate::desired::{Channel, Node};
+use fabkube_model::network::{Beginning, Role};
+use std::collections::BTreeSet;
+
+/// One channel with its nodes.
+pub(super) struct View<'a> {
+    pub desired: &'a Channel,
+    /// `None` if no node is known to have the channel.
+    pub found: Option<&'a observed::Channel>,
+    pub orderers: Vec<&'a Node>,
+    pub peers: Vec<&'a Node>,
+    /// Of the highest ledger.
+    pub height: u64,
+    /// The node that can deliver the most blocks.
+    pub source: Option<&'a Node>,
+    /// Whether it is certain that none of the project's nodes has the channel.
+    pub is_new: bool,
+    /// Of the running configuration. For a new channel without other companies: of its genesis
+    /// block.
+    pub comparison: Option<&'a Comparison>,
+    /// The record in the cluster.
+    pub recorded: Option<&'a Record>,
+    pub quorum: Quorum<'a>,
+    /// Whether its orderers have lost their quorum or some blocks.
+    pub is_damaged: bool,
+}
+
+impl<'a> View<'a> {
+    pub fn name(&self) -> &'a str {
+        &self.desired.name
+    }
+
+    /// Of the running configuration.
+    pub fn sequence(&self) -> u64 {
+        let compared = self
+            .found
+            .and_then(|found| found.comparison.iter().flatten().next());
+        compared.map_or(0, |compared| compared.sequence)
+    }
+
+    pub fn membership(&self) -> Option<&'a Membership> {
+        self.comparison.map(|comparison| &comparison.membership)
+    }
+
+    /// Whether a node lacks blocks that it will fetch.
+    pub fn lags(&self, node: &Node, ledger: &Ledger) -> bool {
+        let tolerated = self
+            .membership()
+            .map_or(0, |membership| membership.tolerated_lag(node.role));
+        ledger.height.saturating_add(tolerated) < self.height
+    }
+
+    /// Whether the running configuration has a node as a consenter. If it is unknown, the files say
+    /// so.
+    pub fn has_consenter(&self, node: &Node) -> bool {
+        is_consenter(node, self.desired, self.membership())
+    }
+
+    pub fn is_raft(&self) -> bool {
+        self.membership().is_some_and(Membership::is_raft)
+    }
+
+    /// The MSP IDs in the running configuration, if that is known.
+    pub fn members(&self) -> Option<BTreeSet<&'a str>> {
+        let msps = self
+            .comparison?
+            .running
+            .iter()
+            .filter(|(key, _)| key.is_value("MSP"));
+        Some(msps.map(|(_, msp)| msp.fact("ID")).collect())
+    }
+
+    /// Whether a transaction would get into a block now. If not, [`Planner::health`] says why.
+    pub fn takes_transactions(&self) -> bool {
+        self.found.is_some()
+            && self.comparison.is_some()
+            && self.quorum.can_order()
+            && !self.is_damaged
+    }
+
+    /// The wait of a step that would cost the channel its quorum.
+    pub fn too_few(&self) -> Wait {
+        let name = self.name();
+        Wait::Network(format!(
+            "{name}: too few consenters take part to keep its quorum"
+        ))
+    }
+}
+
+impl<'a> Planner<'a> {
+    /// The system channel comes first. An agent cannot see the channels that only its partners
+    /// have.
+    pub(super) fn views(&self) -> Vec<View<'a>> {
+        let desired = self.desired;
+        let is_visible = |channel: &&'a Channel| {
+            desired.agent().is_none()
+                || desired
+                    .members(channel)
+                    .any(|node| desired.manages(&node.org))
+        };
+        let channels = desired.channels.iter().filter(is_visible);
+        let mut views: Vec<_> = channels.map(|channel| self.view(channel)).collect();
+        views.sort_by_key(|view| view.desired.beginning != Beginning::SystemBlock);
+        views
+    }
+
+    fn view(&self, desired: &'a Channel) -> View<'a> {
+        let name = &desired.name;
+        let members = self.desired.members(desired);
+        let (orderers, peers): (Vec<_>, Vec<_>) =
+            members.partition(|node| node.role == Role::Orderer);
+        let all = || peers.iter().chain(&orderers).copied();
+        let found = self.observed.channels.get(name);
+        let recorded = self.observed.inventory.records.get(name);
+        // Peers join only after the record lists an orderer, so they need not answer before.
+        let is_founding = desired.beginning == Beginning::Block
+            && !orderers.is_empty()
+            && recorded.is_some_and(|record| record.orderers.is_empty());
+        // If a partner's nodes have the channel, its record says so.
+        let is_unused = recorded.is_none_or(|record| record.orderers.is_empty());
+        let is_empty = |node: &Node| match self.presence(node, name) {
+            Presence::Lacks | Presence::New => true,
+            Presence::Unknown => is_unused && self.desired.is_partner(&node.key.namespace),
+            Presence::Has(_) => false,
+        };
+        let is_new = found.is_none() && (is_founding || all().all(is_empty));
+
+        let genesis = desired
+            .genesis
+            .as_ref()
+            .filter(|_| is_new && desired.others.is_empty());
+        let comparison = match found {
+            Some(found) => {
+                (found.comparison.iter().flatten().next()).map(|compared| &compared.comparison)
+            }
+            // With consenters elsewhere, the channel may have run for years.
+            None => genesis
+                .and_then(|genesis| genesis.comparison.as_ref())
+                .filter(|comparison| {
+                    let is_own = |key| {
+                        orderers
+                            .iter()
+                            .any(|orderer| orderer.tls_key.as_ref() == Some(key))
+                    };
+                    comparison.membership.consenters.iter().all(is_own)
+                }),
+        };
+        let membership = comparison.map(|comparison| &comparison.membership);
+        // Followers do not deliver blocks.
+        let height_of = |node: &Node| {
+            let ledger = self.observed.ledger(node, name);
+            ledger
+                .filter(|ledger| !ledger.is_passive && !self.is_damaged(node))
+                .map(|ledger| ledger.height)
+        };
+        View {
+            desired,
+            found,
+            height: found.map_or(0, |found| found.height),
+            source: all()
+                .filter(|node| height_of(node).is_some())
+                .max_by_key(|node| height_of(node)),
+            is_new,
+            comparison,
+            recorded,
+            quorum: Quorum::new(self.desired, self.observed, desired, membership),
+            is_damaged: self.damage.iter().any(|damage| damage.stops(name)),
+            orderers,
+            peers,
+        }
+    }
+
+    /// A node's ledger, if it has all the right blocks and keeps running.
+    pub(super) fn synced(&self, node: &Node, view: &View<'_>) -> Option<&'a Ledger> {
+        let is_unusable = self.pod(node)?.state == PodState::Stopping || self.is_damaged(node);
+        match self.presence(node, view.name()) {
+            Presence::Has(ledger) if !view.lags(node, ledger) && !is_unusable => Some(ledger),
+            _ => None,
+        }
+    }
+
+    /// An orderer's ledger, if it orders the channel, has all blocks, and others can reach it.
+    pub(super) fn ordering(&self, node: &Node, view: &View<'_>) -> Option<&'a Ledger> {
+        self.synced(node, view)
+            .filter(|ledger| !ledger.is_passive && self.is_ready(node))
+    }
+
+    /// The MSP IDs of the channel's organizations that this run does not act for.
+    pub(super) fn others(&self, view: &View<'a>) -> BTreeSet<String> {
+        let members = view.orderers.iter().chain(&view.peers);
+        let own = members
+            .filter(|node| !self.desired.manages(&node.org))
+            .map(|node| &node.msp_id);
+        own.chain(&view.desired.others).cloned().collect()
+    }
+}

@@ -1,0 +1,276 @@
+//! Decides when a run ends. What has been done is in the network, so all that a run remembers is
+//! for how long something has not worked.
+//!
+//! Each `now` is the time since the run began.
+
+use super::Plan;
+use super::action::{Kind, Step, StepId};
+use super::hazard::HazardId;
+use super::retry::RETRY_LIMIT;
+use super::status::{Cause, Finding};
+use fabkube_generate::desired::Desired;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// Every new claim is unbound for a moment.
+const TIME_TO_PROVISION: Duration = Duration::from_secs(10);
+
+/// Probes fail while a pod starts.
+const TIME_TO_START: Duration = Duration::from_secs(60);
+
+/// How long nodes get to find those of other companies. Gossip takes up to half a minute.
+const TIME_TO_FIND_OTHERS: Duration = Duration::from_secs(45);
+
+/// How long a restarted node keeps the agents of other namespaces from restarting theirs.
+const TIME_TO_REJOIN: Duration = Duration::from_secs(120);
+
+/// A step that has succeeded this often, and is still in the plan, has no effect.
+const MOST_REPEATS: usize = 5;
+
+/// What the user has accepted.
+#[derive(Clone, Debug)]
+pub enum Consent {
+    All,
+    /// Changes, with only these [`Plan::hazards`].
+    Only(BTreeSet<HazardId>),
+    /// No change, because the plan had none to ask about.
+    Nothing,
+}
+
+impl Consent {
+    fn covers(&self, plan: &Plan) -> bool {
+        match self {
+            Self::All => true,
+            Self::Only(hazards) => plan.hazards().is_subset(hazards),
+            Self::Nothing => plan.changes().next().is_none(),
+        }
+    }
+}
+
+/// How a run has ended.
+#[derive(Debug)]
+pub enum Ending {
+    /// A fresh observation has given an empty plan.
+    Done,
+    /// The plan has refusals, or nothing but obstacles is left.
+    Refused(Plan),
+    /// The plan has new steps that need consent.
+    Unconfirmed(Plan),
+    /// All that is left depends on other companies.
+    Others(Plan),
+    /// These pods cannot run, and that will not change.
+    Broken(Vec<Finding>),
+    /// A step has failed again and again, with this reason.
+    Failed { step: Box<Step>, reason: String },
+    /// A step has succeeded again and again, and is still in the plan.
+    Ineffective(Box<Step>),
+    /// With the last plan, and with what the status said then.
+    TimedOut(Plan, Vec<Finding>),
+}
+
+/// How one attempt at a step has ended.
+pub enum Attempt {
+    Succeeded,
+    /// Its failure is likely to pass, so only the run's timeout limits it.
+    Missed,
+    Refused(String),
+}
+
+/// What a run remembers.
+#[derive(Default)]
+pub struct Progress {
+    /// The newest plan.
+    pub plan: Plan,
+    /// What the status says about the same observation.
+    findings: Vec<Finding>,
+    /// By workload and cause.
+    faults: BTreeMap<(String, Cause), Fault>,
+    /// The pods for which waiting no longer helps.
+    broken: Vec<Finding>,
+    /// The steps whose last attempts were refused.
+    refusals: BTreeMap<StepId, Refusal>,
+    /// How often each step has succeeded without leaving the plan.
+    repeats: BTreeMap<StepId, usize>,
+    last_success: Duration,
+    last_restart: Option<Duration>,
+}
+
+/// A workload whose pod cannot run.
+struct Fault {
+    first_seen: Duration,
+    last_seen: Duration,
+    is_reported: bool,
+}
+
+struct Refusal {
+    since: Duration,
+    reason: String,
+}
+
+impl Progress {
+    /// For a run that begins with this plan.
+    pub fn new(plan: Plan) -> Self {
+        Self {
+            plan,
+            ..Self::default()
+        }
+    }
+
+    /// Notes a new plan. Returns the end of the run if none of its steps may be taken.
+    pub fn note_plan(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
+        self.plan = plan;
+        let plan = &self.plan;
+        if !plan.refusals.is_empty() {
+            return Some(Ending::Refused(plan.clone()));
+        }
+        if !consent.covers(plan) {
+            return Some(Ending::Unconfirmed(plan.clone()));
+        }
+
+        let ready: BTreeSet<_> = plan.ready().map(Step::id).collect();
+        self.refusals.retain(|id, _| ready.contains(id));
+        // Records and signatures have the same ID for different content.
+        let counted = plan
+            .steps
+            .iter()
+            .filter(|step| step.action.kind() != Kind::Note && !step.only_signs());
+        let counted: BTreeMap<_, _> = counted.map(|step| (step.id(), step)).collect();
+        self.repeats.retain(|id, _| counted.contains_key(id));
+        let (id, _) = self
+            .repeats
+            .iter()
+            .find(|(_, repeats)| **repeats >= MOST_REPEATS)?;
+        Some(Ending::Ineffective(counted[id].clone().into()))
+    }
+
+    /// Notes the problems that the status finds beside the newest plan. Returns those of pods that
+    /// cannot run, each only once.
+    pub fn note_pods(
+        &mut self,
+        desired: &Desired,
+        findings: Vec<Finding>,
+        now: Duration,
+    ) -> Vec<Finding> {
+        let mut subjects: BTreeSet<_> = desired
+            .managed_workloads()
+            .map(|workload| &workload.key.name)
+            .collect();
+        // A new pod may run.
+        for step in &self.plan.steps {
+            let kind = step.action.kind();
+            // A deletion waits until the pods work.
+            if kind.changes_object() && kind != Kind::Deletion || kind == Kind::Restart {
+                subjects.remove(&step.subject);
+            }
+        }
+
+        self.faults
+            .retain(|_, fault| now - fault.last_seen < RETRY_LIMIT);
+        self.broken.clear();
+        let mut new = Vec::new();
+        for finding in &findings {
+            // An autoscaler, a provisioner or the controller of a Secret can take minutes.
+            let (can_heal, usual) = match finding.cause {
+                Cause::NoImage | Cause::Crashing => (false, Duration::ZERO),
+                Cause::Unschedulable | Cause::UnboundClaim => (true, TIME_TO_PROVISION),
+                Cause::NotRunning if !finding.details.is_empty() => (true, TIME_TO_START),
+                _ => continue,
+            };
+            let (mut is_new, mut is_broken) = (false, false);
+            for subject in finding
+                .subjects
+                .iter()
+                .filter(|subject| subjects.contains(subject))
+            {
+                let fault = self
+                    .faults
+                    .entry((subject.clone(), finding.cause))
+                    .or_insert(Fault {
+                        first_seen: now,
+                        last_seen: now,
+                        is_reported: false,
+                    });
+                fault.last_seen = now;
+                if now - fault.first_seen >= usual {
+                    is_new |= !std::mem::replace(&mut fault.is_reported, true);
+                }
+                is_broken |= !can_heal && now - fault.first_seen > RETRY_LIMIT;
+            }
+            new.extend(is_new.then(|| finding.clone()));
+            self.broken.extend(is_broken.then(|| finding.clone()));
+        }
+        self.findings = findings;
+        new
+    }
+
+    pub fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
+        let id = step.id();
+        let known = self.refusals.remove(&id);
+        // A restart may have happened, even if its answer was lost.
+        if step.action.kind() == Kind::Restart {
+            self.last_restart = Some(now);
+        }
+        match attempt {
+            Attempt::Succeeded => {
+                *self.repeats.entry(id).or_default() += 1;
+                self.last_success = now;
+            }
+            Attempt::Missed => {}
+            Attempt::Refused(reason) => {
+                let since = known.map_or(now, |known| known.since);
+                self.refusals.insert(id, Refusal { since, reason });
+            }
+        }
+    }
+
+    /// For how long no step has succeeded.
+    pub fn idle(&self, now: Duration) -> Duration {
+        now - self.last_success
+    }
+
+    /// Whether to give up after a round in which no step has succeeded, and none still runs.
+    pub fn gives_up(&self, now: Duration) -> Option<Ending> {
+        let (plan, idle) = (&self.plan, self.idle(now));
+        if !self.broken.is_empty() {
+            return Some(Ending::Broken(self.broken.clone()));
+        }
+        if plan.ready().next().is_some() {
+            // The success of another step can remove the cause of a refusal.
+            return plan.ready().find_map(|step| {
+                let refusal = self.refusals.get(&step.id())?;
+                (idle.min(now - refusal.since) > RETRY_LIMIT).then(|| Ending::Failed {
+                    step: step.clone().into(),
+                    reason: refusal.reason.clone(),
+                })
+            });
+        }
+
+        let is_waiting = plan.waits().next().is_some();
+        let has_waited = idle > TIME_TO_FIND_OTHERS;
+        // Whatever else waits now usually waits for a damaged node.
+        let is_starting =
+            |finding: &Finding| matches!(finding.cause, Cause::NotRunning | Cause::NoAnswer);
+        let is_hopeless = !plan.damage.is_empty() && !self.findings.iter().any(is_starting);
+        if !plan.obstacles.is_empty() && (!is_waiting || has_waited || is_hopeless) {
+            return Some(Ending::Refused(plan.clone()));
+        }
+        let needs_others = |step: &Step| !step.others.is_empty();
+        let is_up_to_others = match is_waiting {
+            true => has_waited && plan.waits().all(|(step, _)| needs_others(step)),
+            false => plan.steps.iter().any(needs_others),
+        };
+        is_up_to_others.then(|| Ending::Others(plan.clone()))
+    }
+
+    /// Whether a node that this run has restarted may not work yet. Other runs cannot see that.
+    pub fn awaits_restart(&self, now: Duration) -> bool {
+        let is_recent = self
+            .last_restart
+            .is_some_and(|then| now - then < TIME_TO_REJOIN);
+        is_recent && self.plan.waits().next().is_some()
+    }
+
+    pub fn timed_out(&self) -> Ending {
+        Ending::TimedOut(self.plan.clone(), self.findings.clone())
+    }
+}

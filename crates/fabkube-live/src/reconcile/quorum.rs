@@ -1,0 +1,161 @@
+//! Counts the consenters of a channel, for plans and for the status.
+
+use super::Observed;
+use super::observed::{Ledger, PodState};
+use fabkube_generate::channel::Membership;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Channel, Node};
+use fabkube_model::network::Role;
+use fabric_client::Error;
+
+/// What is known about one consenter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Vote {
+    /// It orders the channel, has all blocks, and others can reach it.
+    Reliable,
+    /// It orders the channel, but it lags, or its pod is not ready.
+    Doubtful,
+    /// It is outside of what this run can check, and no sign says that it is down.
+    Elsewhere,
+    /// It could not be asked, which says nothing about it.
+    Unseen,
+    /// It does not run, does not answer, or does not order the channel.
+    Missing,
+}
+
+/// The orderers that decide on a channel's blocks.
+pub struct Quorum<'a> {
+    /// Those of the project. With Solo and Kafka, all its orderers in the channel.
+    pub own: Vec<&'a Node>,
+    /// The number of consenters, including those of other companies.
+    pub size: usize,
+    /// How many must agree on a block.
+    pub needed: usize,
+    /// How many a step may rely on. Those of other companies count unless the leader misses them.
+    pub up: usize,
+    /// False only if all reliable consenters say that there is none.
+    pub has_leader: bool,
+    /// In the order of `own`.
+    votes: Vec<Vote>,
+}
+
+/// Whether a node is a consenter in a configuration. If that is unknown, the files say so.
+pub fn is_consenter(node: &Node, channel: &Channel, membership: Option<&Membership>) -> bool {
+    match (membership, &node.tls_key) {
+        (Some(membership), Some(key)) => membership.consenters.contains(key),
+        _ => channel.consenters.contains(&node.key),
+    }
+}
+
+impl<'a> Quorum<'a> {
+    /// `membership` is that of the running configuration, if it is known.
+    pub fn new(
+        desired: &'a Desired,
+        observed: &Observed,
+        channel: &'a Channel,
+        membership: Option<&Membership>,
+    ) -> Self {
+        let has_consenters = membership.is_none_or(|membership| membership.quorum().is_some());
+        let own: Vec<_> = desired
+            .members(channel)
+            .filter(|node| node.role == Role::Orderer)
+            .filter(|node| !has_consenters || is_consenter(node, channel, membership))
+            .collect();
+        let listed = membership.map_or(0, |membership| membership.consenters.len());
+        let size = listed.max(own.len());
+        let needed = match membership {
+            Some(membership) => membership.quorum().unwrap_or(size.min(1)),
+            None => size / 2 + 1,
+        };
+
+        let height = observed
+            .channels
+            .get(&channel.name)
+            .map_or(0, |found| found.height);
+        let tolerated = membership.map_or(0, |membership| membership.tolerated_lag(Role::Orderer));
+        let least = height.saturating_sub(tolerated);
+        let votes: Vec<_> = own
+            .iter()
+            .map(|node| vote(desired, observed, node, &channel.name, least))
+            .collect();
+        let reliable: Vec<&Ledger> = (own.iter().zip(&votes))
+            .filter(|(_, vote)| **vote == Vote::Reliable)
+            .filter_map(|(node, _)| observed.ledger(node, &channel.name))
+            .collect();
+
+        // Only the leader knows about the consenters of others.
+        let elsewhere = votes
+            .iter()
+            .filter(|vote| **vote == Vote::Elsewhere)
+            .count();
+        let most = reliable.len() + elsewhere + size - own.len();
+        let active = reliable
+            .iter()
+            .filter_map(|ledger| ledger.active_consenters)
+            .max();
+        let knows_leader =
+            |ledger: &&Ledger| ledger.is_leader == Some(true) || ledger.has_leader != Some(false);
+        Self {
+            size,
+            needed,
+            up: active.map_or(most, |active| active.clamp(reliable.len(), most)),
+            has_leader: reliable.is_empty() || reliable.iter().any(knows_leader),
+            own,
+            votes,
+        }
+    }
+
+    /// The project's consenters with this vote.
+    pub fn with(&self, wanted: Vote) -> impl Iterator<Item = &'a Node> {
+        let all = self.own.iter().zip(&self.votes);
+        all.filter(move |(_, vote)| **vote == wanted)
+            .map(|(node, _)| *node)
+    }
+
+    /// Whether a node is one of the consenters.
+    pub fn has(&self, node: &Node) -> bool {
+        self.own.iter().any(|own| own.key == node.key)
+    }
+
+    /// Whether a transaction can be expected to get into a block.
+    pub fn can_order(&self) -> bool {
+        self.up >= self.needed && self.has_leader
+    }
+
+    /// Whether too few are left, even if all that could not be checked work.
+    pub fn is_lost(&self) -> bool {
+        self.size - self.with(Vote::Missing).count() < self.needed
+    }
+}
+
+/// `least` is the height of a ledger that does not lag.
+fn vote(desired: &Desired, observed: &Observed, node: &Node, channel: &str, least: u64) -> Vote {
+    if desired.is_partner(&node.key.namespace) {
+        return observed
+            .ledger(node, channel)
+            .map_or(Vote::Unseen, |_| Vote::Elsewhere);
+    }
+    if observed.hidden.contains_key(&node.key.namespace) {
+        return Vote::Elsewhere;
+    }
+    let Some(found) = observed.nodes.get(&node.key) else {
+        return Vote::Missing;
+    };
+
+    let is_ready = observed
+        .pod(node)
+        .is_some_and(|pod| pod.state == PodState::Ready);
+    let answer = found
+        .ledgers
+        .as_ref()
+        .and_then(|ledgers| ledgers.get(channel).map(Result::as_ref).transpose());
+    match answer {
+        Ok(Some(ledger)) if ledger.is_passive => Vote::Missing,
+        Ok(Some(ledger)) if ledger.height >= least && is_ready && found.anonymous.is_none() => {
+            Vote::Reliable
+        }
+        Ok(Some(_)) => Vote::Doubtful,
+        Err(Error::NoRoute(_) | Error::Credentials(_) | Error::Denied(_)) => Vote::Unseen,
+        Ok(None) | Err(_) => Vote::Missing,
+    }
+}

@@ -1,0 +1,106 @@
+//! Other runs of fabkube, and pods that the files do not describe.
+
+use super::{Cause, Diagnosis};
+use crate::reconcile::history::{Entry, Outcome};
+use fabkube_generate::desired::Key;
+use fabkube_model::network::names;
+
+impl<'a> Diagnosis<'a> {
+    pub(super) fn activity(&mut self) {
+        let (desired, activity) = (self.desired, &self.observed.activity);
+        for (namespace, holder) in &activity.holders {
+            let message = format!("another run of fabkube ({holder}) is changing the network");
+            let help = "wait until it has ended; until then, other problems may be temporary";
+            self.findings
+                .add(namespace, Cause::Changing.finding(message, help));
+        }
+
+        for namespace in desired.operated_namespaces() {
+            self.operator(namespace);
+        }
+
+        for (pod, workload) in &activity.pods {
+            let Some(workload) = workload else {
+                let delete = self
+                    .commands
+                    .kubectl(&pod.namespace, &format!("delete pod {pod}"));
+                let message =
+                    "this pod has the network's labels, but belongs to none of its workloads";
+                self.findings.add(
+                    pod,
+                    Cause::NotInFiles.finding(message, format!("remove it with {delete}")),
+                );
+                continue;
+            };
+            let key = Key::new(&pod.namespace, workload);
+            // A node that the files lack has a finding of its own.
+            let is_node = self
+                .observed
+                .workloads
+                .get(&key)
+                .is_some_and(|found| found.is_node);
+            if !is_node && desired.workloads.iter().all(|workload| workload.key != key) {
+                let message =
+                    "runs, but is not in your files; it may be an old version of a chaincode";
+                let help = format!(
+                    "update your files, or remove it with {}",
+                    self.commands.deploy()
+                );
+                self.findings
+                    .add(&key, Cause::NotInFiles.finding(message, help));
+            }
+        }
+    }
+
+    /// What the operator's present pod has said, unless that is done.
+    pub(super) fn operator_entry(&self, namespace: &str) -> Option<&'a Entry> {
+        let entry = self.observed.activity.operators.get(namespace)?;
+        let key = Key::new(namespace, &names::operator(&self.desired.name));
+        let mut pods = self.observed.workloads.get(&key)?.pods.iter();
+        (entry.reason.is_some() && pods.any(|pod| pod.name == entry.who)).then_some(entry)
+    }
+
+    fn operator(&mut self, namespace: &str) {
+        let Some(entry) = self.operator_entry(namespace) else {
+            return;
+        };
+        let key = Key::new(namespace, &names::operator(&self.desired.name));
+        let logs = self.commands.logs("operator");
+        let finding = match entry.outcome {
+            Outcome::Blocked => Cause::OperatorBlocked.finding(
+                "the operator is blocked, and waiting will not help",
+                format!(
+                    "do what it says; {} shows all that is left",
+                    self.commands.on_cluster("plan")
+                ),
+            ),
+            Outcome::Failed => Cause::OperatorBlocked.finding(
+                "a step of the operator keeps failing",
+                format!("see {logs}"),
+            ),
+            Outcome::Waiting => Cause::NotReady.finding(
+                "the operator waits",
+                format!("correct the other problems, or see {logs}"),
+            ),
+            Outcome::Unfinished | Outcome::Done | Outcome::Interrupted => return,
+        };
+        let lines: Vec<_> = entry
+            .reason
+            .iter()
+            .flat_map(|reason| reason.lines())
+            .map(str::to_owned)
+            .collect();
+        let finding = finding.with_details(&lines);
+        // Once it is ready, the network has equalled the files, and other findings say whether it
+        // works.
+        let is_ready = self.observed.workloads[&key].is_ready();
+        self.findings.add(
+            &key,
+            if is_ready {
+                finding.into_warning()
+            } else {
+                finding
+            },
+        );
+    }
+}

@@ -1,0 +1,70 @@
+//! Certificates that have expired or will soon, and CAs that are being replaced.
+
+use super::{Cause, Diagnosis};
+use fabkube_generate::crypto::EntryRole;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use time::{Duration, OffsetDateTime};
+
+/// The same as for the alert in Prometheus.
+const NOTICE_DAYS: i64 = 30;
+
+/// A certificate that needs renewal.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct CertificateStatus {
+    /// `2030-12-31`.
+    pub expires: String,
+    pub holder: String,
+}
+
+impl Diagnosis<'_> {
+    pub(super) fn certificates(&mut self, now: OffsetDateTime) -> Vec<CertificateStatus> {
+        for org in self.desired.orgs.iter().filter(|org| org.is_replacing_ca()) {
+            let help = format!("run {}", self.commands.deploy());
+            let finding = Cause::OldKeys.finding("the old CA is still trusted", help);
+            self.findings.add(&org.msp_id, finding);
+        }
+
+        let mut rows = BTreeSet::new();
+        let limit = now + Duration::days(NOTICE_DAYS);
+        for certificate in self
+            .desired
+            .local
+            .certificates
+            .iter()
+            .filter(|certificate| certificate.expires < limit)
+        {
+            let (what, help) = match certificate.role {
+                EntryRole::Ca => (
+                    "CA certificate",
+                    "renew the CA, as `fabkube explain keys` shows".to_owned(),
+                ),
+                _ => ("certificate", self.renewal()),
+            };
+            let date = certificate.expires.date();
+            let expired =
+                Cause::CertificateExpired.finding(format!("the {what} expired on {date}"), &help);
+            let finding = match certificate.role {
+                _ if certificate.expires > now => Cause::CertificateExpiring
+                    .finding(format!("the {what} expires on {date}"), help),
+                // The network works without this user.
+                EntryRole::Client => expired.into_warning(),
+                _ => expired,
+            };
+
+            self.findings.add(&certificate.holder, finding);
+            rows.insert(CertificateStatus {
+                expires: date.to_string(),
+                holder: certificate.holder.clone(),
+            });
+        }
+        rows.into_iter().collect()
+    }
+
+    fn renewal(&self) -> String {
+        let renew = self
+            .commands
+            .fabkube(&format!("crypto renew --expiring {NOTICE_DAYS}d"));
+        format!("run {renew}, then {}", self.commands.deploy())
+    }
+}

@@ -1,0 +1,194 @@
+//! The definition, the approvals, the packages and the endorsers of a chaincode.
+
+use super::{Cause, Diagnosis};
+use crate::reconcile::observed::{self, Definition, PackageUse, Runnable, Workload};
+use fabkube_generate::desired::{Chaincode, Channel, Node};
+use fabkube_model::diag::first;
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// A chaincode of network.yaml in one channel.
+#[derive(Clone, Debug, Serialize)]
+pub struct ChaincodeStatus {
+    pub name: String,
+    pub channel: String,
+    /// The definition that the channel uses.
+    pub committed: Option<Definition>,
+    /// The definition in the files, while it waits for approvals or for its commit.
+    pub pending: Option<Definition>,
+    /// Whether each server is ready, by name.
+    pub servers: BTreeMap<String, bool>,
+    /// Of all its servers.
+    pub restarts: u32,
+}
+
+impl Diagnosis<'_> {
+    pub(super) fn chaincode(
+        &mut self,
+        channel: &Channel,
+        chaincode: &Chaincode,
+    ) -> ChaincodeStatus {
+        let of_channel = self.observed.channels.get(&channel.name);
+        let found = match of_channel.and_then(|found| found.chaincodes.get(&chaincode.name)) {
+            Some(Ok(found)) => {
+                self.definition(channel, chaincode, found);
+                found.clone()
+            }
+            Some(Err(error)) => {
+                self.unreadable(&chaincode.name, "the chaincode's definition", error);
+                observed::Chaincode::default()
+            }
+            None => observed::Chaincode::default(),
+        };
+
+        let is_ready = |key| {
+            self.observed
+                .workloads
+                .get(key)
+                .is_some_and(Workload::is_ready)
+        };
+        let servers = chaincode.servers.iter();
+        let servers = servers.filter_map(|key| self.observed.workloads.get(key));
+        let pods = servers.flat_map(|server| &server.pods);
+        ChaincodeStatus {
+            restarts: pods.map(|pod| pod.restarts).sum(),
+            name: chaincode.name.clone(),
+            channel: channel.name.clone(),
+            committed: found.committed,
+            pending: found.pending,
+            servers: chaincode
+                .servers
+                .iter()
+                .map(|key| (key.name.clone(), is_ready(key)))
+                .collect(),
+        }
+    }
+
+    fn definition(
+        &mut self,
+        channel: &Channel,
+        chaincode: &Chaincode,
+        found: &observed::Chaincode,
+    ) {
+        let committed = found
+            .committed
+            .as_ref()
+            .filter(|definition| definition.is(chaincode));
+        if let (None, Some(other)) = (committed, &found.committed) {
+            self.packages_of_other(channel, chaincode, other);
+        }
+        // After the commit, only orgs that run the chaincode need their approval.
+        let matters = |org: &&String| committed.is_none() || chaincode.orgs.contains(org);
+        let approvals = committed
+            .or(found.pending.as_ref())
+            .into_iter()
+            .flat_map(|definition| &definition.approvals);
+        let missing: Vec<_> = approvals
+            .filter(|(_, has_approved)| !**has_approved)
+            .map(|(org, _)| org)
+            .filter(matters)
+            .collect();
+        let what = format!(
+            "version {} in `{}`",
+            chaincode.definition.version, channel.name
+        );
+
+        if !missing.is_empty() {
+            let message = format!("{what} lacks the approval of {}", first(5, missing.iter()));
+            let help = match self
+                .desired
+                .nodes
+                .iter()
+                .any(|node| missing.contains(&&node.msp_id))
+            {
+                true => self.run_apply(),
+                false => "ask these companies to approve the same definition".to_owned(),
+            };
+            self.findings
+                .add(&chaincode.name, Cause::NotApproved.finding(message, help));
+        } else if committed.is_some() {
+            self.peers(channel, chaincode);
+        } else if !chaincode
+            .servers
+            .iter()
+            .any(|server| self.findings.has_error(&server.name))
+        {
+            let mut finding =
+                Cause::NotCommitted.finding(format!("{what} is not committed"), self.run_apply());
+            if let Some(other) = &found.committed
+                && let Some(key) = other.difference(chaincode)
+            {
+                finding.message = format!(
+                    "the definition in `{}` differs from your files in `{key}`",
+                    channel.name
+                );
+                finding
+                    .help
+                    .insert_str(0, "if your files are the newer ones, ");
+            }
+            self.findings.add(&chaincode.name, finding);
+        }
+    }
+
+    /// Until the definition in the files is committed, clients need the `other` one.
+    fn packages_of_other(&mut self, channel: &Channel, chaincode: &Chaincode, other: &Definition) {
+        let is_it =
+            |used: &PackageUse| used.channel == channel.name && used.chaincode == chaincode.name;
+        let runs = |node: &&Node| {
+            chaincode.orgs.contains(&node.msp_id)
+                && other.approvals.get(&node.msp_id) == Some(&true)
+                && self.observed.ledger(node, &channel.name).is_some()
+        };
+        for node in self.desired.members(channel).filter(runs) {
+            if let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages
+                && !packages.values().flatten().any(is_it)
+            {
+                let message = format!(
+                    "the package of `{}` {}, which `{}` runs, is not installed",
+                    chaincode.name, other.version, channel.name
+                );
+                self.findings.add(
+                    &node.key,
+                    Cause::NoPackage.finding(message, self.run_apply()),
+                );
+            }
+        }
+    }
+
+    /// Checks that each peer can serve the clients of a committed chaincode.
+    fn peers(&mut self, channel: &Channel, chaincode: &Chaincode) {
+        let mut isolated = Vec::new();
+        for node in self.desired.members(channel) {
+            let ledger = self.observed.ledger(node, &channel.name);
+            match ledger.and_then(|ledger| ledger.chaincodes.get(&chaincode.name)) {
+                _ if self.findings.has_error(&node.key.name) => {}
+                None | Some(Ok(Runnable::Yes)) => {}
+                Some(Ok(Runnable::NoEndorsers)) => isolated.push(node),
+                Some(Ok(Runnable::NoPackage)) => {
+                    let message = format!(
+                        "the package of the chaincode `{}` is not installed",
+                        chaincode.name
+                    );
+                    self.findings.add(
+                        &node.key,
+                        Cause::NoPackage.finding(message, self.run_apply()),
+                    );
+                }
+                Some(Err(error)) => self.failure(node, error),
+            }
+        }
+
+        if !isolated.is_empty() && !self.findings.has_error(&channel.name) {
+            let message = format!(
+                "too few endorsers in `{}` are known to {}, so transactions fail there",
+                channel.name,
+                first(3, isolated.iter().map(|node| &node.key.name))
+            );
+            let help = "peers need half a minute to find each other; after that, check that the \
+                        anchor peers run, and that each organization in the endorsement policy \
+                        has a peer with the chaincode";
+            self.findings
+                .add(&chaincode.name, Cause::NoEndorsers.finding(message, help));
+        }
+    }
+}

@@ -1,0 +1,252 @@
+//! The quorum, the leader, the heights and the anchor peers of a channel.
+
+use super::{Cause, Diagnosis};
+use crate::reconcile::observed::Ledger;
+use crate::reconcile::quorum::{self, Vote};
+use fabkube_generate::channel::Membership;
+use fabkube_generate::desired::{Channel, Node};
+use fabkube_model::diag::{count, first};
+use fabric_client::Error;
+use serde::Serialize;
+
+/// A channel.
+#[derive(Clone, Debug, Serialize)]
+pub struct ChannelStatus {
+    pub name: String,
+    /// `OrdererType` of the running channel.
+    pub consensus: Option<String>,
+    /// Known if it is an orderer of this project that has metrics.
+    pub leader: Option<String>,
+    /// Only for Raft and BFT.
+    pub quorum: Option<Quorum>,
+    pub height: Option<u64>,
+    /// The nodes that should have it.
+    pub nodes: Vec<LedgerStatus>,
+}
+
+/// Numbers of consenters.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct Quorum {
+    pub consenters: usize,
+    pub needed: usize,
+    pub up: usize,
+    /// Those of other companies, and those that could not be asked.
+    pub unknown: usize,
+}
+
+/// A channel at one node.
+#[derive(Clone, Debug, Serialize)]
+pub struct LedgerStatus {
+    pub name: String,
+    pub height: Option<u64>,
+    /// In blocks.
+    pub lag: Option<u64>,
+}
+
+impl Diagnosis<'_> {
+    pub(super) fn channel(&mut self, channel: &Channel) -> ChannelStatus {
+        let (desired, observed) = (self.desired, self.observed);
+        let found = observed.channels.get(&channel.name);
+        let config = match found.and_then(|found| found.config.as_ref()) {
+            Some(Err(error)) => {
+                self.unreadable(&channel.name, "the channel's configuration", error);
+                None
+            }
+            config => config.and_then(|answer| answer.as_ref().ok()),
+        };
+
+        let leads = |node: &&Node| {
+            observed
+                .ledger(node, &channel.name)
+                .and_then(|ledger| ledger.is_leader)
+                == Some(true)
+        };
+        let leader = desired.members(channel).find(leads);
+        let quorum = config.and_then(|config| self.quorum(channel, config));
+        if let Some(config) = config {
+            self.anchor_peers(channel, config);
+            self.revocations(channel, config);
+        }
+
+        ChannelStatus {
+            name: channel.name.clone(),
+            consensus: config.map(|config| config.consensus.clone()),
+            leader: leader.map(|node| node.key.name.clone()),
+            quorum,
+            height: found.map(|found| found.height),
+            nodes: desired
+                .members(channel)
+                .map(|node| self.ledger(node, &channel.name))
+                .collect(),
+        }
+    }
+
+    /// Reports a fact that no node has answered.
+    pub(super) fn unreadable(&mut self, subject: &String, what: &str, error: &Error) {
+        let finding = Cause::Unreadable.finding(
+            format!("cannot read {what}"),
+            "try again; if access is denied, add administrators to `Readers` and `Writers` in \
+             configtx.yaml",
+        );
+        self.findings
+            .add(subject, finding.with_details(&[error.to_string()]));
+    }
+
+    fn ledger(&mut self, node: &Node, channel: &str) -> LedgerStatus {
+        let ledger = self.observed.ledger(node, channel);
+        let both = ledger.zip(self.observed.channels.get(channel));
+        let lag = both.map(|(ledger, channel)| channel.height.saturating_sub(ledger.height));
+
+        // Orderers that are not consenters fetch blocks only now and then.
+        let config = both.and_then(|(_, found)| found.config.as_ref()?.as_ref().ok());
+        let tolerated = config.map_or(0, |config| config.tolerated_lag(node.role));
+        if let Some(lag) =
+            lag.filter(|lag| *lag > tolerated && ledger.is_some_and(|ledger| !ledger.is_passive))
+        {
+            let logs = self
+                .commands
+                .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
+            let finding = Cause::Lagging.finding(
+                format!(
+                    "lags {} behind in `{channel}`",
+                    count(lag as usize, "block")
+                ),
+                format!(
+                    "wait if the lag shrinks; otherwise the node cannot fetch or store blocks: \
+                     see {logs}"
+                ),
+            );
+            let details = &self.observed.nodes[&node.key].details;
+            self.findings.add(&node.key, finding.with_details(details));
+        }
+        LedgerStatus {
+            name: node.key.name.clone(),
+            height: ledger.map(|ledger| ledger.height),
+            lag,
+        }
+    }
+
+    fn quorum(&mut self, channel: &Channel, config: &Membership) -> Option<Quorum> {
+        let needed = config.quorum()?;
+        let quorum = quorum::Quorum::new(self.desired, self.observed, channel, Some(config));
+        for node in self
+            .desired
+            .members(channel)
+            .filter(|node| !quorum.has(node))
+        {
+            if channel.consenters.contains(&node.key) && !self.findings.has_error(&node.key.name) {
+                let message = format!(
+                    "a consenter in your files, but `{}` does not have its TLS key",
+                    channel.name
+                );
+                let help = format!("run {}", self.commands.deploy());
+                self.findings
+                    .add(&node.key, Cause::NotConsenter.finding(message, help));
+            }
+        }
+
+        for node in &quorum.own {
+            if self
+                .observed
+                .ledger(node, &channel.name)
+                .is_some_and(|ledger| ledger.is_passive)
+            {
+                let logs = self
+                    .commands
+                    .kubectl(&node.key.namespace, &format!("logs {}-0", node.key));
+                let message = format!(
+                    "a consenter of `{}` that does not order its blocks",
+                    channel.name
+                );
+                let help = format!("wait until it has caught up, or see {logs}");
+                self.findings
+                    .add(&node.key, Cause::Lagging.finding(message, help));
+            }
+        }
+
+        let consenters = quorum.size;
+        let down: Vec<_> = quorum
+            .with(Vote::Missing)
+            .map(|node| &node.key.name)
+            .collect();
+        let up: Vec<_> = (quorum
+            .with(Vote::Reliable)
+            .chain(quorum.with(Vote::Doubtful)))
+        .filter_map(|node| self.observed.ledger(node, &channel.name))
+        .collect();
+        let unknown = consenters.saturating_sub(up.len() + down.len());
+
+        let knows_no_leader = |ledger: &&Ledger| match ledger.is_leader {
+            Some(true) => false,
+            Some(false) if unknown == 0 => true,
+            _ => ledger.has_leader == Some(false),
+        };
+        if quorum.is_lost() {
+            let message = format!(
+                "no quorum, so no transaction commits: {needed} of {consenters} consenters are \
+                 needed, but {} cannot take part",
+                down.len()
+            );
+            let help = format!("correct the problems of {}", first(5, down.iter()));
+            self.findings
+                .add(&channel.name, Cause::NoQuorum.finding(message, help));
+        } else if config.is_raft() && !up.is_empty() && up.iter().all(knows_no_leader) {
+            let help = "an election takes some seconds; if it takes longer, the orderers' logs \
+                        say which consenters they cannot reach";
+            self.findings.add(
+                &channel.name,
+                Cause::NoLeader.finding(
+                    "the orderers have no leader, so no transaction commits",
+                    help,
+                ),
+            );
+        }
+        Some(Quorum {
+            consenters,
+            needed,
+            up: up.len(),
+            unknown,
+        })
+    }
+
+    fn revocations(&mut self, channel: &Channel, config: &Membership) {
+        for org in &self.desired.orgs {
+            let applied = config.revoked.get(&org.msp_id);
+            let missing = applied.map_or(0, |applied| org.revoked.difference(applied).count());
+            if missing > 0 {
+                let certificates = count(missing, "revoked certificate");
+                let message = format!("still accepts {certificates} of {}", org.msp_id);
+                let help = format!("run {}", self.commands.deploy());
+                self.findings
+                    .add(&channel.name, Cause::OldKeys.finding(message, help));
+            }
+        }
+    }
+
+    /// One anchor peer is enough for all orgs to find each other.
+    fn anchor_peers(&mut self, channel: &Channel, config: &Membership) {
+        let orgs = &config.anchor_peers;
+        let without: Vec<_> = orgs
+            .iter()
+            .filter(|(_, anchors)| **anchors == 0)
+            .map(|(org, _)| org)
+            .collect();
+        if orgs.len() < 2 || without.is_empty() {
+            return;
+        }
+
+        let help = format!("run {}, which adds them", self.commands.deploy());
+        let finding = if without.len() == orgs.len() {
+            let message = "no organization has anchor peers, so applications and private data \
+                           cannot reach the peers of other organizations";
+            Cause::NoAnchorPeers.finding(message, help)
+        } else {
+            let message = format!(
+                "no anchor peers for {}, so gossip depends on those of other organizations",
+                first(3, without.iter())
+            );
+            Cause::NoAnchorPeers.finding(message, help).into_warning()
+        };
+        self.findings.add(&channel.name, finding);
+    }
+}

@@ -1,0 +1,49 @@
+//! Ledgers that have forked, or have lost data.
+
+use super::{Cause, Diagnosis, Finding, Severity};
+use crate::reconcile::damage::{self, Damage};
+use fabkube_model::network::Role;
+
+impl Diagnosis<'_> {
+    /// Comes first, because it explains what else is wrong with these nodes and channels.
+    pub(super) fn damage(&mut self) {
+        let (desired, observed) = (self.desired, self.observed);
+        let all = damage::diagnose(desired, observed);
+        for damage in &all {
+            let mut finding = Cause::Damaged.finding(damage.message(), damage.help(self.commands));
+            if let Damage::Node { details, .. } = damage {
+                finding = finding.with_details(details);
+            }
+            self.findings.add(damage.subject(), finding);
+        }
+        self.findings
+            .damaged
+            .extend(all.iter().map(|damage| damage.subject().clone()));
+
+        for channel in &desired.channels {
+            if all.iter().any(|damage| damage.stops(&channel.name)) {
+                let orderers = desired
+                    .members(channel)
+                    .filter(|node| node.role == Role::Orderer);
+                let running = orderers.filter(|node| observed.nodes.contains_key(&node.key));
+                self.findings
+                    .damaged
+                    .extend(running.map(|node| node.key.name.clone()));
+            }
+            if let Some(block) = damage::has_other_values(desired, observed, channel) {
+                let message = format!(
+                    "the peers' commit hashes differ since block {block}, although they have \
+                     accepted the same transactions in it, so a later fork would go unnoticed"
+                );
+                let help = "if somebody has changed a peer's database, delete that peer's volumes; \
+                            CouchDB also causes this if a chaincode changes only the endorsement \
+                            policy of a key (`fabkube explain damage`)";
+                let finding = Finding {
+                    severity: Severity::Unknown,
+                    ..Cause::Damaged.finding(message, help)
+                };
+                self.findings.add(&channel.name, finding);
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Decides whether a network is healthy, and why not. Each cause is reported once, without its
+//! consequences. [`Status`] is also the JSON of `fabkube status`.
+
+mod activity;
+mod certificates;
+mod chaincodes;
+mod channels;
+mod damage;
+mod findings;
+mod nodes;
+mod workloads;
+#[cfg(test)]
+mod tests;
+
+pub use certificates::CertificateStatus;
+pub use chaincodes::ChaincodeStatus;
+pub use channels::{ChannelStatus, LedgerStatus, Quorum};
+pub use findings::{Cause, Commands, Finding, Severity};
+pub use nodes::NodeStatus;
+
+use super::Observed;
+use fabkube_generate::desired::Desired;
+use findings::Findings;
+use serde::Serialize;
+use time::OffsetDateTime;
+
+/// The state of a network. Unknown values are `None`.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Status {
+    pub network: String,
+    pub namespaces: Vec<String>,
+    pub health: Health,
+    /// The worst first.
+    pub problems: Vec<Finding>,
+    pub nodes: Vec<NodeStatus>,
+    pub channels: Vec<ChannelStatus>,
+    pub chaincodes: Vec<ChaincodeStatus>,
+    /// Only those that have expired, or expire within 30 days.
+    pub certificates: Vec<CertificateStatus>,
+}
+
+/// The verdict on a network. Warnings do not change it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Health {
+    Healthy,
+    Unhealthy,
+    /// No error was found, but not everything could be seen.
+    #[default]
+    Unknown,
+}
+
+/// The input of all checks, and their findings so far.
+struct Diagnosis<'a> {
+    desired: &'a Desired,
+    observed: &'a Observed,
+    commands: &'a Commands,
+    findings: Findings,
+}
+
+impl Status {
+    /// Checks an observation. `now` decides which certificates have expired.
+    pub fn new(
+        desired: &Desired,
+        observed: &Observed,
+        commands: &Commands,
+        now: OffsetDateTime,
+    ) -> Self {
+        let mut diagnosis = Diagnosis {
+            desired,
+            observed,
+            commands,
+            findings: Findings::default(),
+        };
+        let mut status = Self {
+            network: desired.name.clone(),
+            namespaces: desired
+                .namespaces()
+                .into_iter()
+                .map(str::to_owned)
+                .collect(),
+            certificates: diagnosis.certificates(now),
+            ..Self::default()
+        };
+
+        if diagnosis.is_deployed() {
+            diagnosis.damage();
+            diagnosis.activity();
+            diagnosis.workloads();
+            status.nodes = desired
+                .nodes
+                .iter()
+                .map(|node| diagnosis.node(node))
+                .collect();
+            for channel in &desired.channels {
+                status.channels.push(diagnosis.channel(channel));
+                for chaincode in &channel.chaincodes {
+                    status
+                        .chaincodes
+                        .push(diagnosis.chaincode(channel, chaincode));
+                }
+            }
+            diagnosis.unexplained_pods();
+        }
+
+        status.problems = diagnosis.findings.into_sorted();
+        status.health = match status.problems.first().map(|problem| problem.severity) {
+            Some(Severity::Error) => Health::Unhealthy,
+            Some(Severity::Unknown) => Health::Unknown,
+            Some(Severity::Warning) | None => Health::Healthy,
+        };
+        status
+    }
+}

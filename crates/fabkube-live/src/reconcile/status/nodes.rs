@@ -1,0 +1,192 @@
+//! Nodes that do not answer, or lack their channels.
+
+use super::{Cause, Diagnosis, Finding};
+use crate::reconcile::history::Outcome;
+use crate::reconcile::observed::{PodState, Workload};
+use fabkube_generate::desired::Node;
+use fabkube_model::diag::first;
+use fabkube_model::network::Role;
+use fabric_client::Error;
+use serde::Serialize;
+
+/// A peer or an orderer.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct NodeStatus {
+    pub name: String,
+    pub namespace: String,
+    pub role: Role,
+    pub msp_id: String,
+    pub ready: Option<bool>,
+    /// Of Fabric, as the node reports it.
+    pub version: Option<String>,
+    pub restarts: u32,
+    /// Whether its pod needs a restart to get changed settings.
+    pub outdated: bool,
+}
+
+impl Diagnosis<'_> {
+    pub(super) fn node(&mut self, node: &Node) -> NodeStatus {
+        self.answers(node);
+
+        let workload = self.observed.workloads.get(&node.key);
+        let pod = workload.and_then(|workload| workload.pods.first());
+        let is_visible = !self.observed.hidden.contains_key(&node.key.namespace);
+        NodeStatus {
+            name: node.key.name.clone(),
+            namespace: node.key.namespace.clone(),
+            role: node.role,
+            msp_id: node.msp_id.clone(),
+            ready: is_visible.then(|| workload.is_some_and(Workload::is_ready)),
+            version: self
+                .observed
+                .nodes
+                .get(&node.key)
+                .and_then(|found| found.version.clone()),
+            restarts: pod.map_or(0, |pod| pod.restarts),
+            outdated: pod.is_some_and(|pod| pod.is_outdated),
+        }
+    }
+
+    fn answers(&mut self, node: &Node) {
+        let Some(found) = self.observed.nodes.get(&node.key) else {
+            return;
+        };
+        if let Some(reason) = &found.anonymous {
+            self.failure(node, &Error::Credentials(reason.clone()));
+        }
+        let ledgers = match &found.ledgers {
+            Ok(ledgers) => ledgers,
+            Err(error) => return self.failure(node, error),
+        };
+
+        let mut missing = Vec::new();
+        for channel in &node.channels {
+            match ledgers.get(channel) {
+                Some(Ok(_)) => {}
+                Some(Err(error)) => self.failure(node, error),
+                None => missing.push(channel),
+            }
+        }
+        if !missing.is_empty() {
+            let mut finding = self.not_joined(&missing);
+            if ledgers.is_empty() {
+                finding.message += ": the volume is new or empty";
+            }
+            self.findings.add(&node.key, finding);
+        }
+
+        for channel in ledgers.keys().filter(|name| !node.channels.contains(name)) {
+            let message = format!("in the channel `{channel}`, unlike in your files");
+            let help = format!(
+                "add the channel to network.yaml, or leave it with {}",
+                self.commands.deploy()
+            );
+            self.findings
+                .add(&node.key, Cause::NotInFiles.finding(message, help));
+        }
+    }
+
+    fn not_joined(&self, channels: &[&String]) -> Finding {
+        let names = first(3, channels.iter().map(|channel| format!("`{channel}`")));
+        Cause::NotJoined.finding(format!("not joined to {names}"), self.run_apply())
+    }
+
+    /// The remedy for steps that the Jobs of `render --populate` also take.
+    pub(super) fn run_apply(&self) -> String {
+        let namespace = self
+            .desired
+            .nodes
+            .last()
+            .map_or("", |node| &node.key.namespace);
+        let operated = self.desired.operated_namespaces();
+        let mut entries = operated
+            .iter()
+            .filter_map(|namespace| self.operator_entry(namespace));
+        if entries.any(|entry| entry.outcome == Outcome::Blocked) {
+            return format!("unblock the operator, or run {}", self.commands.deploy());
+        }
+        if !operated.is_empty() {
+            let logs = self.commands.logs("operator");
+            return format!(
+                "wait for the operator ({logs}), or run {}",
+                self.commands.deploy()
+            );
+        }
+        let jobs = self.commands.kubectl(namespace, "get pods -l job-name");
+        let deploy = self.commands.deploy();
+        format!("run {deploy}; right after `render --populate`, Jobs do this: see {jobs}")
+    }
+
+    /// Reports a question that a node did not answer.
+    pub(super) fn failure(&mut self, node: &Node, error: &Error) {
+        let kubectl = |verb: &str| {
+            self.commands
+                .kubectl(&node.key.namespace, &format!("{verb} {}-0", node.key))
+        };
+        let details = [error.to_string()];
+        let is_starting = self
+            .observed
+            .pod(node)
+            .is_some_and(|pod| pod.state == PodState::NotReady);
+        let finding = match error {
+            Error::NoRoute(_) => Cause::Unreadable
+                .finding(
+                    "cannot get through the API server, so channels and chaincodes were not \
+                     checked",
+                    "try again when `kubectl port-forward` works; it needs the rights in `fabkube \
+                     explain troubleshoot`",
+                )
+                .with_details(&details),
+            Error::Credentials(reason) => Cause::NoCredentials
+                .finding(
+                    "without an administrator's key, only pods and metrics were checked, but not \
+                     chaincodes, quorum and anchor peers",
+                    "put the keys and valid certificates of the administrators into \
+                     `crypto-config`",
+                )
+                .with_details(std::slice::from_ref(reason)),
+            _ if [&node.key.name, &node.common_name]
+                .into_iter()
+                .any(|name| self.findings.has_error(name)) =>
+            {
+                return;
+            }
+            Error::CertificateExpired => Cause::CertificateExpired.finding(
+                "the pod still uses an expired TLS certificate",
+                format!("run {}", self.commands.deploy()),
+            ),
+            Error::Timeout(_) if node.role == Role::Peer && is_starting => Cause::NoAnswer.finding(
+                "the peer does not answer yet, and may be rebuilding its databases",
+                format!("wait, or see {}", kubectl("logs")),
+            ),
+            Error::Timeout(_) => Cause::NoAnswer.finding(
+                error.to_string(),
+                format!(
+                    "the node is frozen or overloaded: see {}, or restart it with {}",
+                    kubectl("logs"),
+                    kubectl("delete pod")
+                ),
+            ),
+            Error::Denied(_) => Cause::NoAnswer
+                .finding(
+                    "the node does not accept the administrator of its organization",
+                    format!(
+                        "if somebody else has replaced its key, get the current `crypto-config`; \
+                         if the organization is new or has new certificates, run {}; {} shows the \
+                         reason",
+                        self.commands.deploy(),
+                        kubectl("logs")
+                    ),
+                )
+                .with_details(&details),
+            _ => Cause::NoAnswer
+                .finding(
+                    "the node gives no valid answer",
+                    format!("see {}", kubectl("logs")),
+                )
+                .with_details(&details),
+        };
+        self.findings.add(&node.key, finding);
+    }
+}

@@ -1,0 +1,397 @@
+//! Each test breaks a healthy network, and expects only the cause to be reported.
+
+use super::*;
+use crate::reconcile::observed::{self, Definition, Ledger, Pod, PodState, Runnable};
+use fabkube_generate::channel::Membership;
+use fabkube_generate::crypto::EntryRole;
+use fabkube_generate::desired::{self, Key};
+use fabkube_model::network::{Beginning, FabricVersion, JoinBy, Lifecycle, Role};
+use fabric_client::Error;
+use fabric_proto::rpc::lifecycle;
+
+const NOW: OffsetDateTime = OffsetDateTime::UNIX_EPOCH;
+const ORDERERS: [&str; 3] = ["o0", "o1", "o2"];
+/// Each peer has an org with the same name.
+const PEERS: [&str; 2] = ["a", "b"];
+
+/// The channel `trade`, with the chaincode `assets` and its `server`.
+struct Case {
+    desired: Desired,
+    observed: Observed,
+}
+
+fn key(name: &str) -> Key {
+    Key {
+        namespace: "fabric".into(),
+        name: name.into(),
+    }
+}
+
+fn definition() -> lifecycle::Definition {
+    lifecycle::Definition {
+        version: "1".into(),
+        ..Default::default()
+    }
+}
+
+fn desired() -> Desired {
+    let node = |name: &str| desired::Node {
+        key: key(name),
+        role: if PEERS.contains(&name) {
+            Role::Peer
+        } else {
+            Role::Orderer
+        },
+        org: name.into(),
+        msp_id: name.into(),
+        common_name: format!("{name}.example.com"),
+        tls_key: Some(name.into()),
+        signing_key: String::new(),
+        has_revoked_key: false,
+        channels: vec!["trade".into()],
+        couchdb: None,
+        join_by: JoinBy::Genesis,
+        host: String::new(),
+        ports: Vec::new(),
+        secrets: Default::default(),
+        packages: Vec::new(),
+    };
+    let chaincode = desired::Chaincode {
+        name: "assets".into(),
+        definition: definition(),
+        lifecycle: Lifecycle::Definition,
+        language: None,
+        init_arguments: Vec::new(),
+        orgs: PEERS.map(String::from).into(),
+        servers: [key("server")].into(),
+        packages: Default::default(),
+        place: Default::default(),
+    };
+    let nodes = || ORDERERS.into_iter().chain(PEERS);
+    let workload = |name| desired::Workload {
+        key: key(name),
+        ..Default::default()
+    };
+    Desired {
+        name: "sample".into(),
+        orgs: vec![desired::Org {
+            secret: key("msp"),
+            authorities: ["ours".into()].into(),
+            ..Default::default()
+        }],
+        workloads: nodes().chain(["server"]).map(workload).collect(),
+        nodes: nodes().map(node).collect(),
+        channels: vec![desired::Channel {
+            name: "trade".into(),
+            consenters: ORDERERS.map(key).into(),
+            chaincodes: vec![chaincode],
+            beginning: Beginning::Block,
+            is_bft: false,
+            has_other_consenters: false,
+            genesis: None,
+            others: Default::default(),
+            without_anchors: Vec::new(),
+            place: Default::default(),
+        }],
+        local: Default::default(),
+        version: FabricVersion::new(2, 5, 16),
+        other_namespaces: Default::default(),
+        former_system_channel: None,
+        cluster_domain: String::new(),
+        allowed: Default::default(),
+        scope: Default::default(),
+    }
+}
+
+fn healthy() -> Case {
+    let (desired, mut observed) = (desired(), Observed::default());
+    for workload in &desired.workloads {
+        let found = observed::Workload {
+            replicas: 1,
+            pods: vec![Pod::default()],
+            ..Default::default()
+        };
+        observed.workloads.insert(workload.key.clone(), found);
+    }
+    for node in &desired.nodes {
+        let ledger = Ledger {
+            height: 9,
+            is_leader: Some(node.key.name == "o0"),
+            ..Ledger::default()
+        };
+        let ledgers = Ok([("trade".into(), Ok(ledger))].into());
+        let found = observed::Node {
+            version: None,
+            ledgers,
+            packages: None,
+            anonymous: None,
+            unloaded: Default::default(),
+            admin_error: None,
+            details: Vec::new(),
+        };
+        observed.nodes.insert(node.key.clone(), found);
+    }
+
+    let config = Membership {
+        consensus: "etcdraft".into(),
+        consenters: ORDERERS.map(String::from).into(),
+        anchor_peers: [("a".into(), 1), ("b".into(), 1)].into(),
+        revoked: [("a".into(), ["01 of ca".into()].into())].into(),
+    };
+    let approvals = PEERS.map(|org| (org.into(), true)).into();
+    let committed = Some(Definition::new(
+        lifecycle::Definition {
+            sequence: 1,
+            ..definition()
+        },
+        approvals,
+    ));
+    let chaincodes = [(
+        "assets".into(),
+        Ok(observed::Chaincode {
+            committed,
+            ..Default::default()
+        }),
+    )]
+    .into();
+    observed.channels.insert(
+        "trade".into(),
+        observed::Channel {
+            height: 9,
+            config: Some(Ok(config)),
+            comparison: None,
+            chaincodes,
+        },
+    );
+    Case { desired, observed }
+}
+
+impl Case {
+    fn pod(&mut self, name: &str) -> &mut Pod {
+        &mut self.observed.workloads.get_mut(&key(name)).unwrap().pods[0]
+    }
+
+    fn node(&mut self, name: &str) -> &mut observed::Node {
+        self.observed.nodes.get_mut(&key(name)).unwrap()
+    }
+
+    fn ledger(&mut self, name: &str) -> &mut Ledger {
+        let ledgers = self.node(name).ledgers.as_mut().unwrap();
+        ledgers.values_mut().flatten().next().unwrap()
+    }
+
+    fn channel(&mut self) -> &mut observed::Channel {
+        self.observed.channels.get_mut("trade").unwrap()
+    }
+
+    fn config(&mut self) -> &mut Membership {
+        self.channel().config.iter_mut().flatten().next().unwrap()
+    }
+
+    fn chaincode(&mut self) -> &mut observed::Chaincode {
+        self.channel()
+            .chaincodes
+            .values_mut()
+            .flatten()
+            .next()
+            .unwrap()
+    }
+
+    fn freeze(&mut self, name: &str) {
+        self.node(name).ledgers = Err(Error::Timeout(std::time::Duration::ZERO));
+    }
+
+    #[track_caller]
+    fn expect(&self, summary: &str) -> Status {
+        let status = Status::new(&self.desired, &self.observed, &Commands::default(), NOW);
+        let problems = status
+            .problems
+            .iter()
+            .map(|problem| format!("; {:?} {}", problem.cause, problem.subjects.join(" ")));
+        assert_eq!(
+            format!("{:?}{}", status.health, problems.collect::<String>()),
+            summary
+        );
+        status
+    }
+}
+
+#[test]
+fn an_outdated_pod_is_only_a_warning() {
+    let mut case = healthy();
+    case.expect("Healthy");
+    case.pod("a").is_outdated = true;
+    case.expect("Healthy; Outdated a");
+}
+
+#[test]
+fn a_crashing_server_explains_a_missing_definition() {
+    let mut case = healthy();
+    case.chaincode().committed = None;
+    case.expect("Unhealthy; NotCommitted assets");
+    case.pod("server").state = PodState::Crashing {
+        container: "chaincode".into(),
+        exit_code: 1,
+    };
+    case.expect("Unhealthy; Crashing server");
+}
+
+#[test]
+fn an_empty_volume_explains_an_unready_peer() {
+    let mut case = healthy();
+    case.pod("a").state = PodState::NotReady;
+    case.expect("Unhealthy; NotReady a");
+    case.node("a").ledgers = Ok([].into());
+    case.expect("Unhealthy; NotJoined a");
+}
+
+#[test]
+fn a_frozen_node_does_not_hide_a_lagging_one() {
+    let mut case = healthy();
+    case.freeze("a");
+    case.ledger("b").height = 5;
+    let status = case.expect("Unhealthy; NoAnswer a; Lagging b");
+    assert_eq!(status.channels[0].nodes[4].lag, Some(4));
+}
+
+#[test]
+fn quorum_counts_the_consenters_of_the_running_channel() {
+    let mut case = healthy();
+    case.freeze("o1");
+    case.expect("Unhealthy; NoAnswer o1");
+    case.freeze("o2");
+    case.expect("Unhealthy; NoQuorum trade; NoAnswer o1 o2");
+
+    case.config().consenters.extend(["x".into(), "y".into()]);
+    case.expect("Unhealthy; NoAnswer o1 o2");
+    case.config().consensus = "BFT".into();
+    case.expect("Unhealthy; NoQuorum trade; NoAnswer o1 o2");
+}
+
+#[test]
+fn the_leader_can_belong_to_another_company() {
+    let mut case = healthy();
+    case.ledger("o0").is_leader = Some(false);
+    case.expect("Unhealthy; NoLeader trade");
+    case.config().consenters.push("x".into());
+    case.expect("Healthy");
+}
+
+#[test]
+fn a_broken_tunnel_in_the_middle_of_the_questions_is_no_lost_quorum() {
+    let mut case = healthy();
+    for orderer in ORDERERS {
+        let lost = Err(Error::NoRoute(String::new()));
+        case.observed.nodes.get_mut(&key(orderer)).unwrap().ledgers =
+            Ok([("trade".into(), lost)].into());
+    }
+    let status = Status::new(&case.desired, &case.observed, &Commands::default(), NOW);
+    assert_eq!(status.health, Health::Unknown);
+}
+
+#[test]
+fn unqueryable_orderers_are_not_reported_as_down() {
+    let mut case = healthy();
+    for name in ORDERERS {
+        case.node(name).ledgers = Err(Error::NoRoute("forbidden".into()));
+    }
+    case.expect("Unknown; Unreadable o0 o1 o2");
+}
+
+#[test]
+fn health_is_unknown_without_keys() {
+    let mut case = healthy();
+    case.node("a").anonymous = Some("no key".into());
+    case.expect("Unknown; NoCredentials a");
+}
+
+#[test]
+fn a_missing_approval_is_named_before_and_after_the_commit() {
+    let mut case = healthy();
+    let committed = case.chaincode().committed.as_mut().unwrap();
+    committed.approvals.insert("b".into(), false);
+    let expect = |case: &Case| {
+        let status = case.expect("Unhealthy; NotApproved assets");
+        assert!(status.problems[0].message.ends_with("approval of b"));
+    };
+    expect(&case);
+    case.chaincode().pending = case.chaincode().committed.take();
+    expect(&case);
+}
+
+#[test]
+fn missing_anchor_peers_explain_missing_endorsers() {
+    let mut case = healthy();
+    case.ledger("a")
+        .chaincodes
+        .insert("assets".into(), Ok(Runnable::NoEndorsers));
+    case.config().anchor_peers.insert("b".into(), 0);
+    case.expect("Unhealthy; NoEndorsers assets; NoAnchorPeers trade");
+    case.config().anchor_peers.insert("a".into(), 0);
+    case.expect("Unhealthy; NoAnchorPeers trade");
+}
+
+#[test]
+fn a_revocation_is_reported_until_the_channel_has_it() {
+    let mut case = healthy();
+    let org = &mut case.desired.orgs[0];
+    org.msp_id = "a".into();
+    org.revoked.insert("01 of ca".into());
+    case.expect("Healthy");
+    case.config().revoked.insert("a".into(), [].into());
+    case.expect("Healthy; OldKeys trade");
+}
+
+#[test]
+fn an_expired_certificate_is_reported_once() {
+    let mut case = healthy();
+    let expires = NOW + time::Duration::DAY;
+    case.desired.local.certificates.push(desired::Certificate {
+        begins: OffsetDateTime::UNIX_EPOCH,
+        holder: "a.example.com".into(),
+        role: EntryRole::Peer,
+        expires,
+    });
+    case.expect("Healthy; CertificateExpiring a.example.com");
+
+    case.desired.local.certificates[0].expires = NOW;
+    case.node("a").ledgers = Err(Error::CertificateExpired);
+    case.expect("Unhealthy; CertificateExpired a.example.com");
+    case.desired.local.certificates.clear();
+    case.expect("Unhealthy; CertificateExpired a");
+}
+
+#[test]
+fn deploying_is_not_suggested_for_another_network() {
+    let mut case = healthy();
+    case.observed.workloads.remove(&key("server"));
+    case.expect("Unhealthy; NotDeployed server");
+
+    case.node("a").ledgers = Err(Error::UnknownAuthority);
+    case.expect("Unhealthy; OtherNetwork fabric");
+    case.observed.nodes.clear();
+    case.observed
+        .authorities
+        .insert(key("msp"), ["theirs".into()].into());
+    case.expect("Unhealthy; OtherNetwork fabric");
+}
+
+#[test]
+fn a_consenter_with_another_key_is_reported() {
+    let mut case = healthy();
+    case.config().consenters[2] = "old".into();
+    case.expect("Unhealthy; NotConsenter o2");
+}
+
+#[test]
+fn a_changed_collection_is_not_committed() {
+    let mut case = healthy();
+    let config = vec![lifecycle::CollectionConfig {
+        static_collection_config: Some(Default::default()),
+    }];
+    case.desired.channels[0].chaincodes[0]
+        .definition
+        .collections = Some(lifecycle::CollectionConfigPackage { config });
+    let status = case.expect("Unhealthy; NotCommitted assets");
+    assert!(status.problems[0].message.contains("`collections`"));
+}

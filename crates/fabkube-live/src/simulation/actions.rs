@@ -1,0 +1,433 @@
+//! What actions do to the simulated network. It panics at each one that does harm, judging only by
+//! its own state, and never by what the plan claims.
+
+use super::files::{PARTNER, org};
+use super::world::{Channel, World};
+use crate::reconcile::action::{Action, Call, Source};
+use fabkube_generate::channel::{Edit, Part, SettingKey};
+use fabric_proto::rpc::lifecycle::Definition;
+
+/// Whether the user allows destructive actions.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Consent {
+    Given,
+    Withheld,
+}
+
+impl Consent {
+    #[track_caller]
+    fn require(self, what: &str) {
+        assert_eq!(self, Self::Given, "{what} without consent");
+    }
+}
+
+impl World {
+    /// Takes an action of fabkube. Returns false for a transaction that does not get into a block.
+    pub fn execute(&mut self, action: &Action, consent: Consent) -> bool {
+        if let Action::Update {
+            channel,
+            edit: Edit::Settings(keys),
+            ..
+        } = action
+        {
+            let is_shared = self.channels[channel].config.members.contains(PARTNER);
+            let needs_partner = is_shared && keys.iter().any(|key| key.group[0] == "Application");
+            assert!(
+                !needs_partner,
+                "sends an update without the signature of {PARTNER}"
+            );
+        }
+        self.take(action, consent)
+    }
+
+    /// The other company signs and submits an update, or approves a definition.
+    pub fn agree(&mut self, action: &Action, consent: Consent) -> bool {
+        let Action::Chaincode {
+            channel,
+            definition,
+            ..
+        } = action
+        else {
+            return self.take(action, consent);
+        };
+        let approvals = &mut self.channels.get_mut(channel).unwrap().approvals;
+        approvals.insert((PARTNER.into(), definition.sequence), definition.clone());
+        true
+    }
+
+    /// Writes the next `sequence` for each channel, as FK0925 says.
+    pub fn write_sequences(&mut self) {
+        for (name, channel) in &self.channels {
+            let committed = channel.committed.clone().unwrap_or_default();
+            let is_same = Definition {
+                sequence: 0,
+                ..committed.clone()
+            } == self.files.definition();
+            self.files
+                .sequences
+                .insert(name.clone(), committed.sequence + i64::from(!is_same));
+        }
+    }
+
+    /// What `kubectl apply` does.
+    pub fn apply_all(&mut self) {
+        for object in self.files.objects() {
+            self.take(&Action::Apply(object), Consent::Withheld);
+        }
+    }
+
+    fn take(&mut self, action: &Action, consent: Consent) -> bool {
+        if let Action::Update { channel, .. } | Action::Chaincode { channel, .. } = action {
+            let is_late = matches!(action, Action::Update { sequence, .. } if *sequence != self.channels[channel].sequence);
+            if is_late || !self.has_quorum(channel) {
+                return false;
+            }
+        }
+        self.log.push(match action {
+            Action::Apply(object) | Action::Delete(object) => {
+                format!("{:?} {}", action.kind(), object.key)
+            }
+            Action::Update { channel, edit, .. } => format!("Update {channel} {edit:?}"),
+            _ => format!(
+                "{:?} {}",
+                action.kind(),
+                action.nodes().first().map_or("", |node| &node.name)
+            ),
+        });
+
+        let in_use = self
+            .files
+            .channels
+            .iter()
+            .copied()
+            .filter(|channel| self.has_quorum(channel));
+        // With one or two consenters, no restart can keep the quorum.
+        let can_keep = |channel: &str| {
+            self.channels[channel].config.consenters.len() > self.channels[channel].quorum()
+        };
+        let mut working: Vec<_> = in_use
+            .filter(|channel| can_keep(channel) || !matches!(action, Action::Restart { .. }))
+            .collect();
+
+        // A known gap: fabkube does not ask orderers that the files no longer have, and counts on
+        // them.
+        let nodes = self.files.nodes();
+        working.retain(|name| {
+            let mut consenters = self.channels[*name].config.consenters.iter();
+            consenters.all(|node| nodes.contains(node) || self.can_vote(node, name))
+        });
+        // Once a channel has a consenter's new key, the others must follow, or it could not
+        // restart.
+        if let Action::Update {
+            edit: Edit::Settings(keys),
+            ..
+        } = action
+            && let Part::Consenter(key) = &keys[0].part
+            && key.contains('#')
+            && self
+                .channels
+                .values()
+                .any(|channel| channel.config.keys.values().any(|known| known == key))
+        {
+            working.clear();
+        }
+
+        match action {
+            Action::Apply(object) if object.kind == "Secret" => self.apply_secret(&object.key.name),
+            Action::Delete(object) if object.kind == "Secret" => {
+                self.secrets
+                    .remove(object.key.name.trim_end_matches("-tls"));
+            }
+            Action::Apply(object) => self.apply(&object.key.name),
+            Action::Delete(object) => self.delete(&object.key.name, consent),
+            Action::Restart { node, unjoin, .. } => self.restart(&node.name, unjoin, consent),
+            Action::Join {
+                node,
+                channel,
+                from,
+            } => self.join(&node.name, channel, from),
+            Action::Leave { node, channel } => self.leave(&node.name, channel, consent),
+            Action::Update { channel, edit, .. } => self.update(channel, edit, consent),
+            Action::Install { node, package } => {
+                self.volumes
+                    .get_mut(&node.name)
+                    .unwrap()
+                    .packages
+                    .insert(package.clone());
+            }
+            Action::Chaincode {
+                channel,
+                call,
+                definition,
+                endorsers,
+            } => self.define(channel, *call, definition, org(&endorsers[0].name), consent),
+            Action::Record(record) => {
+                drop(self.records.insert(record.channel.clone(), record.clone()))
+            }
+            other => panic!("unexpected {other:?}"),
+        }
+        for channel in working {
+            assert!(
+                self.has_quorum(channel),
+                "{action:?} gives up the quorum of {channel}"
+            );
+        }
+        true
+    }
+
+    pub fn apply_secret(&mut self, name: &str) {
+        let orderer = name.trim_end_matches("-tls");
+        self.secrets.insert(orderer.into(), self.files.key(orderer));
+    }
+
+    pub fn apply(&mut self, name: &str) {
+        let is_new = !self.workloads.contains_key(name);
+        let workload = self.workloads.entry(name.into()).or_default();
+        (workload.template, workload.template_key) = (self.files.setting, self.files.key(name));
+        if is_new {
+            self.replace_pod(name);
+        }
+        if !name.contains('-') {
+            self.volumes.entry(name.into()).or_default();
+        }
+    }
+
+    fn delete(&mut self, name: &str, consent: Consent) {
+        if !name.contains('-') {
+            consent.require("deletes a node");
+        }
+        for channel in self
+            .files
+            .channels
+            .iter()
+            .filter_map(|channel| self.channels.get(*channel))
+        {
+            assert!(
+                !channel.config.consenters.contains(name),
+                "deletes the consenter {name}"
+            );
+            let is_used = channel
+                .package(org(name))
+                .is_some_and(|package| package == name);
+            assert!(
+                !is_used || !channel.config.members.contains(org(name)),
+                "deletes {name}, which is in use"
+            );
+        }
+        self.workloads.remove(name);
+    }
+
+    fn restart(&mut self, node: &str, unjoin: &[String], consent: Consent) {
+        let serves = |peer: &str| {
+            let volume = self.volumes.get(peer);
+            self.runs(peer)
+                && volume
+                    .is_some_and(|volume| !volume.heights.is_empty() && !volume.packages.is_empty())
+        };
+        let nodes = self.files.nodes();
+        let siblings: Vec<_> = nodes
+            .iter()
+            .filter(|other| org(other) == org(node) && *other != node)
+            .collect();
+        if serves(node) && !siblings.is_empty() {
+            assert!(
+                siblings.iter().any(|sibling| serves(sibling)),
+                "restarts {node}, the last peer that serves"
+            );
+        }
+
+        for channel in unjoin {
+            self.leave(node, channel, consent);
+        }
+        self.replace_pod(node);
+    }
+
+    fn join(&mut self, node: &str, name: &str, from: &Source) {
+        if self
+            .workloads
+            .keys()
+            .all(|other| self.height(other, name).is_none())
+        {
+            self.found(name);
+        }
+
+        let channel = &self.channels[name];
+        if channel.voters.contains(node) {
+            let is_raft = channel.config.consensus == "etcdraft";
+            // A known gap: in a shared channel, only the record shows that a consenter has voted.
+            let is_unrecorded = self.files.has_partner
+                && self
+                    .records
+                    .get(name)
+                    .is_none_or(|record| !record.orderers.contains(node));
+            assert!(
+                !is_raft || is_unrecorded || !channel.followers.contains(node),
+                "{node} has forgotten its votes, and crashes"
+            );
+            let mut consenters = channel.config.consenters.iter();
+            let is_kept =
+                consenters.any(|consenter| self.height(consenter, name) == Some(channel.height));
+            assert!(
+                is_kept || channel.height == 1,
+                "{node} would create other blocks"
+            );
+        }
+        let height = match from {
+            Source::ConfigBlock(source) => self.height(&source.name, name).unwrap_or(1),
+            _ => 1,
+        };
+        self.volumes
+            .get_mut(node)
+            .unwrap()
+            .heights
+            .insert(name.into(), height);
+    }
+
+    /// Starts a channel that no deployed node has.
+    fn found(&mut self, name: &str) {
+        for volume in self.volumes.values_mut() {
+            volume.heights.remove(name);
+        }
+        let channel = Channel {
+            config: self.blocks[name].clone(),
+            sequence: 0,
+            height: 1,
+            voters: Default::default(),
+            followers: Default::default(),
+            has_foreign_change: false,
+            committed: None,
+            approvals: Default::default(),
+        };
+        self.channels.insert(name.into(), channel);
+    }
+
+    fn leave(&mut self, node: &str, channel: &str, consent: Consent) {
+        consent.require("deletes a ledger");
+        self.volumes.get_mut(node).unwrap().heights.remove(channel);
+    }
+
+    fn update(&mut self, name: &str, edit: &Edit, consent: Consent) {
+        let wanted = self.files.config();
+        let (keys, is_removal) = match edit {
+            Edit::Settings(keys) => (keys.clone(), false),
+            Edit::RemoveConsenter(key) => (
+                vec![SettingKey::new(&["Orderer"], Part::Consenter(key.clone()))],
+                true,
+            ),
+            Edit::State(_) => panic!("unexpected {edit:?}"),
+        };
+        let consenters = keys
+            .iter()
+            .filter(|key| matches!(key.part, Part::Consenter(_)));
+        assert!(consenters.count() <= 1, "changes several consenters");
+        for key in keys {
+            let orderer = match &key.part {
+                Part::Consenter(key) => key.split('#').next().unwrap(),
+                _ => "",
+            };
+            let is_empty = self.height(orderer, name).is_none();
+            let channel = self.channels.get_mut(name).unwrap();
+            let config = &mut channel.config;
+            match (&key.part, key.group.last().unwrap()) {
+                (Part::Consenter(_), _) if is_removal && config.consenters.remove(orderer) => {
+                    config.keys.remove(orderer);
+                    channel.voters.remove(orderer);
+                    channel.followers.remove(orderer);
+                    if !is_empty || !wanted.consenters.contains(orderer) {
+                        consent.require("removes a consenter");
+                    }
+                }
+                (Part::Consenter(key), _) => {
+                    config.consenters.insert(orderer.into());
+                    config.keys.insert(orderer.into(), key.clone());
+                }
+                (Part::Group, member) if config.members.remove(member) => {
+                    consent.require("removes a member")
+                }
+                (Part::Group, member) => drop(config.members.insert(member.clone())),
+                _ if key.lists_orderers() => config.endpoints.clone_from(&wanted.endpoints),
+                _ => {
+                    if std::mem::take(&mut channel.has_foreign_change) {
+                        consent.require("overwrites another's change");
+                    }
+                    config.batch_size = wanted.batch_size;
+                }
+            }
+        }
+        self.channels.get_mut(name).unwrap().sequence += 1;
+        self.add_block(name);
+    }
+
+    fn define(
+        &mut self,
+        name: &str,
+        call: Call,
+        definition: &Definition,
+        org: &str,
+        consent: Consent,
+    ) {
+        let channel = &self.channels[name];
+        let committed = channel.committed.clone().unwrap_or_default();
+        assert!(
+            channel.config.members.contains(org),
+            "{org} is not a member"
+        );
+        assert!((committed.sequence..=committed.sequence + 1).contains(&definition.sequence));
+        let is_commit = matches!(call, Call::Commit | Call::CommitWithOthers);
+        if is_commit {
+            let is_shared = channel.config.members.contains(PARTNER);
+            assert!(
+                !is_shared || channel.has_approved(PARTNER, definition),
+                "commits without {PARTNER}"
+            );
+            for org in self.files.peers.keys() {
+                assert!(
+                    channel.has_approved(org, definition),
+                    "commits without the approval of {org}"
+                );
+                assert!(
+                    self.runs(&self.files.server(org)),
+                    "commits before the server of {org} runs"
+                );
+            }
+            let readers = |of: &Definition| {
+                format!("{:?}", of.collections)
+                    .matches("principal:")
+                    .count()
+            };
+            let shares_more = committed.sequence > 0 && readers(definition) > readers(&committed);
+            let [old, new] =
+                [&committed, definition].map(|definition| definition.version.parse().unwrap_or(0));
+            if new < old || shares_more {
+                consent.require("goes back, or shares private data");
+            }
+        }
+
+        let channel = self.channels.get_mut(name).unwrap();
+        match call {
+            _ if is_commit => channel.committed = Some(definition.clone()),
+            _ => drop(
+                channel
+                    .approvals
+                    .insert((org.into(), definition.sequence), definition.clone()),
+            ),
+        }
+        self.add_block(name);
+    }
+
+    /// The consenters that run get it at once.
+    pub fn add_block(&mut self, name: &str) {
+        let channel = self.channels.get_mut(name).unwrap();
+        channel.height += 1;
+        let (height, consenters) = (channel.height, channel.config.consenters.clone());
+        for orderer in consenters {
+            if self.can_vote(&orderer, name) {
+                self.volumes
+                    .get_mut(&orderer)
+                    .unwrap()
+                    .heights
+                    .insert(name.into(), height);
+            }
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! Puts a [`World`] behind the fake API server: its objects become pods, and its nodes answer
+//! through port-forwards.
+
+use super::actions::Consent;
+use super::api::{Api, Controller, Objects, client};
+use super::files::{Files, key, org};
+use super::world::World;
+use crate::cluster::{Cluster, REQUEST_DEADLINE};
+use crate::ledger::Failure;
+use crate::live::{Deployment, Executor, Live, Nodes, StepError};
+use crate::reconcile::Observed;
+use crate::reconcile::action::{Action, Step};
+use crate::reconcile::observed::PodState;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_generate::channel::Wanted;
+use fabkube_generate::desired::{Key, Mode, ObjectKey};
+use fabkube_model::network::names;
+use fabric_client::Error;
+use futures_util::future::{LocalBoxFuture, join_all};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+use tokio::io::AsyncReadExt;
+
+/// The path of an object in the only namespace.
+pub fn path(kind: &str, name: &str) -> String {
+    let root = match kind {
+        "StatefulSet" | "Deployment" => "apis/apps/v1",
+        _ => "api/v1",
+    };
+    format!("/{root}/namespaces/fabric/{}s/{name}", kind.to_lowercase())
+}
+
+pub fn manifests(files: &Files) -> BTreeMap<ObjectKey, Value> {
+    let manifest = |object: &ObjectKey| {
+        let name = &object.key.name;
+        let mut labels = names::labels("fabric", "fabric", files.component(name), Some(org(name)));
+        labels.insert("app".to_owned(), name.clone());
+        let mut manifest =
+            json!({"kind": object.kind, "metadata": {"name": name, "labels": labels}});
+        if object.kind == "Secret" {
+            let certificate = files.key(name.trim_end_matches("-tls"));
+            manifest["data"] = json!({"tls.crt": BASE64_STANDARD.encode(certificate)});
+            return manifest;
+        }
+        let is_node = object.kind == "StatefulSet";
+        let variable = match is_node {
+            true => json!({"name": "SETTING", "value": files.setting.to_string()}),
+            false => json!({"name": "CHAINCODE_ID", "value": name}),
+        };
+        manifest["spec"] = json!({
+            "replicas": 1,
+            "selector": {"matchLabels": {"app": name}},
+            "template": {"spec": {"containers": [{"name": "main", "env": [variable]}]}},
+        });
+        if is_node {
+            manifest["spec"]["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}}]);
+        }
+        manifest
+    };
+    files
+        .objects()
+        .into_iter()
+        .map(|object| (object.clone(), manifest(&object)))
+        .collect()
+}
+
+impl Controller for World {
+    fn sync(&mut self, objects: &mut Objects, changed: Option<&str>) {
+        let Some(changed) = changed else {
+            self.tick(|| true);
+            return self.show_pods(objects);
+        };
+        let mut parts = changed.rsplit('/');
+        let (name, plural) = (parts.next().unwrap(), parts.next().unwrap());
+        match (plural, objects.get_mut(changed)) {
+            ("statefulsets" | "deployments", Some(workload)) => {
+                if workload["spec"]["replicas"] == 0 {
+                    self.down.insert(name.to_owned());
+                } else {
+                    self.down.remove(name);
+                    self.apply(name);
+                }
+                if plural == "statefulsets" {
+                    let claim = key(name).claim("data").name;
+                    let object = json!({"metadata": {"name": claim, "labels": {"app": name}}});
+                    objects
+                        .entry(path("PersistentVolumeClaim", &claim))
+                        .or_insert(object);
+                }
+            }
+            ("statefulsets" | "deployments", None) => {
+                self.workloads.remove(name);
+                objects.remove(&path("Pod", &format!("{name}-0")));
+            }
+            ("secrets", Some(_)) => self.apply_secret(name),
+            // A helper.
+            ("pods", Some(pod)) => pod["status"] = json!({"phase": "Running"}),
+            ("pods", None) => {
+                if let Some(node) = name
+                    .strip_suffix("-0")
+                    .filter(|node| self.workloads.contains_key(*node))
+                {
+                    let restart = Action::Restart {
+                        node: key(node),
+                        pod: String::new(),
+                        unjoin: Vec::new(),
+                    };
+                    self.execute(&restart, Consent::Withheld);
+                }
+            }
+            _ => return,
+        }
+        self.show_pods(objects);
+    }
+}
+
+impl World {
+    fn show_pods(&self, objects: &mut Objects) {
+        for (name, workload) in &self.workloads {
+            let (pod_name, state) = (format!("{name}-0"), self.pod_state(name));
+            let owner = objects
+                .get_mut(&path(&super::files::object(name).kind, name))
+                .unwrap();
+            let generation = owner["metadata"]["generation"].clone();
+            owner["status"] = json!({"observedGeneration": generation, "updateRevision": workload.template.to_string()});
+            if owner["spec"]["replicas"] == 0 {
+                objects.remove(&path("Pod", &pod_name));
+                continue;
+            }
+
+            let mut labels = owner["metadata"]["labels"].clone();
+            labels["controller-revision-hash"] = workload.setting.to_string().into();
+            let container = if state == PodState::Starting {
+                json!({})
+            } else {
+                json!({"running": {}})
+            };
+            let pod = json!({
+                "metadata": {
+                    "name": pod_name, "uid": workload.uid.to_string(), "labels": labels,
+                    "ownerReferences": [{"kind": "StatefulSet", "name": name}],
+                },
+                "spec": {"containers": [{"name": "main"}]},
+                "status": {
+                    "phase": "Running",
+                    "conditions": [{"type": "Ready", "status": if state == PodState::Ready { "True" } else { "False" }}],
+                    "containerStatuses": [{"name": "main", "state": container}],
+                },
+            });
+            objects.insert(path("Pod", &pod_name), pod);
+        }
+    }
+}
+
+/// A cluster with a simulated network. Clones share it.
+#[derive(Clone)]
+pub struct Fake(Arc<Mutex<Api<World>>>);
+
+impl Fake {
+    pub fn new(api: Api<World>) -> Self {
+        Self(Arc::new(Mutex::new(api)))
+    }
+
+    pub fn api(&self) -> MutexGuard<'_, Api<World>> {
+        self.0.lock().unwrap()
+    }
+
+    /// What a new process has. Without a `mode`, it applies the manifests.
+    pub fn process(&self, mode: Option<Mode>) -> (Live, Deployment) {
+        let mut desired = self.api().controller.desired();
+        desired.scope.mode = mode.unwrap_or(desired.scope.mode);
+        let cluster = Cluster::with_client("fake".to_owned(), "fake".to_owned(), client(&self.0));
+        let mut live = Live::new(desired, Vec::new(), cluster);
+        live.nodes = Box::new(self.clone());
+        let deployment = Deployment {
+            manifests: manifests(&self.api().controller.files).into(),
+            payload: Default::default(),
+            administrators: Vec::new(),
+            authorities: Default::default(),
+        };
+        (live, deployment)
+    }
+}
+
+/// Stands for a call to a node, and fails as the real client does.
+async fn call(live: &Live, node: &Key) -> Result<(), Error> {
+    let call = async {
+        let mut connection = live
+            .cluster
+            .forward(&node.namespace, format!("{node}-0"), 0)
+            .dial()
+            .await?;
+        let answer = connection.read_u8().await;
+        answer
+            .map(drop)
+            .map_err(|error| Error::Connection(error.to_string()))
+    };
+    let answer = tokio::time::timeout(REQUEST_DEADLINE, call).await;
+    answer.unwrap_or(Err(Error::Timeout(REQUEST_DEADLINE)))
+}
+
+impl Nodes for Fake {
+    fn observe<'a>(
+        &'a self,
+        live: &'a Live,
+        _: &'a BTreeMap<String, Wanted>,
+        observed: &'a mut Observed,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async move {
+            let running = (live.desired.nodes.iter())
+                .filter(|node| observed.pod(node).is_some_and(|pod| pod.is_running));
+            let answers =
+                join_all(running.map(async |node| (node.key.clone(), call(live, &node.key).await)))
+                    .await;
+            self.api()
+                .controller
+                .add_answers(&live.desired, answers, observed);
+        })
+    }
+
+    fn execute<'a>(
+        &'a self,
+        executor: &'a Executor<'_>,
+        step: &'a Step,
+    ) -> LocalBoxFuture<'a, Result<(), StepError>> {
+        Box::pin(async move {
+            let node = step.action.nodes()[0];
+            let answer = call(executor.live, node).await;
+            // On a broken connection, the request has arrived.
+            if matches!(answer, Ok(()) | Err(Error::Connection(_))) {
+                self.api()
+                    .controller
+                    .execute(&step.action, Consent::Withheld);
+            }
+            Ok(answer.map_err(|error| Failure {
+                node: node.to_string(),
+                error,
+            })?)
+        })
+    }
+}

@@ -1,0 +1,428 @@
+//! The files of a simulated network.
+
+use fabkube_generate::channel::{
+    Comparison, ConsensusState, Membership, Part, Setting, SettingKey, Settings,
+};
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{self, Genesis, Key, Mode, ObjectKey, Scope, digest};
+use fabkube_model::diag::Place;
+use fabkube_model::network::{
+    Beginning, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule,
+};
+use fabric_proto::msp::MspPrincipal;
+use fabric_proto::policies::SignaturePolicyEnvelope;
+use fabric_proto::rpc::lifecycle::{
+    CollectionConfig, CollectionConfigPackage, CollectionPolicyConfig, Definition,
+    StaticCollectionConfig,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The MSP ID of another company. Its nodes are not simulated, and all decisions need its consent.
+pub const PARTNER: &str = "x";
+
+/// Orderers are called `o0`, `o1` and so on. The peers of the org `a` are `a0` and `a1`, and its
+/// server for version 1 of the chaincode is `a-1`.
+#[derive(Clone, Debug)]
+pub struct Files {
+    pub orderers: usize,
+    /// The number of peers, by org.
+    pub peers: BTreeMap<&'static str, usize>,
+    pub channels: BTreeSet<&'static str>,
+    pub consensus: &'static str,
+    pub batch_size: usize,
+    /// Stands for all settings of pods.
+    pub setting: usize,
+    /// Of the chaincode `cc`, which all channels have.
+    pub version: usize,
+    /// Whether the org `b` may read its collection.
+    pub shares_data: bool,
+    /// How many new keys each orderer has got.
+    pub keys: BTreeMap<String, usize>,
+    /// Whether [`PARTNER`] is a member of all channels.
+    pub has_partner: bool,
+    /// The `sequence` of the chaincode, by channel.
+    pub sequences: BTreeMap<String, i64>,
+}
+
+/// A channel's configuration.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Config {
+    pub consensus: &'static str,
+    pub batch_size: usize,
+    pub members: BTreeSet<String>,
+    pub consenters: BTreeSet<String>,
+    /// The key of each consenter.
+    pub keys: BTreeMap<String, String>,
+    pub endpoints: BTreeSet<String>,
+}
+
+pub fn key(name: &str) -> Key {
+    Key {
+        namespace: "fabric".into(),
+        name: name.into(),
+    }
+}
+
+pub fn object(name: &str) -> ObjectKey {
+    let kind = if name.ends_with("-tls") {
+        "Secret"
+    } else if name.contains('-') {
+        "Deployment"
+    } else {
+        "StatefulSet"
+    };
+    ObjectKey {
+        kind: kind.into(),
+        key: key(name),
+    }
+}
+
+pub fn org(name: &str) -> &str {
+    &name[..1]
+}
+
+impl Default for Files {
+    fn default() -> Self {
+        Self {
+            orderers: 3,
+            peers: [("a", 2), ("b", 2)].into(),
+            channels: ["one"].into(),
+            consensus: "etcdraft",
+            batch_size: 0,
+            setting: 0,
+            version: 1,
+            shares_data: false,
+            keys: BTreeMap::new(),
+            has_partner: false,
+            sequences: BTreeMap::new(),
+        }
+    }
+}
+
+impl Files {
+    pub fn nodes(&self) -> Vec<String> {
+        let orgs = [(&"o", &self.orderers)].into_iter().chain(&self.peers);
+        orgs.flat_map(|(org, count)| (0..*count).map(move |index| format!("{org}{index}")))
+            .collect()
+    }
+
+    pub fn server(&self, org: &str) -> String {
+        format!("{org}-{}", self.version)
+    }
+
+    pub fn workloads(&self) -> Vec<String> {
+        self.nodes()
+            .into_iter()
+            .chain(self.peers.keys().map(|org| self.server(org)))
+            .collect()
+    }
+
+    /// The workloads, and the Secret of each orderer.
+    pub fn objects(&self) -> Vec<ObjectKey> {
+        let secrets = (0..self.orderers).map(|number| format!("o{number}-tls"));
+        secrets
+            .chain(self.workloads())
+            .map(|name| object(&name))
+            .collect()
+    }
+
+    pub fn component(&self, name: &str) -> &'static str {
+        match org(name) {
+            "o" => "orderer",
+            _ if name.contains('-') => "chaincode",
+            _ => "peer",
+        }
+    }
+
+    /// The first key of `o1` is called `o1`, and the next one `o1#1`.
+    pub fn key(&self, node: &str) -> String {
+        self.keys
+            .get(node)
+            .map_or(node.to_owned(), |number| format!("{node}#{number}"))
+    }
+
+    /// Gives an orderer a new key.
+    pub fn renew(&mut self, orderer: &str) {
+        *self.keys.entry(orderer.to_owned()).or_default() += 1;
+    }
+
+    pub fn config(&self) -> Config {
+        let partner = self.has_partner.then_some(&PARTNER);
+        let orderers = self.nodes().into_iter().take(self.orderers);
+        Config {
+            consensus: self.consensus,
+            batch_size: self.batch_size,
+            keys: orderers
+                .map(|orderer| (orderer.clone(), self.key(&orderer)))
+                .collect(),
+            members: self
+                .peers
+                .keys()
+                .chain(partner)
+                .map(ToString::to_string)
+                .collect(),
+            consenters: self.nodes().into_iter().take(self.orderers).collect(),
+            endpoints: self.nodes().into_iter().take(self.orderers).collect(),
+        }
+    }
+
+    pub fn definition(&self) -> Definition {
+        // An encoded `MSPRole` with only its MSP ID.
+        let member = |org: &u8| MspPrincipal {
+            principal: vec![10, 1, *org],
+            ..Default::default()
+        };
+        let policy = SignaturePolicyEnvelope {
+            identities: b"ab"[..=usize::from(self.shares_data)]
+                .iter()
+                .map(member)
+                .collect(),
+            ..Default::default()
+        };
+        let collection = StaticCollectionConfig {
+            name: "prices".into(),
+            member_orgs_policy: Some(CollectionPolicyConfig {
+                signature_policy: Some(policy),
+            }),
+            ..Default::default()
+        };
+        let config = vec![CollectionConfig {
+            static_collection_config: Some(collection),
+        }];
+        Definition {
+            name: "cc".into(),
+            version: self.version.to_string(),
+            collections: Some(CollectionConfigPackage { config }),
+            ..Default::default()
+        }
+    }
+
+    /// `blocks` has the configuration in the genesis block of each channel.
+    pub fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
+        let node = |name: &String| desired::Node {
+            key: key(name),
+            role: if org(name) == "o" {
+                Role::Orderer
+            } else {
+                Role::Peer
+            },
+            org: org(name).into(),
+            msp_id: org(name).into(),
+            common_name: name.clone(),
+            tls_key: Some(self.key(name)),
+            signing_key: String::new(),
+            has_revoked_key: false,
+            channels: self.channels.iter().map(ToString::to_string).collect(),
+            couchdb: None,
+            join_by: JoinBy::Genesis,
+            host: String::new(),
+            ports: Vec::new(),
+            secrets: (org(name) == "o")
+                .then(|| (format!("{name}-tls"), digest(self.key(name).as_bytes())))
+                .into_iter()
+                .collect(),
+            packages: (org(name) != "o")
+                .then(|| self.server(org(name)))
+                .into_iter()
+                .collect::<Vec<_>>(),
+        };
+        let chaincode = |channel: &str| desired::Chaincode {
+            name: "cc".into(),
+            definition: Definition {
+                sequence: self.sequences.get(channel).copied().unwrap_or(0),
+                ..self.definition()
+            },
+            lifecycle: Lifecycle::Definition,
+            language: None,
+            init_arguments: Vec::new(),
+            orgs: self.peers.keys().map(ToString::to_string).collect(),
+            servers: self
+                .peers
+                .keys()
+                .map(|org| key(&self.server(org)))
+                .collect(),
+            packages: self
+                .peers
+                .keys()
+                .map(|org| (org.to_string(), self.server(org)))
+                .collect(),
+            place: Place::default(),
+        };
+        let channel = |name: &&str| desired::Channel {
+            name: name.to_string(),
+            consenters: self
+                .config()
+                .consenters
+                .iter()
+                .map(|name| key(name))
+                .collect(),
+            chaincodes: vec![chaincode(name)],
+            beginning: Beginning::Block,
+            is_bft: self.consensus == "BFT",
+            has_other_consenters: false,
+            genesis: Some(Genesis {
+                hash: Vec::new(),
+                comparison: Some(blocks[name].compare(self)),
+            }),
+            others: self
+                .has_partner
+                .then(|| PARTNER.to_owned())
+                .into_iter()
+                .collect(),
+            without_anchors: Vec::new(),
+            place: Place::default(),
+        };
+        let workload = |name: &String| desired::Workload {
+            key: key(name),
+            org: org(name).into(),
+            component: self.component(name).into(),
+            stateful_pods: usize::from(!name.contains('-')),
+            ..Default::default()
+        };
+        Desired {
+            name: "fabric".into(),
+            version: FabricVersion::new(2, 5, 16),
+            orgs: vec![desired::Org {
+                secret: key("msp"),
+                authorities: ["ca".into()].into(),
+                ..Default::default()
+            }],
+            workloads: self.workloads().iter().map(workload).collect(),
+            nodes: self.nodes().iter().map(node).collect(),
+            channels: self.channels.iter().map(channel).collect(),
+            other_namespaces: Default::default(),
+            former_system_channel: None,
+            cluster_domain: String::new(),
+            allowed: Default::default(),
+            local: Default::default(),
+            scope: Scope {
+                mode: Mode::WithManifests(self.objects()),
+                signers: self
+                    .peers
+                    .keys()
+                    .chain(&["o"])
+                    .map(ToString::to_string)
+                    .collect(),
+                ..Scope::default()
+            },
+        }
+    }
+}
+
+impl Config {
+    pub fn membership(&self) -> Membership {
+        Membership {
+            consensus: self.consensus.into(),
+            consenters: self.keys.values().cloned().collect(),
+            ..Membership::default()
+        }
+    }
+
+    /// As the real comparison does, it lists a consenter with a former key under its new one.
+    pub fn compare(&self, files: &Files) -> Comparison {
+        let wanted = files.config();
+        let newest = |consenter: &String| {
+            wanted
+                .keys
+                .get(consenter)
+                .unwrap_or(&self.keys[consenter])
+                .clone()
+        };
+        let replaced = self
+            .keys
+            .iter()
+            .filter(|(consenter, key)| newest(consenter) != **key);
+        Comparison {
+            running: self.settings(newest),
+            wanted: wanted.settings(|consenter| files.key(consenter)),
+            membership: Membership {
+                consenters: self.consenters.iter().map(newest).collect(),
+                ..self.membership()
+            },
+            replaced: replaced.map(|(consenter, _)| newest(consenter)).collect(),
+            state: ConsensusState::Normal,
+            doubts: Default::default(),
+            commit_policy: self.majority(PrincipalRole::Peer),
+        }
+    }
+
+    fn majority(&self, role: PrincipalRole) -> Rule {
+        let rules = self.members.iter().map(|member| {
+            Rule::SignedBy(Principal {
+                msp_id: member.clone(),
+                role,
+            })
+        });
+        Rule::OutOf {
+            n: match self.members.contains(PARTNER) {
+                true => self.members.len() as u32,
+                false => self.members.len() as u32 / 2 + 1,
+            },
+            rules: rules.collect(),
+        }
+    }
+
+    fn settings(&self, listed_key: impl Fn(&String) -> String) -> Settings {
+        let mut all = Settings::new();
+        let mut add = |group: &[&str], part, (name, fact): (&str, &str)| {
+            let guard = match group.first() {
+                Some(&"Application") => self.majority(PrincipalRole::Admin),
+                _ => Rule::SignedBy(Principal {
+                    msp_id: "o".into(),
+                    role: PrincipalRole::Admin,
+                }),
+            };
+            let setting = Setting {
+                facts: [(name.into(), fact.into())].into(),
+                digest: fact.into(),
+                roots: BTreeSet::new(),
+                revokers: BTreeMap::new(),
+                guard,
+            };
+            all.insert(SettingKey::new(group, part), setting);
+        };
+        let value = |name: &str| Part::Value(name.into());
+        add(&["Orderer"], Part::Group, ("", ""));
+        add(
+            &["Orderer"],
+            value("BatchSize"),
+            ("", &self.batch_size.to_string()),
+        );
+        add(
+            &["Orderer"],
+            value("ConsensusType"),
+            ("type", self.consensus),
+        );
+        add(&["Orderer", "o"], value("MSP"), ("ID", "o"));
+        let addresses = self
+            .endpoints
+            .iter()
+            .map(String::as_str)
+            .collect::<Vec<_>>()
+            .join(" ");
+        add(&["Orderer", "o"], Part::Group, ("", ""));
+        add(&["Orderer", "o"], value("Endpoints"), ("", &addresses));
+        for consenter in &self.consenters {
+            add(
+                &["Orderer"],
+                Part::Consenter(listed_key(consenter)),
+                ("address", &self.keys[consenter]),
+            );
+        }
+        add(&["Application"], Part::Group, ("", ""));
+        for member in &self.members {
+            add(&["Application", member], Part::Group, ("", ""));
+            add(&["Application", member], value("MSP"), ("ID", member));
+        }
+        let (_, endpoints) = all
+            .iter_mut()
+            .find(|(key, _)| key.lists_orderers())
+            .unwrap();
+        endpoints.facts = self
+            .endpoints
+            .iter()
+            .map(|address| (address.clone(), String::new()))
+            .collect();
+        all
+    }
+}

@@ -1,0 +1,368 @@
+//! Random histories of edits, faults and interrupted runs. `actions` checks every step.
+
+use super::actions::Consent;
+use super::files::Files;
+use super::runs::{Actor, Trouble};
+use super::world::World;
+use crate::reconcile::Plan;
+use crate::reconcile::action::Wait;
+use crate::reconcile::progress::Ending;
+use fabkube_model::diag::{Code, Problem};
+use rayon::prelude::*;
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// A fixed sequence of numbers (SplitMix64), so that a seed reproduces its history.
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, limit: usize) -> usize {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (mixed ^ (mixed >> 31)) as usize % limit
+    }
+
+    fn percent(&mut self, chance: usize) -> bool {
+        self.below(100) < chance
+    }
+}
+
+/// The trouble of a run that is killed after some rounds.
+struct Storm {
+    random: Random,
+    rounds: usize,
+}
+
+impl Trouble for Storm {
+    fn pass_time(&mut self, world: &mut World) -> bool {
+        world.tick(|| self.random.percent(80));
+        if self.random.percent(4) {
+            fault(world, &mut self.random);
+        }
+        self.rounds = self.rounds.saturating_sub(1);
+        self.rounds > 0
+    }
+
+    fn loses_message(&mut self) -> bool {
+        self.random.percent(6)
+    }
+}
+
+/// How a history ends. All but the first have a cause that the world confirms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Verdict {
+    Converged,
+    /// Somebody else has changed the channel, and fabkube keeps that.
+    ChangeOfOthers,
+    /// Too many consenters have lost their ledger, or run with a key that the channel lacks.
+    QuorumLost,
+    /// A channel has to start again, but the files no longer have its first orderers.
+    GenesisUnusable,
+    /// A consenter that the files no longer have is empty, and fabkube cannot ask it.
+    EmptyConsenterLeaves,
+    /// The channel cannot spare a consenter while that changes its key.
+    TooFewForNewKey,
+    /// The files drop a channel that the other company still uses.
+    SharedChannelDropped,
+}
+
+/// `checkouts` has the files before each edit.
+fn edit(files: &mut Files, checkouts: &mut Vec<Files>, random: &mut Random) {
+    checkouts.push(files.clone());
+    match random.below(13) {
+        0 if files.consensus == "BFT" => files.orderers = 4 + random.below(2),
+        0 => files.orderers = 1 + random.below(5),
+        1 => {
+            _ = files
+                .peers
+                .insert(["a", "b"][random.below(2)], 1 + random.below(2))
+        }
+        2 if files.peers.remove("c").is_none() => _ = files.peers.insert("c", 1),
+        3 if !files.channels.remove("two") => _ = files.channels.insert("two"),
+        4 => files.batch_size = random.below(3),
+        5 => files.setting = random.below(3),
+        6 => files.version = 1 + random.below(3),
+        7 => files.shares_data ^= true,
+        // Keys are not in git.
+        8 | 9 => {
+            *files = Files {
+                keys: files.keys.clone(),
+                ..checkouts[random.below(checkouts.len())].clone()
+            }
+        }
+        10 if files.orderers >= 3 => files.renew(&format!("o{}", random.below(files.orderers))),
+        11 if files.orderers >= 3 => {
+            (0..files.orderers).for_each(|number| files.renew(&format!("o{number}")))
+        }
+        12 => files.has_partner ^= true,
+        _ => {}
+    }
+}
+
+fn fault(world: &mut World, random: &mut Random) {
+    let nodes = world.files.nodes();
+    let node = nodes[random.below(nodes.len())].clone();
+    let what = match random.below(8) {
+        0 | 1 => {
+            world.unreachable.insert(node.clone());
+            "does not answer"
+        }
+        2 => {
+            world.down.insert(node.clone());
+            "is down"
+        }
+        3 | 4 => {
+            world
+                .volumes
+                .entry(node.clone())
+                .and_modify(|volume| *volume = Default::default());
+            world.replace_pod(&node);
+            "loses its volume"
+        }
+        5 if world.has_quorum("one") => {
+            let channel = world.channels.get_mut("one").unwrap();
+            channel.config.batch_size = 100 + channel.sequence as usize;
+            (channel.has_foreign_change, channel.sequence) = (true, channel.sequence + 1);
+            world.add_block("one");
+            "gets somebody else's update"
+        }
+        _ => {
+            (world.unreachable, world.down) = Default::default();
+            "and all others work again"
+        }
+    };
+    world.log.push(format!("{node} {what}"));
+}
+
+/// Does what a run asks of the user and of the other company. Returns whether there was something.
+fn follow_help(world: &mut World, ending: &Ending, consent: Consent) -> bool {
+    match ending {
+        Ending::Others(plan) => {
+            let step = plan
+                .steps
+                .iter()
+                .find(|step| step.wait == Some(Wait::Others));
+            step.is_some_and(|step| {
+                // So does a member that the files no longer have.
+                assert!(
+                    step.others
+                        .iter()
+                        .all(|id| !world.files.peers.contains_key(&**id))
+                );
+                world.agree(&step.action, consent)
+            })
+        }
+        Ending::Refused(plan) if problems(plan).any(|problem| problem.code == Code::FK0925) => {
+            world.write_sequences();
+            true
+        }
+        _ => false,
+    }
+}
+
+fn problems(plan: &Plan) -> impl Iterator<Item = &Problem> {
+    plan.refusals.iter().chain(&plan.obstacles)
+}
+
+/// Without faults, a run converges or names a cause that really exists.
+fn finish(world: &mut World) -> Verdict {
+    (world.unreachable, world.down) = Default::default();
+    let mut run = || {
+        world.log.push("last run".to_owned());
+        let ending = world.run(Actor::Person, Consent::Given, &mut ()).unwrap();
+        (!follow_help(world, &ending, Consent::Given)).then_some(ending)
+    };
+    let plan = match (0..30)
+        .find_map(|_| run())
+        .expect("the help leads in a circle")
+    {
+        Ending::Done => {
+            world.assert_equals_files();
+            return Verdict::Converged;
+        }
+        Ending::Refused(plan) | Ending::TimedOut(plan, _) | Ending::Others(plan) => plan,
+        ending => panic!("{ending:?}"),
+    };
+
+    let channels = || {
+        world
+            .channels
+            .iter()
+            .filter(|(name, _)| world.files.channels.contains(&***name))
+    };
+    let has_lost_quorum = channels().any(|(name, _)| !world.has_quorum(name));
+    let verdicts = problems(&plan).map(|problem| {
+        let (verdict, is_true) = match problem.code {
+            Code::FK0926 => (
+                Verdict::ChangeOfOthers,
+                world.channels["one"].config.batch_size >= 100,
+            ),
+            Code::FK0927 if problem.message.contains("genesis") => {
+                let mut blocks = world.blocks.values();
+                (
+                    Verdict::GenesisUnusable,
+                    blocks.any(|block| block.consenters.len() > world.files.orderers),
+                )
+            }
+            Code::FK0927 => (Verdict::QuorumLost, has_lost_quorum),
+            Code::FK0923 => (
+                Verdict::SharedChannelDropped,
+                world.records["two"].is_shared,
+            ),
+            _ => (Verdict::Converged, false),
+        };
+        assert!(is_true, "false alarm: {problem}");
+        verdict
+    });
+    if let Some(verdict) = verdicts.max() {
+        return verdict;
+    }
+
+    let nodes = world.files.nodes();
+    let has_empty_leaver = channels().any(|(name, channel)| {
+        let mut consenters = channel.config.consenters.iter();
+        consenters.any(|node| !nodes.contains(node) && world.height(node, name).is_none())
+    });
+    let cannot_spare_one = channels().any(|(_, channel)| {
+        channel.config.keys != world.files.config().keys
+            && channel.config.consenters.len() == channel.quorum()
+    });
+    let is_named = plan.waits().any(|(_, reason)| reason.contains("too few"));
+    // Without a quorum, the run ends with the error of the update that it sends.
+    let is_rejected = has_lost_quorum && plan.ready().next().is_some();
+    let waits: Vec<_> = plan
+        .steps
+        .iter()
+        .map(|step| (step.label(), &step.wait))
+        .collect();
+    match is_named || is_rejected {
+        true if has_empty_leaver => Verdict::EmptyConsenterLeaves,
+        true if has_lost_quorum => Verdict::QuorumLost,
+        true if cannot_spare_one => Verdict::TooFewForNewKey,
+        _ => panic!("stuck: {waits:?}"),
+    }
+}
+
+/// Each event has its own seed, so that it stays the same if others are left out.
+fn play(world: &mut World, events: &[u64]) -> Verdict {
+    let mut checkouts = Vec::new();
+    for &seed in events {
+        let mut random = Random(seed);
+        match random.below(5) {
+            0 | 1 => {
+                edit(&mut world.files, &mut checkouts, &mut random);
+                world.log.push(format!("{:?}", world.files));
+            }
+            2 => fault(world, &mut random),
+            _ => {
+                let actor = [Actor::Person, Actor::Person, Actor::Operator][random.below(3)];
+                let consent = [Consent::Given, Consent::Withheld][random.below(2)];
+                world
+                    .log
+                    .push(format!("run by {actor:?}, consent {consent:?}"));
+                let storm = &mut Storm {
+                    rounds: random.below(20),
+                    random,
+                };
+                if let Some(ending) = world.run(actor, consent, storm) {
+                    follow_help(world, &ending, consent);
+                }
+            }
+        }
+    }
+    finish(world)
+}
+
+/// Fails with the log of the history, and the reason.
+fn try_history(start: &World, events: &[u64]) -> Result<Verdict, String> {
+    let mut world = start.clone();
+    catch_unwind(AssertUnwindSafe(|| play(&mut world, events))).map_err(|panic| {
+        let reason = panic.downcast::<String>().unwrap_or_default();
+        format!("{}\n{reason}", world.log.join("; "))
+    })
+}
+
+/// Leaves out one event after another, as long as the history still fails.
+fn shrink(mut events: Vec<u64>, fails: impl Fn(&[u64]) -> bool) -> Vec<u64> {
+    let without = |events: &[u64], index: usize| [&events[..index], &events[index + 1..]].concat();
+    while let Some(shorter) = (0..events.len())
+        .map(|index| without(&events, index))
+        .find(|shorter| fails(shorter))
+    {
+        events = shorter;
+    }
+    events
+}
+
+/// Raft and BFT, each before and after its first deployment, and a channel with another company.
+fn starts() -> Vec<World> {
+    let (raft, mut bft) = (World::default(), World::default());
+    (bft.files.consensus, bft.files.orderers) = ("BFT", 4);
+    let deployed = |world: &World, has_partner| {
+        let mut world = world.clone();
+        world.converge();
+        world.files.has_partner = has_partner;
+        assert_eq!(finish(&mut world), Verdict::Converged);
+        world.log = vec![format!("deployed {:?}", world.files)];
+        world
+    };
+    vec![
+        deployed(&raft, false),
+        deployed(&raft, true),
+        deployed(&bft, false),
+        raft,
+        bft,
+    ]
+}
+
+/// `.ci/run` sets `FABKUBE_HISTORIES` to 10,000, and shows the verdicts.
+#[test]
+#[expect(clippy::print_stderr, reason = "the verdicts are a result")]
+fn random_histories_converge_without_harm() {
+    let count = std::env::var("FABKUBE_HISTORIES").map_or(200, |text| text.parse().unwrap());
+    let starts = starts();
+    let history = |seed: usize| {
+        let mut random = Random(seed as u64);
+        let events: Vec<_> = (0..random.below(12))
+            .map(|_| random.below(usize::MAX) as u64)
+            .collect();
+        (&starts[seed % starts.len()], events)
+    };
+    let results: Vec<_> = (0..count)
+        .into_par_iter()
+        .map(|seed| {
+            let (start, events) = history(seed);
+            try_history(start, &events).map_err(|_| seed)
+        })
+        .collect();
+
+    let mut verdicts = BTreeMap::<_, usize>::new();
+    results
+        .iter()
+        .flatten()
+        .for_each(|verdict| *verdicts.entry(verdict).or_default() += 1);
+    eprintln!("{count} histories: {verdicts:?}");
+
+    let failures = results
+        .iter()
+        .filter_map(|result| result.err())
+        .take(5)
+        .map(|seed| {
+            let (start, events) = history(seed);
+            let events = shrink(events, |events| try_history(start, events).is_err());
+            format!(
+                "seed {seed}, {} events: {}",
+                events.len(),
+                try_history(start, &events).unwrap_err()
+            )
+        });
+    let failures: Vec<_> = failures.collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+}
+
+#[test]
+fn a_failing_history_shrinks_to_the_events_that_matter() {
+    let fails = |events: &[u64]| events.contains(&2) && events.contains(&5);
+    assert_eq!(shrink((0..8).collect(), fails), [2, 5]);
+}

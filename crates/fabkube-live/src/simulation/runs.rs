@@ -1,0 +1,220 @@
+//! The loop, with a [`World`] as all that is outside of it.
+
+use super::actions::Consent;
+use super::block_on;
+use super::files::key;
+use super::world::World;
+use crate::cluster;
+use crate::live::{Event, Objects, Outside, Run, StepError};
+use crate::reconcile::action::{Effect, Kind, Step};
+use crate::reconcile::progress::{self, Ending, Progress};
+use crate::reconcile::status::Commands;
+use crate::reconcile::{Observed, Plan, plan};
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::Mode;
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// Long enough to keep the number of rounds small while a run waits.
+const OBSERVATION_TIME: Duration = Duration::from_secs(5);
+
+/// Who runs the loop.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Actor {
+    Person,
+    /// After `kubectl apply`.
+    Operator,
+}
+
+/// What goes wrong during a run.
+pub trait Trouble {
+    /// Comes before each observation. Returns false to kill the run.
+    fn pass_time(&mut self, world: &mut World) -> bool;
+
+    /// Whether the next request, or its answer, is lost.
+    fn loses_message(&mut self) -> bool;
+}
+
+/// No trouble.
+impl Trouble for () {
+    fn pass_time(&mut self, world: &mut World) -> bool {
+        world.tick(|| true);
+        true
+    }
+
+    fn loses_message(&mut self) -> bool {
+        false
+    }
+}
+
+struct Simulation<'a> {
+    desired: Desired,
+    world: RefCell<&'a mut World>,
+    trouble: RefCell<&'a mut dyn Trouble>,
+    consent: Consent,
+    has_lease: Cell<bool>,
+}
+
+impl Outside for Simulation<'_> {
+    fn desired(&self) -> &Desired {
+        &self.desired
+    }
+
+    async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error> {
+        sleep(OBSERVATION_TIME).await;
+        let mut world = self.world.borrow_mut();
+        if !self.trouble.borrow_mut().pass_time(&mut world) {
+            return Err(cluster::Error::Lease("killed".to_owned()));
+        }
+        let mut observed = world.observe(&self.desired);
+        if let Some(objects) = objects {
+            observed.inventory.objects = objects;
+        }
+        Ok(observed)
+    }
+
+    async fn execute(&self, step: &Step, _: &Observed) -> Result<(), StepError> {
+        assert!(self.has_lease.get(), "{} without the Lease", step.label());
+        let is_lost_consenter = step.action.kind() == Kind::Update && step.hazards.is_empty();
+        let removes = step.effect == Effect::Remove && !is_lost_consenter;
+        assert!(
+            !removes || self.desired.agent().is_none(),
+            "an agent removes: {}",
+            step.label()
+        );
+        if step.action.kind() == Kind::Package {
+            let build_time = self.world.borrow().build_time;
+            sleep(build_time).await;
+        }
+
+        let (mut world, mut trouble) = (self.world.borrow_mut(), self.trouble.borrow_mut());
+        let has_landed = !trouble.loses_message() && world.execute(&step.action, self.consent);
+        match has_landed && !trouble.loses_message() {
+            true => Ok(()),
+            false => Err(StepError::Outdated("no answer".to_owned())),
+        }
+    }
+
+    async fn exclusively<T>(
+        &self,
+        _: Duration,
+        _: impl Fn(&str),
+        work: impl Future<Output = Result<T, cluster::Error>>,
+    ) -> Result<T, cluster::Error> {
+        self.has_lease.set(true);
+        let result = work.await;
+        self.has_lease.set(false);
+        result
+    }
+}
+
+impl World {
+    /// One run of the loop; `None` if it was killed.
+    pub fn run(
+        &mut self,
+        actor: Actor,
+        consent: Consent,
+        trouble: &mut dyn Trouble,
+    ) -> Option<Ending> {
+        let mut desired = self.desired();
+        if actor == Actor::Operator {
+            self.apply_all();
+            desired.scope.mode = Mode::Agent {
+                bundle: key("operator"),
+            };
+            if consent == Consent::Given {
+                let hazards = plan(&desired, &self.observe(&desired)).hazards();
+                desired.allowed = hazards.iter().map(|id| id.as_str().to_owned()).collect();
+            }
+        }
+        let simulation = Simulation {
+            desired,
+            world: RefCell::new(self),
+            trouble: RefCell::new(trouble),
+            consent,
+            has_lease: Cell::new(false),
+        };
+        let report = |event: Event<'_>| {
+            if let (Event::Planned(_, plan), Consent::Given) = (event, consent) {
+                simulation.world.borrow_mut().accept(plan);
+            }
+        };
+
+        block_on(async {
+            let run = Run {
+                outside: &simulation,
+                consent: &match (actor, consent) {
+                    (Actor::Person, Consent::Withheld) => progress::Consent::Only([].into()),
+                    _ => progress::Consent::All,
+                },
+                timeout: Duration::from_secs(15 * 60),
+                begun: Instant::now(),
+                commands: &Commands::default(),
+                report: &report,
+            };
+            run.converge(&mut Progress::default()).await.ok()
+        })
+    }
+
+    /// A run with consent and without trouble, which must succeed.
+    #[track_caller]
+    pub fn converge(&mut self) {
+        let ending = self.run(Actor::Person, Consent::Given, &mut ());
+        assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
+    }
+
+    /// Consent for overwriting a change outlives the run that got it, because the record notes it.
+    fn accept(&mut self, plan: &Plan) {
+        let steps = plan.steps.iter().filter(|step| step.subject == "one");
+        let mut hazards = steps.flat_map(|step| &step.hazards);
+        if let Some(channel) = self.channels.get_mut("one") {
+            channel.has_foreign_change &=
+                !hazards.any(|hazard| hazard.harm.to_string().contains("BatchSize"));
+        }
+    }
+}
+
+#[test]
+fn a_slow_install_does_not_hold_up_the_channel() {
+    let mut world = World {
+        build_time: Duration::from_secs(300),
+        ..World::default()
+    };
+    world.converge();
+    let position = |what: &str| world.log.iter().position(|line| line.starts_with(what));
+    assert!(position("Join a0") < position("Package"), "{:?}", world.log);
+    // None has started again while it was running.
+    assert_eq!(
+        world
+            .log
+            .iter()
+            .filter(|line| line.starts_with("Package"))
+            .count(),
+        4
+    );
+}
+
+#[test]
+fn a_step_that_never_ends_has_a_deadline() {
+    struct Faster;
+    impl Trouble for Faster {
+        fn pass_time(&mut self, world: &mut World) -> bool {
+            // Only the installs of the first rounds hang.
+            if world.channels.contains_key("one") && world.height("a0", "one").is_some() {
+                world.build_time = Duration::ZERO;
+            }
+            ().pass_time(world)
+        }
+
+        fn loses_message(&mut self) -> bool {
+            false
+        }
+    }
+    let mut world = World {
+        build_time: Duration::from_secs(24 * 3600),
+        ..World::default()
+    };
+    let ending = world.run(Actor::Operator, Consent::Withheld, &mut Faster);
+    assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
+}

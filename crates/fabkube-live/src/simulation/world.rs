@@ -1,0 +1,440 @@
+//! A simulated cluster with a network, and what can be observed of it.
+
+use super::files::{Config, Files, key, object, org};
+use crate::reconcile::observed::{
+    self, Approved, Changed, Compared, Fact, Object, PackageUse, PodState, Runnable,
+};
+use crate::reconcile::record::Record;
+use crate::reconcile::{Observed, Plan, plan};
+use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::Key;
+use fabric_client::Error;
+use fabric_proto::rpc::lifecycle::Definition;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default)]
+pub struct World {
+    pub files: Files,
+    /// The configurations in the project's genesis blocks.
+    pub blocks: BTreeMap<&'static str, Config>,
+    pub workloads: BTreeMap<String, Workload>,
+    /// By node. They outlive their workloads.
+    pub volumes: BTreeMap<String, Volume>,
+    pub channels: BTreeMap<String, Channel>,
+    pub records: BTreeMap<String, Record>,
+    /// Nodes that work, but do not answer fabkube.
+    pub unreachable: BTreeSet<String>,
+    /// Pods that cannot start.
+    pub down: BTreeSet<String>,
+    /// The key in the Secret of each orderer.
+    pub secrets: BTreeMap<String, String>,
+    /// How long a peer takes to install a package.
+    pub build_time: Duration,
+    /// What has happened, for the message of a failed test.
+    pub log: Vec<String>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Workload {
+    /// [`Files::setting`] in its pod template, and in its pod.
+    pub template: usize,
+    pub setting: usize,
+    /// The key whose checksum is in its pod template, and in that of its pod.
+    pub template_key: String,
+    pub pod_key: String,
+    /// The key that its pod has read from the Secret.
+    pub key: String,
+    pub uid: usize,
+    pub has_started: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Volume {
+    /// By channel.
+    pub heights: BTreeMap<String, u64>,
+    pub packages: BTreeSet<String>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Channel {
+    pub config: Config,
+    pub sequence: u64,
+    pub height: u64,
+    /// The consenters that have voted.
+    pub voters: BTreeSet<String>,
+    /// Those that the leader expects to remember their votes. A new leader expects nothing.
+    pub followers: BTreeSet<String>,
+    /// Whether its batch size comes from somebody else.
+    pub has_foreign_change: bool,
+    pub committed: Option<Definition>,
+    /// By org and sequence.
+    pub approvals: BTreeMap<(String, i64), Definition>,
+}
+
+impl Channel {
+    pub fn quorum(&self) -> usize {
+        self.config.membership().quorum().unwrap()
+    }
+
+    /// The package with which an org runs the committed definition.
+    pub fn package(&self, org: &str) -> Option<&String> {
+        let committed = self.committed.as_ref()?;
+        let approval = self.approvals.get(&(org.into(), committed.sequence))?;
+        let package = &approval.source.as_ref()?.local_package.as_ref()?.package_id;
+        self.has_approved(org, committed).then_some(package)
+    }
+
+    pub fn has_approved(&self, org: &str, definition: &Definition) -> bool {
+        let approval = self.approvals.get(&(org.into(), definition.sequence));
+        approval.is_some_and(|approved| {
+            Definition {
+                source: None,
+                ..approved.clone()
+            } == *definition
+        })
+    }
+
+    fn with_approvals(&self, definition: &Definition) -> observed::Definition {
+        let orgs = self.config.members.iter();
+        let approvals = orgs.map(|org| (org.clone(), self.has_approved(org, definition)));
+        observed::Definition::new(definition.clone(), approvals.collect())
+    }
+}
+
+impl World {
+    pub fn runs(&self, name: &str) -> bool {
+        self.workloads
+            .get(name)
+            .is_some_and(|workload| workload.has_started)
+            && !self.down.contains(name)
+    }
+
+    pub fn height(&self, node: &str, channel: &str) -> Option<u64> {
+        self.volumes.get(node)?.heights.get(channel).copied()
+    }
+
+    /// Whether a node runs with the ledger of a channel, and with the key of one of its consenters.
+    pub fn can_vote(&self, node: &str, channel: &str) -> bool {
+        self.runs(node)
+            && self.height(node, channel).is_some()
+            && self.channels[channel].config.keys.get(node) == Some(&self.workloads[node].key)
+    }
+
+    pub fn votes(&self, name: &str) -> usize {
+        let consenters = self.channels[name].config.consenters.iter();
+        consenters.filter(|node| self.can_vote(node, name)).count()
+    }
+
+    /// The new pod has the newest template, and reads its Secret.
+    pub fn replace_pod(&mut self, name: &str) {
+        if let Some(workload) = self.workloads.get_mut(name) {
+            (workload.setting, workload.has_started) = (workload.template, false);
+            workload.pod_key.clone_from(&workload.template_key);
+            workload.key = self.secrets.get(name).cloned().unwrap_or(name.to_owned());
+            workload.uid += 1;
+        }
+    }
+
+    pub fn has_quorum(&self, name: &str) -> bool {
+        self.channels
+            .get(name)
+            .is_some_and(|channel| self.votes(name) >= channel.quorum())
+    }
+
+    /// Pods start and nodes fetch blocks, each if `happens` says so.
+    pub fn tick(&mut self, mut happens: impl FnMut() -> bool) {
+        for workload in self.workloads.values_mut() {
+            workload.has_started |= happens();
+        }
+        for name in self.channels.keys().cloned().collect::<Vec<_>>() {
+            if !self.has_quorum(&name) {
+                self.channels.get_mut(&name).unwrap().followers.clear();
+                continue;
+            }
+            let nodes = self
+                .volumes
+                .keys()
+                .filter(|node| self.runs(node) && self.height(node, &name).is_some());
+            for node in nodes.cloned().collect::<Vec<_>>() {
+                let is_consenter = self.can_vote(&node, &name);
+                let channel = self.channels.get_mut(&name).unwrap();
+                if is_consenter {
+                    channel.voters.insert(node.clone());
+                    channel.followers.insert(node.clone());
+                }
+                if is_consenter || happens() {
+                    self.volumes
+                        .get_mut(&node)
+                        .unwrap()
+                        .heights
+                        .insert(name.clone(), channel.height);
+                }
+            }
+        }
+    }
+
+    pub fn assert_equals_files(&self) {
+        let mut wanted = self.files.workloads();
+        wanted.sort();
+        assert!(self.workloads.keys().eq(&wanted));
+        for node in self.files.nodes() {
+            assert_eq!(self.workloads[&node].setting, self.files.setting);
+            assert!(self.runs(&node) && self.workloads[&node].key == self.files.key(&node));
+            assert!(self.volumes[&node].heights.keys().eq(&self.files.channels));
+        }
+        for channel in self.files.channels.iter().map(|name| &self.channels[*name]) {
+            let mut committed = channel.committed.clone().unwrap();
+            committed.sequence = 0;
+            assert_eq!(
+                (&channel.config, committed),
+                (&self.files.config(), self.files.definition())
+            );
+            for org in self.files.peers.keys() {
+                assert_eq!(channel.package(org), Some(&self.files.server(org)));
+            }
+        }
+    }
+
+    pub fn desired(&mut self) -> Desired {
+        for channel in &self.files.channels {
+            self.blocks
+                .entry(channel)
+                .or_insert_with(|| self.files.config());
+        }
+        self.files.desired(&self.blocks)
+    }
+
+    pub fn plan(&mut self) -> Plan {
+        let desired = self.desired();
+        plan(&desired, &self.observe(&desired))
+    }
+
+    pub fn observe(&self, desired: &Desired) -> Observed {
+        let mut observed = Observed::default();
+        for (name, workload) in &self.workloads {
+            observed
+                .workloads
+                .insert(key(name), self.workload(name, workload));
+        }
+
+        let inventory = &mut observed.inventory;
+        let secrets = self.secrets.keys().map(|orderer| format!("{orderer}-tls"));
+        let names = self
+            .workloads
+            .keys()
+            .cloned()
+            .chain(secrets)
+            .filter(|_| desired.applies_manifests());
+        inventory.objects = names
+            .map(|name| (object(&name), self.object(&name, desired)))
+            .collect();
+        inventory.bundles.extend(
+            desired
+                .agent()
+                .map(|bundle| (bundle.clone(), String::new())),
+        );
+        inventory.claims = self
+            .volumes
+            .keys()
+            .map(|node| (key(node).claim("data"), Default::default()))
+            .collect();
+        inventory.records = self.records.clone();
+
+        let running = desired
+            .nodes
+            .iter()
+            .filter(|node| self.runs(&node.key.name));
+        let answers = running.map(|node| match self.unreachable.contains(&node.key.name) {
+            true => (node.key.clone(), Err(Error::NoRoute(String::new()))),
+            false => (node.key.clone(), Ok(())),
+        });
+        self.add_answers(desired, answers.collect(), &mut observed);
+        observed
+    }
+
+    fn object(&self, name: &str, desired: &Desired) -> Object {
+        let is_same = match name.split_once('-') {
+            _ if !desired.objects().contains(&object(name)) => {
+                let (org, component) = (org(name).into(), self.files.component(name).into());
+                return Object::Extra { org, component };
+            }
+            Some((orderer, "tls")) => self.secrets[orderer] == self.files.key(orderer),
+            Some(_) => true,
+            None => {
+                let workload = &self.workloads[name];
+                workload.template == self.files.setting
+                    && workload.template_key == self.files.key(name)
+            }
+        };
+        match is_same {
+            true => Object::Same,
+            false => Object::Changed(Changed {
+                fields: vec!["spec.template.x".into()],
+                ..Changed::default()
+            }),
+        }
+    }
+
+    /// Adds what nodes say, unless the call to them has failed.
+    pub fn add_answers(
+        &self,
+        desired: &Desired,
+        calls: Vec<(Key, Fact<()>)>,
+        observed: &mut Observed,
+    ) {
+        for (node, answer) in calls {
+            observed
+                .nodes
+                .insert(node.clone(), self.node(&node.name, answer));
+        }
+        for channel in &desired.channels {
+            let name = &channel.name;
+            let heights = desired
+                .nodes
+                .iter()
+                .filter_map(|node| Some((node, observed.ledger(node, name)?.height)));
+            let Some(height) = heights.clone().map(|(_, height)| height).max() else {
+                continue;
+            };
+            let orgs = heights.filter(|(node, reached)| *reached == height && node.org != "o");
+            let found = self.channel(name, height, &orgs.map(|(node, _)| &*node.org).collect());
+            observed.channels.insert(name.clone(), found);
+        }
+    }
+
+    pub fn pod_state(&self, name: &str) -> PodState {
+        let is_empty = |volume: &Volume| volume.heights.is_empty() || volume.packages.is_empty();
+        match self.volumes.get(name) {
+            _ if !self.runs(name) => PodState::Starting,
+            Some(volume) if org(name) != "o" && is_empty(volume) => PodState::NotReady,
+            _ => PodState::Ready,
+        }
+    }
+
+    fn workload(&self, name: &str, workload: &Workload) -> observed::Workload {
+        let is_node = !name.contains('-');
+        let is_outdated =
+            workload.setting != workload.template || workload.pod_key != workload.template_key;
+        let pod = observed::Pod {
+            uid: workload.uid.to_string(),
+            state: self.pod_state(name),
+            is_outdated: is_node && is_outdated,
+            ..Default::default()
+        };
+        observed::Workload {
+            package: (!is_node).then(|| name.into()),
+            replicas: 1,
+            pods: vec![pod],
+            ..Default::default()
+        }
+    }
+
+    fn node(&self, name: &str, answer: Fact<()>) -> observed::Node {
+        let volume = &self.volumes[name];
+        let mut packages: observed::Packages = volume
+            .packages
+            .iter()
+            .map(|package| (package.clone(), Vec::new()))
+            .collect();
+        let ledgers = volume.heights.iter().map(|(of, &height)| {
+            let channel = &self.channels[of];
+            let mut ledger = observed::Ledger {
+                height,
+                ..Default::default()
+            };
+            let consenters = &channel.config.consenters;
+            if self.can_vote(name, of) {
+                let leader = consenters.iter().find(|node| self.can_vote(node, of));
+                let has_leader = self.has_quorum(of);
+                ledger.has_leader = Some(has_leader);
+                ledger.is_leader = Some(has_leader && leader.unwrap() == name);
+                let is_raft = channel.config.consensus == "etcdraft";
+                ledger.active_consenters =
+                    is_raft.then(|| self.votes(of) * usize::from(has_leader));
+            }
+            ledger.is_passive = org(name) == "o" && !self.can_vote(name, of);
+
+            let mut runnable = Runnable::NoPackage;
+            if let Some(uses) = channel
+                .package(org(name))
+                .and_then(|package| packages.get_mut(package))
+            {
+                uses.push(PackageUse {
+                    channel: of.clone(),
+                    chaincode: "cc".into(),
+                    version: String::new(),
+                });
+                runnable = Runnable::Yes;
+            }
+            if org(name) != "o" {
+                if !channel.config.members.contains(org(name)) {
+                    return (of.clone(), Err(Error::Denied(String::new())));
+                }
+                ledger.chaincodes.insert("cc".into(), Ok(runnable));
+            }
+            (of.clone(), Ok(ledger))
+        });
+        let ledgers = ledgers.collect();
+        observed::Node {
+            version: Some("2.5.16".into()),
+            packages: answer.is_ok().then_some(Ok(packages)),
+            ledgers: answer.map(|()| ledgers),
+            anonymous: None,
+            admin_error: None,
+            unloaded: BTreeMap::new(),
+            details: Vec::new(),
+        }
+    }
+
+    /// `orgs` have a peer with the highest ledger. If that lags, its configuration is an old one.
+    fn channel(&self, name: &str, height: u64, orgs: &BTreeSet<&str>) -> observed::Channel {
+        let channel = &self.channels[name];
+        let mut found = observed::Channel {
+            height,
+            ..Default::default()
+        };
+        if height < channel.height {
+            return found;
+        }
+        found.config = Some(Ok(channel.config.membership()));
+        found.comparison = Some(Ok(Compared {
+            sequence: channel.sequence,
+            current: fabkube_generate::channel::Current::new("", Default::default()),
+            comparison: channel.config.compare(&self.files),
+        }));
+
+        let sequence = channel
+            .committed
+            .as_ref()
+            .map_or(0, |committed| committed.sequence);
+        let approved = |org: &&str| {
+            let of = |sequence| channel.approvals.get(&(org.to_string(), sequence)).cloned();
+            (
+                org.to_string(),
+                Approved {
+                    current: of(sequence),
+                    next: of(sequence + 1),
+                    is_lost: false,
+                },
+            )
+        };
+        let next = Definition {
+            sequence: sequence + 1,
+            ..self.files.definition()
+        };
+        let chaincode = observed::Chaincode {
+            committed: channel
+                .committed
+                .as_ref()
+                .map(|committed| channel.with_approvals(committed)),
+            pending: Some(channel.with_approvals(&next)),
+            approved: orgs.iter().map(approved).collect(),
+            is_initialized: None,
+        };
+        found
+            .chaincodes
+            .extend((!orgs.is_empty()).then(|| ("cc".into(), Ok(chaincode))));
+        found
+    }
+}

@@ -1,0 +1,141 @@
+//! Fills in the templates. Everything that they insert is escaped.
+
+use fabkube_model::guard;
+use http::StatusCode;
+use minijinja::value::{Serde, Value};
+use minijinja::{AutoEscape, Environment, Error, Output, State, context};
+
+macro_rules! templates {
+    ($($name:literal),*) => {
+        [$(($name, include_str!(concat!("templates/", $name, ".html")))),*]
+    };
+}
+
+/// Names and texts.
+const TEMPLATES: [(&str, &str); 15] = templates![
+    "block",
+    "certificates",
+    "chaincode",
+    "changes",
+    "channel",
+    "chart",
+    "failure",
+    "history",
+    "invalid",
+    "layout",
+    "node",
+    "overview",
+    "parts",
+    "search",
+    "transaction"
+];
+
+/// The deepest indentation of JSON, in levels.
+const DEEPEST: usize = 12;
+
+/// A template with its values.
+pub(super) struct View {
+    pub status: StatusCode,
+    pub template: &'static str,
+    pub values: serde_json::Value,
+}
+
+/// The templates.
+pub(super) struct Html(Environment<'static>);
+
+impl Html {
+    pub fn new() -> Self {
+        let mut environment = Environment::new();
+        environment.set_loader(|name| {
+            let found = TEMPLATES.iter().find(|(known, _)| *known == name);
+            Ok(found.map(|(_, text)| (*text).to_owned()))
+        });
+        environment.set_auto_escape_callback(|_| AutoEscape::Html);
+        environment.set_formatter(write_value);
+        environment.add_filter("url", url);
+        environment.add_filter("cut", guard::cut);
+        environment.add_filter("indented", indented);
+        environment.add_filter("number", number);
+        environment.add_filter("pieces", |text: &str| -> Vec<String> {
+            text.split('`').map(str::to_owned).collect()
+        });
+        Self(environment)
+    }
+
+    /// `frame` has the values that all pages share.
+    pub fn render(&self, view: &View, frame: &serde_json::Value) -> Result<String, Error> {
+        let values = context! { frame => Serde(frame), ..Value::from(Serde(&view.values)) };
+        self.0.get_template(view.template)?.render(values)
+    }
+}
+
+/// Text from a ledger can also hide other text, or change its direction.
+fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
+    match value.as_str().filter(|_| !value.is_safe()) {
+        Some(text) => minijinja::escape_formatter(out, state, &guard::printable(text).into()),
+        None => minijinja::escape_formatter(out, state, value),
+    }
+}
+
+/// A text as a part of a query.
+pub(super) fn url(text: &str) -> String {
+    form_urlencoded::byte_serialize(text.as_bytes()).collect()
+}
+
+/// `1,234,567`.
+fn number(number: u64) -> String {
+    match number {
+        ..1000 => number.to_string(),
+        _ => format!("{},{:03}", self::number(number / 1000), number % 1000),
+    }
+}
+
+/// JSON with one member on each line. Parsing it would round numbers, and drop repeated names.
+fn indented(json: &str) -> String {
+    let (mut text, mut depth) = (String::new(), 0usize);
+    let line = |depth: usize| format!("\n{}", "  ".repeat(depth.min(DEEPEST)));
+    let mut rest = json.chars().peekable();
+    while let Some(c) = rest.next() {
+        match c {
+            '"' => {
+                text.push(c);
+                while let Some(c) = rest.next() {
+                    text.push(c);
+                    match c {
+                        '\\' => text.extend(rest.next()),
+                        '"' => break,
+                        _ => {}
+                    }
+                }
+            }
+            '{' | '[' if matches!(rest.peek(), Some('}' | ']')) => {
+                text.extend([c].into_iter().chain(rest.next()))
+            }
+            '{' | '[' => {
+                depth += 1;
+                text += &format!("{c}{}", line(depth));
+            }
+            '}' | ']' => {
+                depth = depth.saturating_sub(1);
+                text += &format!("{}{c}", line(depth));
+            }
+            ',' => text += &format!(",{}", line(depth)),
+            ':' => text += ": ",
+            ' ' | '\n' | '\r' | '\t' => {}
+            _ => text.push(c),
+        }
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn indenting_keeps_strings_and_numbers() {
+        let json = r#"{"a, \"b": [], "n":12345678901234567890123}"#;
+        let expected = "{\n  \"a, \\\"b\": [],\n  \"n\": 12345678901234567890123\n}";
+        assert_eq!(indented(json), expected);
+    }
+}

@@ -1,0 +1,337 @@
+//! The address of each page, and the values that it shows.
+
+use super::Site;
+use super::html::View;
+use super::watch::Watcher;
+use crate::ledger::{
+    BlockSummary, Error, Index, Key, Ledger, Selection, Source, Summary, parse_height,
+};
+use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
+use fabkube_model::diag::Silent;
+use fabric_proto::Height;
+use futures_util::future::join_all;
+use http::{StatusCode, Uri};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use time::OffsetDateTime;
+
+/// The rows on one page.
+const ROWS: u32 = 25;
+
+/// The overview has this many transactions, from at most this many channels.
+const NEWEST: usize = 8;
+
+/// The answer to a request.
+pub(super) enum Page {
+    Html(View),
+    Redirect(String),
+}
+
+/// The pages of one site.
+pub(super) struct Pages<'a, S> {
+    pub site: &'a Site<S>,
+    pub watcher: &'a Watcher<'a, S>,
+}
+
+/// The parameters in a URL.
+struct Query(BTreeMap<String, String>);
+
+impl Query {
+    fn new(uri: &Uri) -> Self {
+        let query = uri.query().unwrap_or_default();
+        Self(
+            form_urlencoded::parse(query.as_bytes())
+                .into_owned()
+                .collect(),
+        )
+    }
+
+    /// `None` if it is missing or empty.
+    fn get(&self, name: &str) -> Option<&str> {
+        self.0
+            .get(name)
+            .map(String::as_str)
+            .filter(|text| !text.is_empty())
+    }
+
+    fn before(&self) -> Option<Height> {
+        parse_height(self.get("before")?)
+    }
+
+    fn selection(&self, text: &str) -> Selection {
+        Selection {
+            chaincode: self.get("chaincode").unwrap_or_default().to_owned(),
+            collection: self.get("collection").map(str::to_owned),
+            text: self.get(text).unwrap_or_default().to_owned(),
+        }
+    }
+}
+
+pub(super) fn view(template: &'static str, values: Value) -> Page {
+    Page::Html(View {
+        status: StatusCode::OK,
+        template,
+        values,
+    })
+}
+
+/// One page of a list that was read with one more row.
+fn paged<T: Serialize>(mut rows: Vec<T>) -> Value {
+    let has_more = rows.len() > ROWS as usize;
+    rows.truncate(ROWS as usize);
+    json!({"rows": rows, "hasMore": has_more})
+}
+
+impl<S: Source> Pages<'_, S> {
+    /// The values for the parts that all pages share.
+    pub fn frame(&self, uri: &Uri) -> Value {
+        let channels: Vec<_> = self
+            .site
+            .ledgers
+            .iter()
+            .map(|ledger| &ledger.channel)
+            .collect();
+        json!({
+            "network": self.site.name,
+            "context": self.site.context,
+            "channels": channels,
+            "path": uri.path().split('/').skip(1).collect::<Vec<_>>(),
+            "query": Query::new(uri).0,
+            "version": self.watcher.version(),
+        })
+    }
+
+    pub async fn page(&self, uri: &Uri) -> Page {
+        let path: Vec<_> = uri.path().split('/').skip(1).collect();
+        self.route(&path, &Query::new(uri))
+            .await
+            .unwrap_or_else(|error| {
+                let is_unknown = matches!(error, Error::Unknown(_));
+                Page::Html(View {
+                    status: match is_unknown {
+                        true => StatusCode::NOT_FOUND,
+                        false => StatusCode::SERVICE_UNAVAILABLE,
+                    },
+                    template: "failure",
+                    values: json!({"message": error.to_string(), "isUnknown": is_unknown}),
+                })
+            })
+    }
+
+    async fn route(&self, path: &[&str], query: &Query) -> Result<Page, Error> {
+        let unknown = || Error::Unknown("this page does not exist".to_owned());
+        let answer = |name| self.watcher.answer(name);
+        let (ledger, path) = match path {
+            [""] => return Ok(self.overview().await),
+            ["search"] => return Ok(self.search(query.get("q").unwrap_or_default().trim()).await),
+            ["certificates"] => return Ok(self.certificates()),
+            ["changes"] => {
+                return Ok(view(
+                    "changes",
+                    json!({"plan": answer("plan"), "runs": answer("runs")}),
+                ));
+            }
+            ["nodes", name] => {
+                return Ok(view(
+                    "node",
+                    json!({"name": name, "status": answer("status")}),
+                ));
+            }
+            ["channels", name, rest @ ..] => {
+                let mut ledgers = self.site.ledgers.iter();
+                (
+                    ledgers
+                        .find(|ledger| ledger.channel == *name)
+                        .ok_or_else(unknown)?,
+                    rest,
+                )
+            }
+            _ => return Err(unknown()),
+        };
+
+        let (template, values) = match path {
+            [] => ("channel", self.channel(ledger, query).await?),
+            ["invalid"] => {
+                let read = |index: &Index| Ok(paged(index.invalid(query.before(), ROWS + 1)?));
+                (
+                    "invalid",
+                    json!({"index": self.indexed(ledger, read).await?}),
+                )
+            }
+            ["blocks", number] => {
+                let block = ledger.block(number.parse().map_err(|_| unknown())?).await?;
+                let height = ledger.source.height().await?;
+                (
+                    "block",
+                    json!({"block": BlockSummary::new(&block), "height": height}),
+                )
+            }
+            ["blocks", block, index] => {
+                let height = parse_height(&format!("{block}.{index}")).ok_or_else(unknown)?;
+                // The index adds the values before the writes.
+                self.indexed(ledger, |_| Ok(json!({}))).await?;
+                let transaction = ledger.transaction(height, &Silent).await?;
+                ("transaction", json!({"transaction": transaction}))
+            }
+            ["state"] => ("chaincode", self.chaincode(ledger, query).await?),
+            ["history"] => ("history", self.history(ledger, query).await?),
+            _ => return Err(unknown()),
+        };
+        Ok(view(template, values))
+    }
+
+    /// `{value, first}` with the first block that it covers, or why the index is not ready.
+    async fn indexed(
+        &self,
+        ledger: &Ledger<S>,
+        read: impl Fn(&Index) -> Result<Value, Error>,
+    ) -> Result<Value, Error> {
+        let read = |index: &Index| Ok(json!({"value": read(index)?, "first": index.first()?}));
+        let found = self.watcher.indexed(ledger, read).await?;
+        Ok(found.unwrap_or_else(|progress| progress))
+    }
+
+    async fn overview(&self) -> Page {
+        let ledgers = self.site.ledgers.iter().take(NEWEST);
+        let (mut newest, mut failure) = (Vec::new(), None);
+        for (ledger, found) in ledgers.clone().zip(join_all(ledgers.map(newest_of)).await) {
+            match found {
+                Ok(found) => newest.extend(found.into_iter().map(|one| (&ledger.channel, one))),
+                Err(error) => failure = Some(error.to_string()),
+            }
+        }
+        // Within a channel, blocks give a better order than the clocks of senders.
+        if self.site.ledgers.len() > 1 {
+            newest.sort_by(|(_, one), (_, other)| other.time.cmp(&one.time));
+        }
+        let newest = newest.iter().take(NEWEST).map(|(channel, summary)| {
+            let mut row = json!(summary);
+            row["channel"] = json!(channel);
+            row
+        });
+
+        let graph = &self.site.graph;
+        let orgs = graph.orgs.iter().enumerate().map(|(place, org)| {
+            let lanes = graph.channels.iter();
+            let lanes = lanes
+                .filter(|lane| lane.members.contains(&place) || lane.ordering.contains(&place));
+            json!({
+                "name": org.name,
+                "mspId": org.msp_id,
+                "isElsewhere": org.nodes.is_empty(),
+                "channels": lanes.map(|lane| &lane.name).collect::<Vec<_>>(),
+            })
+        });
+        let values = json!({
+            "status": self.watcher.answer("status"),
+            "plan": self.watcher.answer("plan"),
+            "orgs": orgs.collect::<Vec<_>>(),
+            "newest": newest.collect::<Vec<_>>(),
+            "failure": failure,
+        });
+        view("overview", values)
+    }
+
+    fn certificates(&self) -> Page {
+        let mut all: Vec<_> = self.site.certificates.iter().collect();
+        all.sort_by_key(|row| (!row.is_revoked, row.expires.date()));
+        let now = OffsetDateTime::now_utc();
+        let rows = all.into_iter().map(|certificate| {
+            let mut row = json!(certificate);
+            row["days"] = (certificate.expires - now)
+                .whole_seconds()
+                .div_euclid(86_400)
+                .into();
+            row
+        });
+        view("certificates", json!({"rows": rows.collect::<Vec<_>>()}))
+    }
+
+    async fn channel(&self, ledger: &Ledger<S>, query: &Query) -> Result<Value, Error> {
+        let before = query.before().map_or(u64::MAX, |height| height.block);
+        let read = |index: &Index| {
+            Ok(json!({
+                "activity": index.activity(OffsetDateTime::now_utc().unix_timestamp())?,
+                "blocks": paged(index.newest_blocks(before, (ROWS + 1).into())?),
+            }))
+        };
+        Ok(json!({
+            "height": ledger.source.height().await?,
+            "config": Outline::of(&ledger.source.config().await?),
+            "index": self.indexed(ledger, read).await?,
+        }))
+    }
+
+    async fn chaincode(&self, ledger: &Ledger<S>, query: &Query) -> Result<Value, Error> {
+        let selection = query.selection("prefix");
+        let after = query.get("after").map(|key| Key {
+            chaincode: selection.chaincode.clone(),
+            collection: query.get("in").map(str::to_owned),
+            key: key.to_owned(),
+            parts: None,
+        });
+        let config = ledger.source.config().await?;
+        let read = |index: &Index| {
+            let definition = index.current_definition(&selection.chaincode)?;
+            let policy = definition
+                .policy
+                .and_then(|policy| endorsement_rule(&config, &policy));
+            let defined = definition.collections.iter().map(|collection| {
+                let members = collection.member_orgs_policy.as_ref();
+                let members =
+                    members.and_then(|policy| signature_rule(policy.signature_policy.as_ref()?));
+                json!({
+                    "name": collection.name,
+                    "members": members.as_ref().map(|rule| rule.msp_ids()),
+                    "blockToLive": collection.block_to_live,
+                })
+            });
+            Ok(json!({
+                "policy": policy.map(|rule| rule.to_string()),
+                "defined": defined.collect::<Vec<_>>(),
+                "collections": index.collections(&selection.chaincode)?,
+                "keys": paged(index.state(&selection, after.as_ref(), ROWS as usize + 1)?),
+            }))
+        };
+        Ok(json!({
+            "name": selection.chaincode,
+            "status": self.watcher.answer("status"),
+            "index": self.indexed(ledger, read).await?,
+        }))
+    }
+
+    async fn history(&self, ledger: &Ledger<S>, query: &Query) -> Result<Value, Error> {
+        let selection = query.selection("key");
+        let read = |index: &Index| {
+            let unknown = || Error::Unknown("no valid transaction has written this key".to_owned());
+            let key = index.key(&selection)?.ok_or_else(unknown)?;
+            Ok(json!({
+                "policy": index.policy(&key)?,
+                "changes": paged(index.history(&key, query.before(), ROWS + 1)?),
+                "key": key,
+            }))
+        };
+        Ok(json!({"index": self.indexed(ledger, read).await?}))
+    }
+}
+
+/// The last transactions of a ledger, the newest first. This needs no index.
+async fn newest_of<S: Source>(ledger: &Ledger<S>) -> Result<Vec<Summary>, Error> {
+    let mut newest = Vec::new();
+    let mut numbers = (0..ledger.source.height().await?).rev();
+    while newest.len() < NEWEST
+        && let Some(number) = numbers.next()
+        && let Some(block) = ledger.source.block(number).await?
+    {
+        newest.extend(
+            block
+                .transactions()
+                .iter()
+                .rev()
+                .take(NEWEST)
+                .map(Summary::new),
+        );
+    }
+    Ok(newest)
+}

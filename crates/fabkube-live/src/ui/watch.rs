@@ -1,0 +1,199 @@
+//! Keeps the status, the plan and the indexes current, and tells open pages about changes.
+
+use super::{Monitor, Site};
+use crate::ledger::{Error, Index, Ledger, Source};
+use fabkube_model::diag::{Progress, Silent};
+use futures_util::future::join_all;
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::time::Duration;
+use time::OffsetDateTime;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+
+/// The pauses between two questions.
+const HEIGHT_PAUSE: Duration = Duration::from_secs(1);
+const STATUS_PAUSE: Duration = Duration::from_secs(5);
+const PLAN_PAUSE: Duration = Duration::from_secs(15);
+
+/// A page itself adds at most this many blocks to an index.
+const FEW_BLOCKS: u64 = 10;
+
+/// A page waits this long for an index, and then shows the progress.
+const TIME_TO_INDEX: Duration = Duration::from_secs(1);
+
+/// The latest answers of a [`Monitor`], as pages show them.
+pub(super) struct Watcher<'a, S> {
+    site: &'a Site<S>,
+    /// By name: `{value}` or `{error}`. A name is missing until the first answer.
+    answers: RefCell<BTreeMap<&'static str, Value>>,
+    /// Changes whenever a page may look different.
+    version: watch::Sender<u64>,
+    /// By channel.
+    builds: BTreeMap<&'a str, Build>,
+}
+
+/// The building of one index, which outlasts the page that has asked for it.
+#[derive(Default)]
+struct Build {
+    is_running: Cell<bool>,
+    wanted: Notify,
+    ended: Notify,
+    /// Why the last one has failed.
+    failure: RefCell<Option<String>>,
+    blocks: Blocks,
+}
+
+/// How far an index is.
+#[derive(Default)]
+struct Blocks {
+    done: AtomicUsize,
+    total: AtomicUsize,
+}
+
+impl Progress for Blocks {
+    fn begin(&self, _: &str, total: usize) {
+        self.done.store(0, Relaxed);
+        self.total.store(total, Relaxed);
+    }
+
+    fn step(&self) {
+        self.done.fetch_add(1, Relaxed);
+    }
+
+    fn end(&self) {}
+
+    fn note(&self, _: &str) {}
+}
+
+impl<'a, S: Source> Watcher<'a, S> {
+    pub fn new(site: &'a Site<S>) -> Self {
+        // Pages of an earlier watcher must see another version.
+        let now = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1000;
+        let channels = site.ledgers.iter().map(|ledger| &*ledger.channel);
+        Self {
+            site,
+            answers: RefCell::default(),
+            version: watch::Sender::new(now.try_into().unwrap_or(0)),
+            builds: channels.map(|name| (name, Build::default())).collect(),
+        }
+    }
+
+    pub fn version(&self) -> u64 {
+        *self.version.borrow()
+    }
+
+    pub fn subscribe(&self) -> watch::Receiver<u64> {
+        self.version.subscribe()
+    }
+
+    /// `status`, `plan` or `runs`: `{value}`, `{error}`, or `{}` before the first answer.
+    pub fn answer(&self, name: &str) -> Value {
+        let answers = self.answers.borrow();
+        answers.get(name).cloned().unwrap_or_else(|| json!({}))
+    }
+
+    /// Never returns.
+    pub async fn run(&self, monitor: &impl Monitor) {
+        let ledgers = || self.site.ledgers.iter();
+        tokio::join!(
+            self.repeat("status", STATUS_PAUSE, async || monitor.status().await),
+            async {
+                // Reading the files blocks the thread, so the first page comes first.
+                sleep(HEIGHT_PAUSE).await;
+                self.repeat("plan", PLAN_PAUSE, async || monitor.plan().await)
+                    .await
+            },
+            self.repeat("runs", STATUS_PAUSE, async || monitor.runs().await),
+            join_all(ledgers().map(|ledger| self.follow(ledger))),
+            join_all(ledgers().map(|ledger| self.build(ledger))),
+        );
+    }
+
+    fn announce(&self) {
+        self.version.send_modify(|version| *version += 1);
+    }
+
+    async fn repeat<T: Serialize>(
+        &self,
+        name: &'static str,
+        pause: Duration,
+        ask: impl AsyncFn() -> Result<T, String>,
+    ) {
+        loop {
+            let start = Instant::now();
+            let answer = match ask().await {
+                Ok(value) => json!({"value": value}),
+                Err(error) => json!({"error": error}),
+            };
+            if answer != self.answer(name) {
+                self.answers.borrow_mut().insert(name, answer);
+                self.announce();
+            }
+            // A large network must not be kept busy.
+            sleep(pause.max((2 * start.elapsed()).min(4 * pause))).await;
+        }
+    }
+
+    /// While a page is open, notices new blocks, peers that go and return, and progress.
+    async fn follow(&self, ledger: &Ledger<S>) {
+        let mut known = None;
+        loop {
+            if !self.version.is_closed() {
+                let height = ledger.source.height().await.ok();
+                let now = (
+                    height,
+                    self.builds[&*ledger.channel].blocks.done.load(Relaxed),
+                );
+                if known.replace(now) != Some(now) {
+                    self.announce();
+                }
+            }
+            sleep(HEIGHT_PAUSE).await;
+        }
+    }
+
+    async fn build(&self, ledger: &Ledger<S>) {
+        let build = &self.builds[&*ledger.channel];
+        loop {
+            build.wanted.notified().await;
+            let built = ledger.indexed(&build.blocks, |_| Ok(())).await;
+            let failure = built.err().map(|error| error.to_string());
+            let is_news = failure.is_none() || *build.failure.borrow() != failure;
+            build.failure.replace(failure);
+            build.is_running.set(false);
+            build.ended.notify_waiters();
+            if is_news {
+                self.announce();
+            }
+        }
+    }
+
+    /// Reads the index of a ledger. While it is being built, the inner error is `{done, total}` in
+    /// blocks, or `{error}`.
+    pub async fn indexed<T>(
+        &self,
+        ledger: &Ledger<S>,
+        read: impl Fn(&Index) -> Result<T, Error>,
+    ) -> Result<Result<T, Value>, Error> {
+        let build = &self.builds[&*ledger.channel];
+        let ended = build.ended.notified();
+        if build.is_running.get() || ledger.missing(ledger.source.height().await?) > FEW_BLOCKS {
+            if !build.is_running.replace(true) {
+                build.wanted.notify_one();
+            }
+            if timeout(TIME_TO_INDEX, ended).await.is_err() {
+                let Blocks { done, total } = &build.blocks;
+                let (done, total) = (done.load(Relaxed), total.load(Relaxed));
+                return Ok(Err(json!({"done": done, "total": total.max(done)})));
+            }
+            if let Some(error) = &*build.failure.borrow() {
+                return Ok(Err(json!({"error": error})));
+            }
+        }
+        ledger.indexed(&Silent, read).await.map(Ok)
+    }
+}

@@ -1,0 +1,48 @@
+//! All access to files. Others can choose paths and links in a project, so code gets a [`Dir`] that
+//! it cannot leave, or reads a file that the user has [`named`]. Errors contain the path, and
+//! writes are atomic.
+
+#![expect(
+    clippy::disallowed_methods,
+    reason = "all access to the disk goes through this module"
+)]
+
+mod claim;
+mod dir;
+mod error;
+mod git;
+mod links;
+pub mod named;
+mod new_dir;
+mod secret_bytes;
+#[doc(hidden)]
+pub mod testing;
+#[cfg(test)]
+#[cfg(unix)]
+mod tests;
+mod write;
+
+pub use claim::Claim;
+pub use dir::Dir;
+pub use error::{Error, Reason, Refusal};
+pub use links::{project_above, set_project};
+pub use secret_bytes::SecretBytes;
+pub use write::{Existing, Mode, NewFile, Staging};
+
+use std::path::Path;
+
+/// The prefix of incomplete files and folders.
+pub const TEMPORARY: &str = ".fabkube-";
+
+/// A path with `/` between its parts, on every system.
+pub fn slashed(path: &Path) -> String {
+    path.to_string_lossy()
+        .replace(std::path::MAIN_SEPARATOR, "/")
+}
+
+/// The parent folder of a path.
+pub fn parent(path: &Path) -> &Path {
+    path.parent()
+        .filter(|dir| !dir.as_os_str().is_empty())
+        .unwrap_or(Path::new("."))
+}

@@ -1,0 +1,32 @@
+//! Unchecked access to files, for unit tests that prepare and inspect folders.
+
+use super::Dir;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// The bytes of a file.
+pub fn read(path: &Path) -> io::Result<Vec<u8>> {
+    fs::read(path)
+}
+
+/// Creates a folder and its parents.
+pub fn make_dir(dir: &Path) -> io::Result<()> {
+    fs::create_dir_all(dir)
+}
+
+/// Writes a file and its missing folders.
+pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    make_dir(super::parent(path))?;
+    fs::write(path, bytes)
+}
+
+/// See [`Dir::walk`].
+pub fn walk(dir: &Path) -> Result<Vec<PathBuf>, super::Error> {
+    Dir::named(dir)?.walk(Path::new(""))
+}
+
+/// The root of fabkube's repository, with `samples` and `tests/fixtures`.
+pub fn repository() -> &'static Path {
+    super::parent(super::parent(Path::new(env!("CARGO_MANIFEST_DIR"))))
+}

@@ -1,0 +1,315 @@
+//! Keys of PIVT's Helm charts in network.yaml and values.yaml. Those of PIVT's network.yaml work in
+//! both files. Each other key is removed with a warning that names the replacement.
+
+use crate::diag::{Code, Problem, Problems};
+use crate::yaml::{Content, Node, Step};
+
+const OF_FLOWS: &str = "remove it: it configures PIVT's Argo flows";
+
+const OF_BACKUPS: &str =
+    "remove it: run `fabkube backup create` or `fabkube backup restore` instead";
+
+const OF_PASSWORDS: &str = "remove it: fabkube generates the password";
+
+const OF_OPERATIONS: &str =
+    "remove it: the operations port is always on; `operations.tls.enabled` adds TLS";
+
+/// Keys of PIVT's values, and their replacements.
+const KEYS: &[(&str, &str)] = &[
+    (
+        "hyperledgerVersion",
+        "use `fabric: {version: …}` in values.yaml",
+    ),
+    (
+        "hostAliases",
+        "remove it: the hosts of this network resolve automatically (`fabkube explain \
+         addresses`); for hosts outside the cluster, use `defaults.hostAliases` in values.yaml",
+    ),
+    (
+        "persistence",
+        "remove it: every node has a volume; to choose the storage class, use \
+         `peer.storage.className` and `orderer.storage.className` in values.yaml",
+    ),
+    ("backup.enabled", OF_BACKUPS),
+    ("backup.key", OF_BACKUPS),
+    (
+        "backup.target",
+        "use `backup.s3` or `backup.azure` (`fabkube explain backup`)",
+    ),
+    ("restore", OF_BACKUPS),
+    (
+        "ingress",
+        "remove it: it configures fabric-ca and CouchDB; to expose nodes, use `peer.expose` and \
+         `orderer.expose`",
+    ),
+    (
+        "ca.userName",
+        "to deploy Fabric CAs, write `ca: {enabled: true, user: …}`; otherwise remove it",
+    ),
+    ("ca.password", OF_PASSWORDS),
+    (
+        "ca.ingress",
+        "remove it: fabkube does not create an Ingress for Fabric CAs",
+    ),
+    (
+        "chaincode.include",
+        "remove it: `fabkube flow chaincodes` installs all chaincodes in network.yaml, or some \
+         with `--chaincode NAME`",
+    ),
+    (
+        "chaincode.version",
+        "write `version` for each chaincode in network.yaml (default: `1.0`)",
+    ),
+    (
+        "chaincode.language",
+        "write `language` for each chaincode in network.yaml (default: `node`)",
+    ),
+    (
+        "hlf-kafka",
+        "remove it: fabkube deploys the brokers in configtx.yaml; to configure them, use `kafka` \
+         in values.yaml",
+    ),
+    (
+        "externalOrderer",
+        "remove it: fabkube uses all orderers in configtx.yaml, including external ones",
+    ),
+    ("peer.logLevel", "use `peer.logSpec`"),
+    ("peer.launchPods", "remove it: nodes always start"),
+    (
+        "peer.chaincode",
+        "use `peer.config` with the keys of core.yaml: `{chaincode: {logging: …}, vm: {docker: \
+         {attachStdout: …}}}`",
+    ),
+    (
+        "peer.persistence",
+        "use `peer.storage.size` and `peer.storage.className`",
+    ),
+    (
+        "peer.docker",
+        "use `chaincode: {runtime: dind}`, the default before Fabric 2.4.1",
+    ),
+    (
+        "peer.ingress",
+        "use `peer.expose: {type: ingress}`, or `tlsRoute` (`fabkube explain exposure`)",
+    ),
+    (
+        "peer.externalService",
+        "use `peer.expose: {type: loadBalancer}` (`fabkube explain exposure`)",
+    ),
+    (
+        "peer.antiAffinity",
+        "use `peer.podAntiAffinity`: `soft`, `hard` or `none`",
+    ),
+    ("peer.backup", OF_BACKUPS),
+    ("peer.restore", OF_BACKUPS),
+    ("peer.operations", OF_OPERATIONS),
+    (
+        "peer.metrics.enabled",
+        "remove it: Prometheus metrics are on unless `peer.metrics.provider` is `disabled`",
+    ),
+    (
+        "couchdb.version",
+        "use `couchdb.image.tag`, with a tag of the image `couchdb`",
+    ),
+    ("couchdb.userName", "use `couchdb.user`"),
+    ("couchdb.password", OF_PASSWORDS),
+    (
+        "couchdb.persistence",
+        "use `couchdb.storage.size` and `couchdb.storage.className`",
+    ),
+    (
+        "couchdb.ingress",
+        "remove it: only the peer can connect to its CouchDB",
+    ),
+    ("couchdb.backup", OF_BACKUPS),
+    ("couchdb.restore", OF_BACKUPS),
+    (
+        "orderer.replicas",
+        "remove it: crypto-config.yaml lists all orderers",
+    ),
+    ("orderer.logLevel", "use `orderer.logSpec`"),
+    ("orderer.launchPods", "remove it: nodes always start"),
+    (
+        "orderer.persistence",
+        "use `orderer.storage.size` and `orderer.storage.className`",
+    ),
+    (
+        "orderer.cluster",
+        "remove it: with `tlsEnabled: false`, orderers connect to each other on port 7059",
+    ),
+    (
+        "orderer.ingress",
+        "use `orderer.expose: {type: ingress}`, or `tlsRoute` (`fabkube explain exposure`)",
+    ),
+    (
+        "orderer.externalService",
+        "use `orderer.expose: {type: loadBalancer}` (`fabkube explain exposure`)",
+    ),
+    (
+        "orderer.antiAffinity",
+        "use `orderer.podAntiAffinity`: `soft`, `hard` or `none`",
+    ),
+    ("orderer.backup", OF_BACKUPS),
+    ("orderer.restore", OF_BACKUPS),
+    ("orderer.operations", OF_OPERATIONS),
+    (
+        "orderer.metrics.enabled",
+        "remove it: Prometheus metrics are on unless `orderer.metrics.provider` is `disabled`",
+    ),
+    (
+        "network.channels[].externalOrgs",
+        "remove it: the members are in the channel's profile in configtx.yaml",
+    ),
+    ("flow.channel", OF_FLOWS),
+    ("flow.join", OF_FLOWS),
+    ("flow.update", OF_FLOWS),
+    (
+        "flow.chaincode",
+        "remove it: `fabkube flow chaincodes --chaincode NAME` selects chaincodes",
+    ),
+    ("flow.install", OF_FLOWS),
+    ("flow.instantiate", OF_FLOWS),
+    ("flow.invoke", OF_FLOWS),
+    ("flow.consortium", OF_FLOWS),
+    ("flow.createUpdate", OF_FLOWS),
+    ("flow.sendUpdate", OF_FLOWS),
+    ("flow.peer", OF_FLOWS),
+    ("flow.couchdb", OF_FLOWS),
+    ("flow.orderer", OF_FLOWS),
+    (
+        "update",
+        "remove it: to change a channel, edit configtx.yaml and run `fabkube apply`",
+    ),
+    ("retryCount", OF_FLOWS),
+    (
+        "logLevel",
+        "remove it; to set the log level of nodes, use `peer.logSpec` and `orderer.logSpec` in \
+         values.yaml",
+    ),
+];
+
+/// The keys of PIVT's network.yaml. Helm reads them as values, so they can also be in values.yaml.
+const OF_NETWORK: &[&str] = &[
+    "tlsEnabled",
+    "useActualDomains",
+    "network.genesisProfile",
+    "network.systemChannelID",
+    "network.channels",
+    "network.chaincodes",
+];
+
+/// Moves the keys of network.yaml from the values into a separate tree.
+pub fn take_network(values: &mut Node) -> Node {
+    let mut network = Node {
+        content: Content::Mapping(Vec::new()),
+        place: values.place.clone(),
+    };
+    for path in OF_NETWORK {
+        let steps: Vec<Step> = path
+            .split('.')
+            .map(|key| Step::Key(key.to_owned()))
+            .collect();
+        take(values, path, &mut |_, value| network.set(&steps, value));
+    }
+    network
+}
+
+/// Warns if a key has different values in values.yaml and in network.yaml, which takes precedence.
+pub fn warn_of_difference(values: &Node, network: &Node, problems: &mut Problems) {
+    for path in OF_NETWORK {
+        let at = |tree| path.split('.').try_fold(tree, Node::get);
+        let (Some(ours), Some(counting)) = (at(values), at(network)) else {
+            continue;
+        };
+        if !ours.is_null() && !counting.says_nothing() && !ours.same_as(counting) {
+            let message =
+                format!("`{path}` is ignored here, because network.yaml has a different value");
+            let problem = Problem::new(Code::FK0112, message)
+                .at(&ours.place)
+                .at(&counting.place);
+            problems.push(problem.help("remove it here, and set it only in network.yaml"));
+        }
+    }
+}
+
+/// Removes PIVT's keys from a tree, with a warning for each.
+pub fn take_out(tree: &mut Node, problems: &mut Problems) {
+    for &(path, instead) in KEYS {
+        take(tree, path, &mut |key, value| {
+            let problem = Problem::new(
+                Code::FK0112,
+                format!("`{path}` is a setting of PIVT's Helm charts and has no effect"),
+            );
+            // Most values can be used as they are.
+            let instead = match value.text() {
+                Some(text) if !text.is_empty() => instead.replace('…', text),
+                _ => instead.to_owned(),
+            };
+            problems.push(problem.at(&key.place).help(instead));
+        });
+    }
+}
+
+/// Removes the keys at a path and passes them to `taken` with their values. `[]` means every entry
+/// of a list.
+fn take(node: &mut Node, path: &str, taken: &mut impl FnMut(Node, Node)) {
+    let Some((outer, rest)) = path.split_once('.') else {
+        if let Content::Mapping(pairs) = &mut node.content {
+            for (key, value) in pairs.extract_if(.., |(name, _)| name.text() == Some(path)) {
+                taken(key, value);
+            }
+        }
+        return;
+    };
+    let key = outer.trim_end_matches("[]");
+    let Some(value) = node.get_mut(key) else {
+        return;
+    };
+    match &mut value.content {
+        Content::Sequence(items) if key != outer => {
+            items.iter_mut().for_each(|item| take(item, rest, taken))
+        }
+        _ => take(value, rest, taken),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::yaml;
+    use std::path::Path;
+
+    #[test]
+    fn network_settings_are_extracted_from_values() {
+        let mut problems = Problems::new();
+        let text = "{tlsEnabled: true, network: {name: a, channels: [{name: c}], genesisProfile: \
+                    }, peer: {}}";
+        let mut values = yaml::parse(Path::new("values.yaml"), text, &mut problems).unwrap();
+        let network = take_network(&mut values);
+        assert!(values.get("tlsEnabled").is_none() && values.get("peer").is_some());
+        let (ours, theirs) = (
+            values.get("network").unwrap(),
+            network.get("network").unwrap(),
+        );
+        assert!(ours.get("name").is_some() && ours.get("channels").is_none());
+        assert!(
+            theirs.get("channels").is_some()
+                && theirs.get("name").is_none()
+                && network.get("tlsEnabled").is_some()
+        );
+    }
+
+    #[test]
+    fn pivt_guide_mentions_every_key() {
+        let page = include_str!("../../../../docs/pivt.md");
+        let unnamed: Vec<_> = KEYS
+            .iter()
+            .map(|(path, _)| path)
+            .filter(|path| !page.contains(&format!("`{path}")))
+            .collect();
+        assert!(
+            unnamed.is_empty(),
+            "`fabkube explain pivt` does not say what to use for {unnamed:?}"
+        );
+    }
+}

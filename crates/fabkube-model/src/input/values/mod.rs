@@ -1,0 +1,361 @@
+//! values.yaml: the settings of the deployment. The defaults are in the embedded file. `network`
+//! interprets them.
+
+mod agents;
+mod ca;
+mod chaincode;
+mod cli;
+mod exposure;
+pub(super) mod forms;
+mod gateway;
+mod levels;
+mod network_policies;
+mod nulls;
+mod operations;
+mod placement;
+
+pub use agents::{
+    AdministratorSettings, BackupSettings, FabkubeSettings, FlowSettings, OperatorSettings,
+};
+pub use ca::CaSettings;
+pub use chaincode::{ChaincodeSettings, DindSettings, DockerSocketSettings};
+pub use cli::CliSettings;
+pub use exposure::{ExposureSettings, NodePortSettings, RouteParentSettings};
+pub use gateway::GatewaySettings;
+pub use levels::{Values, check};
+pub use network_policies::NetworkPolicySettings;
+pub use nulls::take_back;
+pub use operations::{
+    DashboardSettings, MetricsSettings, MonitoringSettings, OperationsSettings,
+    OperationsTlsSettings, PrometheusRuleSettings, ServiceMonitorSettings,
+};
+pub use placement::PlacementSettings;
+
+use crate::diag::Problems;
+use crate::input::choices::{
+    Addressing, CouchDbLogLevel, DatabaseKind, JoinBy, NamespaceMode, PodAntiAffinity, PullPolicy,
+    Rollout, SecretStoreKind, UserRole,
+};
+use crate::yaml::{self, Choice, FreeMap, Node, Ordered, Spanned};
+use placement::pod_section;
+use serde::Deserialize;
+use std::path::Path;
+use std::sync::OnceLock;
+
+/// The embedded file with every default.
+pub const DEFAULTS: &str = include_str!("../../../../../values.yaml");
+
+/// The file name of defaults in problems.
+pub const DEFAULTS_NAME: &str = "values.yaml (fabkube's defaults)";
+
+/// The defaults as a tree. They never change, so each process parses them once.
+pub fn defaults(problems: &mut Problems) -> Option<Node> {
+    static TREE: OnceLock<Node> = OnceLock::new();
+    if let Some(tree) = TREE.get() {
+        return Some(tree.clone());
+    }
+    // Four fifths of the file are comments. Their lines stay, for the places.
+    let is_comment = |line: &str| line.trim_start().starts_with('#');
+    let lines = DEFAULTS
+        .lines()
+        .map(|line| if is_comment(line) { "" } else { line });
+    let text = lines.collect::<Vec<_>>().join("\n");
+    let tree = yaml::parse(Path::new(DEFAULTS_NAME), &text, problems)?;
+    Some(TREE.get_or_init(|| tree).clone())
+}
+
+/// Whether a setting has its default because the user did not set it.
+pub fn is_default<T>(setting: &Spanned<T>) -> bool {
+    setting.place.name() == DEFAULTS_NAME
+}
+
+/// The whole file.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Settings {
+    pub network: NetworkSettings,
+    pub kube_context: String,
+    pub fabric: FabricSettings,
+    pub addressing: Spanned<Choice<Addressing>>,
+    pub cluster_domain: Spanned<String>,
+    pub mutual_tls: Spanned<bool>,
+    pub certificates: CertificateSettings,
+    pub namespaces: NamespaceSettings,
+    pub network_policies: NetworkPolicySettings,
+    pub node_ports: NodePortSettings,
+    pub openshift: OpenshiftSettings,
+    pub external_secrets: ExternalSecretsSettings,
+    pub image: RegistrySettings,
+    pub defaults: PlacementSettings,
+    pub peer: PeerSettings,
+    pub orderer: PodSettings,
+    pub gateway: GatewaySettings,
+    pub couchdb: CouchDbSettings,
+    pub kafka: KafkaSettings,
+    pub zookeeper: ZooKeeperSettings,
+    pub chaincode: ChaincodeSettings,
+    pub operations: OperationsSettings,
+    pub monitoring: MonitoringSettings,
+    pub ca: CaSettings,
+    pub cli: CliSettings,
+    pub connection_profile: ConnectionProfileSettings,
+    pub administrators: AdministratorSettings,
+    pub fabkube: FabkubeSettings,
+    pub operator: OperatorSettings,
+    pub backup: BackupSettings,
+    pub flow: FlowSettings,
+    pub orgs: Ordered<Spanned<OrgSettings>>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CertificateSettings {
+    pub lifetime: Spanned<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct NetworkSettings {
+    pub name: Spanned<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct FabricSettings {
+    pub version: Spanned<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct NamespaceSettings {
+    pub mode: Spanned<Choice<NamespaceMode>>,
+    pub name: Spanned<String>,
+    /// By Name or Domain of the org.
+    pub of: Ordered<Spanned<String>>,
+    pub partners: Vec<Spanned<String>>,
+    pub create: Spanned<bool>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct OpenshiftSettings {
+    pub enabled: bool,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ExternalSecretsSettings {
+    pub store: Spanned<String>,
+    pub kind: Spanned<Choice<SecretStoreKind>>,
+    pub prefix: Spanned<String>,
+}
+
+/// Settings for all images.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct RegistrySettings {
+    pub registry: Spanned<String>,
+    pub pull_policy: Spanned<Choice<PullPolicy>>,
+    pub pull_secrets: Vec<Spanned<String>>,
+}
+
+/// Declares a section with the settings of all nodes, and additional ones.
+macro_rules! node_section {
+    ($(#[$doc:meta])* $name:ident { $($field:ident: $type:ty,)* }) => {
+        pod_section! {
+            $(#[$doc])*
+            $name {
+                $($field: $type,)*
+                rollout: Spanned<Choice<Rollout>>,
+                image: ImageSettings,
+                log_spec: Spanned<String>,
+                log_format: Spanned<String>,
+                metrics: MetricsSettings,
+                config: FreeMap,
+                resources: ResourceSettings,
+                storage: StorageSettings,
+                pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
+                topology_spread_constraints: Vec<Spanned<FreeMap>>,
+                host_aliases: Vec<Spanned<HostAliasSettings>>,
+                service_account: ServiceAccountSettings,
+                hsm: HsmSettings,
+                expose: ExposureSettings,
+                extra_env: Vec<Spanned<EnvSettings>>,
+                extra_volumes: Vec<Spanned<FreeMap>>,
+                extra_volume_mounts: Vec<Spanned<FreeMap>>,
+                extra_containers: Vec<Spanned<FreeMap>>,
+                extra_init_containers: Vec<Spanned<FreeMap>>,
+            }
+        }
+    };
+}
+
+node_section! {
+    /// All orderers, or the orderers of an org.
+    PodSettings {}
+}
+node_section! {
+    /// All peers, or the peers of an org.
+    PeerSettings {
+        state_database: Spanned<Choice<DatabaseKind>>,
+        join_by: Spanned<Choice<JoinBy>>,
+        termination_grace_period_seconds: Option<Spanned<i64>>,
+        discovery_port: Option<Spanned<i64>>,
+    }
+}
+node_section! {
+    /// One node. The state database and CouchDB are only for peers.
+    NodeSettings {
+        state_database: Spanned<Choice<DatabaseKind>>,
+        join_by: Spanned<Choice<JoinBy>>,
+        termination_grace_period_seconds: Option<Spanned<i64>>,
+        discovery_port: Option<Spanned<i64>>,
+        couchdb: Option<Spanned<CouchDbSettings>>,
+    }
+}
+
+/// Declares a section with the settings that Kafka and ZooKeeper share.
+macro_rules! ensemble_section {
+    ($(#[$doc:meta])* $name:ident { $($field:ident: $type:ty,)* }) => {
+        pod_section! {
+            $(#[$doc])*
+            $name {
+                $($field: $type,)*
+                replicas: Spanned<i64>,
+                image: ImageSettings,
+                heap: Spanned<String>,
+                config: FreeMap,
+                resources: ResourceSettings,
+                storage: StorageSettings,
+                pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
+                topology_spread_constraints: Vec<Spanned<FreeMap>>,
+                host_aliases: Vec<Spanned<HostAliasSettings>>,
+                service_account: ServiceAccountSettings,
+            }
+        }
+    };
+}
+
+ensemble_section! {
+    KafkaSettings { create: bool, }
+}
+ensemble_section! {
+    ZooKeeperSettings {}
+}
+
+/// A line of a pod's hosts file, with the fields of Kubernetes.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct HostAliasSettings {
+    pub ip: Spanned<String>,
+    pub hostnames: Vec<Spanned<String>>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ServiceAccountSettings {
+    pub annotations: Ordered<Spanned<String>>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct HsmSettings {
+    pub library: Spanned<String>,
+    pub label: Spanned<String>,
+    pub pin_secret: Spanned<String>,
+}
+
+/// The fields of Kubernetes. A value is always read as text.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct EnvSettings {
+    pub name: Spanned<String>,
+    pub value: Option<String>,
+    pub value_from: Option<FreeMap>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CouchDbSettings {
+    pub image: ImageSettings,
+    pub user: Spanned<String>,
+    pub log_level: Spanned<Choice<CouchDbLogLevel>>,
+    pub config: FreeMap,
+    pub extra_env: Vec<Spanned<EnvSettings>>,
+    pub resources: ResourceSettings,
+    pub storage: StorageSettings,
+    pub external: ExternalCouchDbSettings,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ExternalCouchDbSettings {
+    pub address: Spanned<String>,
+    pub existing_secret: Spanned<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ImageSettings {
+    pub registry: Spanned<String>,
+    pub repository: Spanned<String>,
+    pub tag: Spanned<String>,
+    pub digest: Spanned<String>,
+}
+
+/// The fields of Kubernetes, with quantities as text.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ResourceSettings {
+    pub requests: Ordered<Spanned<String>>,
+    pub limits: Ordered<Spanned<String>>,
+}
+
+/// The fields of Kubernetes.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct TolerationSettings {
+    pub key: Option<Spanned<String>>,
+    pub operator: Option<Spanned<String>>,
+    pub value: Option<Spanned<String>>,
+    pub effect: Option<Spanned<String>>,
+    pub toleration_seconds: Option<i64>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct StorageSettings {
+    pub size: Spanned<String>,
+    pub class_name: Spanned<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ConnectionProfileSettings {
+    pub enabled: bool,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct OrgSettings {
+    pub name: Spanned<String>,
+    pub peer: PeerSettings,
+    pub orderer: PodSettings,
+    /// Only for peer orgs.
+    pub gateway: Option<Spanned<GatewaySettings>>,
+    pub couchdb: CouchDbSettings,
+    pub ca: CaSettings,
+    pub chaincode: ChaincodeSettings,
+    pub cli: CliSettings,
+    pub nodes: Ordered<Spanned<NodeSettings>>,
+    /// By the part of their names before the `@`.
+    pub users: Ordered<Spanned<UserSettings>>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct UserSettings {
+    pub role: Spanned<Choice<UserRole>>,
+    pub attributes: Ordered<Spanned<String>>,
+    pub secret_namespace: Spanned<String>,
+}

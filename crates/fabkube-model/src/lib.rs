@@ -1,0 +1,16 @@
+//! Reads the user's files, reports their problems, and resolves them into a [`network::Network`].
+//! It knows nothing of keys or templates.
+//!
+//! Each module uses only those above it. The crate exists only for fabkube, and has no stable API.
+
+pub mod memo;
+pub mod guard;
+pub mod fs;
+pub mod diag;
+pub mod yaml;
+pub mod store;
+pub mod lock;
+pub mod project;
+pub mod input;
+pub mod network;
+pub mod scaffold;

@@ -1,0 +1,343 @@
+//! A channel with the checked configuration for its genesis block. `fabkube_generate::channel` encodes it.
+
+use super::{
+    Consensus, Consenter, HostPort, Listener, Node, NodeId, OrgId, Policy, take_definitions,
+};
+use crate::diag::Place;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+
+/// The file with the genesis block of a system channel, in the folder of artifacts.
+pub const SYSTEM_BLOCK: &str = "genesis.block";
+
+/// A channel of the network.
+#[derive(Clone, Debug, Serialize)]
+pub struct Channel {
+    pub name: String,
+    /// Its profile in configtx.yaml.
+    pub profile: String,
+    pub begins_with: Beginning,
+    /// The local peer orgs whose peers join.
+    pub members: Vec<OrgId>,
+    pub config: ChannelConfig,
+    /// Where the user wrote it.
+    #[serde(skip)]
+    pub place: Place,
+}
+
+impl Channel {
+    /// Whether it contains an external org with the folder `dir` in cryptogen's tree.
+    pub fn has_elsewhere(&self, dir: &Path) -> bool {
+        let is_it = |org: &MemberOrg| matches!(&org.msp, MspSource::Folder(msp) if msp.ends_with(dir.join("msp")));
+        self.config.orgs().any(|(_, org)| is_it(org))
+    }
+
+    /// Whether peers accept chaincode definitions for it.
+    pub fn takes_definitions(&self) -> bool {
+        let application = self.config.application.as_ref();
+        application.is_none_or(|application| take_definitions(&application.capabilities))
+    }
+
+    /// The file with its genesis block or its transaction, in the folder of artifacts.
+    pub fn file(&self) -> String {
+        match self.begins_with {
+            Beginning::SystemBlock => SYSTEM_BLOCK.to_owned(),
+            Beginning::Block => format!("{}.block", self.name),
+            Beginning::Transaction => self.transaction_file(),
+        }
+    }
+
+    /// The file of the transaction that creates it. Some channels with a genesis block could also
+    /// be created by one.
+    pub fn transaction_file(&self) -> String {
+        format!("{}.tx", self.name)
+    }
+}
+
+/// How a channel is created.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Beginning {
+    /// By the genesis block of the system channel, with which orderers start (Fabric up to 2.5).
+    SystemBlock,
+    /// By a genesis block, with which orderers and peers join.
+    Block,
+    /// By a transaction for the orderers of the system channel, which generate the genesis block
+    /// (Fabric up to 2.5).
+    Transaction,
+}
+
+/// The `/Channel` group. A channel that a transaction creates has no Orderer section; a system
+/// channel rarely has an Application section.
+#[derive(Clone, Debug, Serialize)]
+pub struct ChannelConfig {
+    pub consortium: Option<String>,
+    pub capabilities: Capabilities,
+    pub policies: Vec<(String, Policy)>,
+    pub orderer: Option<OrdererConfig>,
+    pub application: Option<ApplicationConfig>,
+    /// Only in a system channel.
+    pub consortiums: Option<Vec<Consortium>>,
+}
+
+impl ChannelConfig {
+    /// The consensus in its Orderer section.
+    pub fn consensus(&self) -> Option<&Consensus> {
+        self.orderer.as_ref().map(|orderer| &orderer.consensus)
+    }
+
+    /// All its consenters, in their order.
+    pub fn consenters(&self) -> Vec<&Consenter> {
+        self.consensus()
+            .map(Consensus::consenters)
+            .unwrap_or_default()
+    }
+
+    /// The orgs of its Orderer section.
+    pub fn orderer_orgs(&self) -> &[MemberOrg] {
+        self.orderer.as_ref().map_or(&[], |orderer| &orderer.orgs)
+    }
+
+    /// Whether an org of this network is in its Orderer section.
+    pub fn is_ordered_by(&self, org: OrgId) -> bool {
+        let mut orgs = self.orderer_orgs().iter();
+        orgs.any(|member| member.org() == Some(org))
+    }
+
+    /// The orgs of its Application section.
+    pub fn application_orgs(&self) -> &[MemberOrg] {
+        self.application
+            .as_ref()
+            .map_or(&[], |application| &application.orgs)
+    }
+
+    /// All its addresses.
+    pub fn addresses(&self) -> impl Iterator<Item = &Address> {
+        let consenters = self.consenters().into_iter();
+        let consenters = consenters.map(|consenter| &consenter.address);
+        consenters.chain(self.endpoints())
+    }
+
+    /// The addresses that clients dial: of orderers, then of anchor peers.
+    pub fn endpoints(&self) -> impl Iterator<Item = &Address> {
+        let channel_wide = self.orderer.iter().flat_map(|orderer| &orderer.addresses);
+        let of_orgs = self.orgs().flat_map(|(_, org)| {
+            let anchors = org.anchor_peers.iter().map(|anchor| &anchor.address);
+            org.orderer_endpoints.iter().chain(anchors)
+        });
+        channel_wide.chain(of_orgs)
+    }
+
+    pub fn consortiums(&self) -> &[Consortium] {
+        self.consortiums.as_deref().unwrap_or_default()
+    }
+
+    /// Every org, with the path of its group below `/Channel`.
+    pub fn orgs(&self) -> impl Iterator<Item = (Vec<&str>, &MemberOrg)> {
+        let orderer = self.orderer_orgs().iter().map(|org| (vec!["Orderer"], org));
+        let application = self
+            .application_orgs()
+            .iter()
+            .map(|org| (vec!["Application"], org));
+        let consortiums = self.consortiums().iter().flat_map(|consortium| {
+            consortium
+                .orgs
+                .iter()
+                .map(|org| (vec!["Consortiums", consortium.name.as_str()], org))
+        });
+        orderer.chain(application).chain(consortiums)
+    }
+
+    /// The lists of orgs, with the path of their group below `/Channel`.
+    pub fn orgs_mut(&mut self) -> impl Iterator<Item = (Vec<String>, &mut Vec<MemberOrg>)> {
+        let orderer = self
+            .orderer
+            .iter_mut()
+            .map(|orderer| (vec!["Orderer".to_owned()], &mut orderer.orgs));
+        let application = self
+            .application
+            .iter_mut()
+            .map(|application| (vec!["Application".to_owned()], &mut application.orgs));
+        let consortiums = self.consortiums.iter_mut().flatten();
+        let consortiums = consortiums.map(|one| {
+            (
+                vec!["Consortiums".to_owned(), one.name.clone()],
+                &mut one.orgs,
+            )
+        });
+        orderer.chain(application).chain(consortiums)
+    }
+}
+
+/// A consortium of a system channel: orgs that may create channels together.
+#[derive(Clone, Debug, Serialize)]
+pub struct Consortium {
+    pub name: String,
+    pub orgs: Vec<MemberOrg>,
+}
+
+/// The enabled capabilities. `None` if the file has no map: then nothing is encoded. An empty map
+/// (all `false`) is encoded as an empty value (fabric `internal/configtxgen/encoder`).
+pub type Capabilities = Option<Vec<String>>;
+
+/// The `/Channel/Orderer` group.
+#[derive(Clone, Debug, Serialize)]
+pub struct OrdererConfig {
+    pub consensus: Consensus,
+    /// The channel-wide `Addresses`.
+    pub addresses: Vec<Address>,
+    /// As Go prints it: `2s`, `2m0s`.
+    pub batch_timeout: String,
+    pub batch_size: BatchSize,
+    pub max_channels: u64,
+    pub capabilities: Capabilities,
+    pub policies: Vec<(String, Policy)>,
+    pub orgs: Vec<MemberOrg>,
+}
+
+/// Sizes in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct BatchSize {
+    pub max_message_count: u32,
+    pub absolute_max_bytes: u32,
+    pub preferred_max_bytes: u32,
+}
+
+/// The `/Channel/Application` group.
+#[derive(Clone, Debug, Serialize)]
+pub struct ApplicationConfig {
+    pub capabilities: Capabilities,
+    pub policies: Vec<(String, Policy)>,
+    pub acls: Vec<Acl>,
+    pub orgs: Vec<MemberOrg>,
+}
+
+/// An access rule: a resource and the policy that guards it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Acl {
+    pub resource: String,
+    pub policy_ref: String,
+}
+
+/// An org in a channel's configuration.
+#[derive(Clone, Debug, Serialize)]
+pub struct MemberOrg {
+    /// `Name` of configtx.yaml: the group's key.
+    pub name: String,
+    pub msp_id: String,
+    pub msp: MspSource,
+    /// `MSPDir` as Fabric reads it, for every kind of `msp`.
+    #[serde(skip)]
+    pub msp_dir: PathBuf,
+    pub policies: Vec<(String, Policy)>,
+    /// Encoded in the Orderer group only.
+    pub orderer_endpoints: Vec<Address>,
+    /// Encoded in the Application group only.
+    pub anchor_peers: Vec<AnchorPeer>,
+    /// The place of `SkipAsForeign`, if it is set: then others define the org, and the files only
+    /// name it.
+    #[serde(skip)]
+    pub foreign: Option<Place>,
+    #[serde(skip)]
+    pub place: Place,
+}
+
+/// A single org, which can be added to a channel.
+#[derive(Clone, Debug)]
+pub enum LoneOrg {
+    /// Marked `SkipAsForeign`: only its group.
+    Foreign,
+    /// For the Orderer group, with its endpoints.
+    Orderer(MemberOrg),
+    /// For the Application group, with its anchor peers.
+    Application(MemberOrg),
+}
+
+/// Where the MSP of a member comes from.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum MspSource {
+    /// The verifying MSP of an org of this network, in the `crypto-config` folder.
+    Org(OrgId),
+    /// A verifying MSP folder elsewhere on disk.
+    Folder(PathBuf),
+    /// The folder of an Idemix issuer's public keys.
+    Idemix(PathBuf),
+}
+
+/// An anchor peer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct AnchorPeer {
+    pub address: Address,
+}
+
+impl AnchorPeer {
+    pub(super) fn of(peer: &Node) -> Option<Self> {
+        let inside: HostPort = peer.address.parse().ok()?;
+        let exposure = peer.exposure.as_ref();
+        let address = Address {
+            written: inside.clone(),
+            inside,
+            outside: exposure.and_then(|exposure| exposure.address(Listener::Grpc)),
+            node: Some(peer.id),
+        };
+        Some(Self { address })
+    }
+}
+
+/// An address in the channel's configuration, in all its forms.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Address {
+    /// As the user wrote it.
+    pub written: HostPort,
+    /// The address inside the cluster.
+    pub inside: HostPort,
+    /// The external address of the node, if it is declared.
+    pub outside: Option<HostPort>,
+    /// Its node, if it belongs to this network.
+    pub node: Option<NodeId>,
+}
+
+impl Address {
+    /// The address in the configuration of a deployed channel: for everybody the external one, if
+    /// there is one.
+    pub fn deployed(&self) -> &HostPort {
+        self.outside.as_ref().unwrap_or(&self.inside)
+    }
+}
+
+/// Checks the name of a channel: `[a-z][a-z0-9.-]*`, at most 249 characters (fabric
+/// `common/configtx/validator.go`).
+pub fn check_channel_name(name: &str) -> Result<(), String> {
+    if name.is_empty() {
+        return Err("it is empty".to_owned());
+    }
+    if name.len() > 249 {
+        return Err(format!(
+            "it has {} characters, but Fabric allows at most 249",
+            name.len()
+        ));
+    }
+    let legal = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '.' || c == '-';
+    if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(legal) {
+        return Err(
+            "it must begin with a lower-case letter and contain only lower-case letters, digits, \
+             `.` and `-`"
+                .to_owned(),
+        );
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_channel_name_begins_with_a_lower_case_letter() {
+        assert!(check_channel_name("my.channel-1").is_ok());
+        for wrong in ["", "Ch1", "1ch", "my_channel", "ch/1", &"a".repeat(250)] {
+            assert!(check_channel_name(wrong).is_err(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,380 @@
+//! The network model: every name, address, port, label, image and setting, decided once. It
+//! contains no secrets and is always valid; only [`resolve`] creates it. `crypto` generates its
+//! keys, `channel` its blocks, and `render` its manifests.
+
+pub mod agent;
+mod allotted_port;
+mod application;
+pub mod backup;
+mod chaincode;
+mod chaincode_runtime;
+mod channel;
+mod cli;
+mod consensus;
+mod docker;
+mod exposure;
+mod external_node;
+mod external_secrets;
+mod fabric;
+mod fabric_ca;
+mod forward;
+mod host_port;
+mod kafka;
+mod kubernetes;
+pub mod monitoring;
+mod network_policy;
+mod node;
+mod node_changes;
+mod operations;
+mod org;
+mod overrides;
+mod period;
+pub mod pod;
+pub mod populate;
+mod resolve;
+mod roots;
+#[doc(hidden)]
+pub mod sample;
+mod state_database;
+mod workload;
+
+pub use crate::input::choices::{Addressing, JoinBy, Language, Rollout};
+pub use allotted_port::AllottedPort;
+pub use application::take_definitions;
+pub use chaincode::{
+    Build, Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, ChaincodeTls,
+    Collection, Content, Endorsement, Indexes, Install, Lifecycle, ServerTls,
+};
+pub use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
+pub use channel::{
+    Acl, Address, AnchorPeer, ApplicationConfig, BatchSize, Beginning, Capabilities, Channel,
+    ChannelConfig, Consortium, LoneOrg, MemberOrg, MspSource, OrdererConfig, SYSTEM_BLOCK,
+    check_channel_name,
+};
+pub use cli::{Cli, CliPaths};
+pub use consensus::{
+    BftConsenter, BftOptions, CertificateSource, Consensus, Consenter, LeaderRotation, RaftOptions,
+};
+pub use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
+pub use exposure::{Backend, Behind, ExposedBy, ExposedPort, Exposure, RouteParent};
+pub use external_node::{ExternalNode, ExternalService, LeadsTo, Way, is_inner};
+pub use external_secrets::ExternalSecrets;
+pub use fabric::features::Features;
+pub use fabric::node_ous::{MspVersion, NodeOus};
+pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, gate};
+pub use fabric::units::duration;
+pub use fabric::versions::FabricVersion;
+pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
+pub use forward::{Forward, LOCALHOST, Upstream};
+pub use host_port::HostPort;
+pub use kafka::{BrokerService, DataPaths, Kafka, PodSet, ZooKeeper, ZooKeeperPorts};
+pub use kubernetes::quantity::quantity;
+pub use kubernetes::{addresses, names, pod_security};
+pub use monitoring::{Monitoring, OrgMonitoring};
+pub use network_policy::{Ingress, NetworkPolicy, PodSource, Sources};
+pub use node::{
+    EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
+    Role, ServicePort, Storage, Toleration, VolumeClaim,
+};
+pub use node_changes::NodeChanges;
+pub use operations::{Metrics, Operations, OperationsTls};
+pub use org::{
+    AdminSecrets, Budget, CertificateAuthority, KeyAlgorithm, NamedUser, Org, OrgId, OrgKind,
+    OrgSecrets, Service, SessionAffinity, Subject, User,
+};
+pub use overrides::Overrides;
+pub use period::Period;
+pub use pod::{AntiAffinity, HostAlias, Pod, PodSecurity, Reach, Strength};
+pub use resolve::{Purpose, cluster_domain, named_version, organization, resolve};
+pub use roots::OrgRoot;
+pub use state_database::{CouchDb, ExternalCouchDb, StateDatabase};
+pub use workload::{PodTemplate, Workload};
+
+use crate::diag::{Code, Place, Problem, Problems, Stop, names_or};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// A whole network. Everything is in the user's order: ordering orgs first, then peer orgs, as
+/// their file lists them.
+#[derive(Clone, Debug, Serialize)]
+pub struct Network {
+    /// `network.name` of values.yaml, also in the labels `part-of` and `instance`.
+    pub name: String,
+    pub fabric_version: FabricVersion,
+    pub tls: Tls,
+    /// Whether nodes require client certificates.
+    #[serde(skip)]
+    pub has_mutual_tls: bool,
+    pub addressing: Addressing,
+    /// The context in the user's kubeconfig, if the files name one.
+    #[serde(skip)]
+    pub kube_context: Option<String>,
+    /// `cluster.local` in most clusters.
+    pub cluster_domain: String,
+    /// Whether the cluster is OpenShift, which assigns the user and group IDs of pods.
+    pub openshift: bool,
+    #[serde(skip)]
+    pub external_secrets: ExternalSecrets,
+    /// The namespace of all orgs; `None` where each has its own.
+    #[serde(skip)]
+    pub common_namespace: Option<String>,
+    /// The namespaces of all orgs and of Kafka, each once.
+    pub namespaces: Vec<Namespace>,
+    pub orgs: Vec<Org>,
+    pub channels: Vec<Channel>,
+    pub chaincodes: Vec<Chaincode>,
+    /// Kafka, if channels use it and fabkube runs it.
+    pub kafka: Option<Kafka>,
+    /// Settings for the Jobs of `render --populate`, flows and backups. Its image has curl.
+    pub flow: PodTemplate,
+    #[serde(skip)]
+    pub agents: agent::Settings,
+    /// How many brokers should store a channel's topic; `None` if no channel uses Kafka.
+    pub topic_replicas: Option<usize>,
+    pub monitoring: Monitoring,
+    /// New node ports, which are neither declared nor in the lock file.
+    #[serde(skip)]
+    pub allotted_ports: Vec<AllottedPort>,
+    /// External nodes that no DNS resolves.
+    #[serde(skip)]
+    pub external_nodes: Vec<ExternalNode>,
+    /// The namespaces in which Services may redirect to them.
+    #[serde(skip)]
+    pub partner_namespaces: Vec<String>,
+}
+
+impl Network {
+    pub fn org(&self, id: OrgId) -> &Org {
+        &self.orgs[id.index()]
+    }
+
+    pub fn node(&self, id: NodeId) -> &Node {
+        &self.org(id.org()).nodes[id.index()]
+    }
+
+    /// The org that `--org` selects.
+    pub fn select_org(&self, name: &str, problems: &mut Problems) -> Result<&Org, Stop> {
+        let mut orgs = self.orgs.iter();
+        orgs.find(|org| org.is_selected_by(name)).ok_or_else(|| {
+            let known: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
+            let problem = Problem::new(Code::FK0601, format!("unknown organization `{name}`"));
+            let help = names_or("use `--org` with one of", &known, "remove `--org`");
+            problems.push(problem.at(&Place::option("--org")).help(help));
+            Stop::Reported
+        })
+    }
+
+    /// The chaincodes that peers install.
+    pub fn installed_chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
+        self.chaincodes
+            .iter()
+            .filter(|chaincode| chaincode.is_installed(&self.channels))
+    }
+
+    /// The MSP IDs of its orgs and of all members of its channels, with repetitions.
+    pub fn msp_ids(&self) -> impl Iterator<Item = &str> {
+        let members = self
+            .channels
+            .iter()
+            .flat_map(|channel| channel.config.orgs());
+        let own = self.orgs.iter().map(|org| org.msp_id.as_str());
+        own.chain(members.map(|(_, member)| member.msp_id.as_str()))
+    }
+
+    /// The channel with a name.
+    pub fn channel(&self, name: &str) -> Option<&Channel> {
+        self.channels.iter().find(|channel| channel.name == name)
+    }
+
+    /// Every node of every org.
+    pub fn nodes(&self) -> impl Iterator<Item = &Node> {
+        self.orgs.iter().flat_map(|org| &org.nodes)
+    }
+
+    /// The exposures of all nodes and gateways.
+    pub fn exposures(&self) -> impl Iterator<Item = &Exposure> {
+        self.nodes()
+            .filter_map(|node| node.exposure.as_ref())
+            .chain(self.orgs.iter().filter_map(|org| org.exposure.as_ref()))
+    }
+
+    /// Hosts of nodes that the cluster's DNS does not resolve, each with its node.
+    pub fn hosts_to_resolve(&self) -> BTreeMap<&str, &Node> {
+        match self.addressing {
+            Addressing::Service => BTreeMap::new(),
+            Addressing::Domain => {
+                let hosts = self
+                    .nodes()
+                    .flat_map(|node| node.dialled.iter().map(move |host| (host.as_str(), node)));
+                let is_known = |node: &Node, host: &str| {
+                    self.is_service_name(node, host) || node.is_elsewhere(host)
+                };
+                hosts.filter(|(host, node)| !is_known(node, host)).collect()
+            }
+        }
+    }
+
+    /// Whether a host of a node in this network cannot be resolved by a Service, by a hosts file,
+    /// or outside the cluster.
+    pub fn is_lost(&self, host: &str) -> bool {
+        let is_found = |node: &Node| {
+            node.dialled.iter().any(|dialled| dialled == host)
+                || node.is_elsewhere(host)
+                || self.is_service_name(node, host)
+        };
+        let is_alias = |node: &Node| {
+            let mut names = node.pod.host_aliases.iter().flat_map(|a| &a.hostnames);
+            names.any(|name| name == host)
+        };
+        self.nodes()
+            .any(|node| node.sans.iter().any(|name| name == host))
+            && !self.nodes().any(|node| is_found(node) || is_alias(node))
+    }
+
+    /// Whether any channel has an organization with this MSP ID.
+    pub fn has_member(&self, msp_id: &str) -> bool {
+        let mut members = self
+            .channels
+            .iter()
+            .flat_map(|channel| channel.config.orgs());
+        members.any(|(_, member)| member.msp_id == msp_id)
+    }
+
+    /// The full DNS name of a node's Service.
+    pub fn service_fqdn(&self, node: &Node) -> String {
+        addresses::service_fqdn(&node.name, &node.namespace, &self.cluster_domain)
+    }
+
+    /// Whether a host is one of the names of the node's Service, which the cluster's DNS resolves.
+    fn is_service_name(&self, node: &Node, host: &str) -> bool {
+        addresses::service_names(&node.name, &node.namespace, &self.cluster_domain)
+            .iter()
+            .any(|name| name == host)
+    }
+
+    /// Whether a channel's block contains the TLS certificate of this node as a consenter.
+    pub fn is_consenter(&self, id: NodeId) -> bool {
+        let mut all = self
+            .channels
+            .iter()
+            .filter_map(|channel| channel.config.consensus());
+        all.any(|consensus| consensus.has_consenter(id))
+    }
+
+    /// Whether a channel's block contains the signing certificate of this node, as with BFT.
+    pub fn is_signing_consenter(&self, id: NodeId) -> bool {
+        let all = self
+            .channels
+            .iter()
+            .filter_map(|channel| channel.config.consensus());
+        all.flat_map(Consensus::identities)
+            .any(|of| *of == CertificateSource::NodeSigning(id))
+    }
+
+    /// Makes the first peer of each org without anchor peers its anchor peer. Genesis blocks must
+    /// be created before, because they equal those of configtxgen.
+    pub fn add_anchor_peers(&mut self) {
+        for channel in &mut self.channels {
+            let members = channel.config.application.iter_mut();
+            for member in members.flat_map(|application| &mut application.orgs) {
+                let org = member.org().filter(|org| channel.members.contains(org));
+                let peer = org.and_then(|org| self.orgs[org.index()].nodes.first());
+                if member.anchor_peers.is_empty() {
+                    member.anchor_peers.extend(peer.and_then(AnchorPeer::of));
+                }
+            }
+        }
+    }
+
+    /// Renders the Secrets of all administrators, for Jobs that mount them.
+    pub fn render_admin_secrets(&mut self) {
+        for org in &mut self.orgs {
+            org.admin_secrets = AdminSecrets::All;
+        }
+    }
+
+    /// Removes the nodes and users whose certificates are in no block. An org without NodeOUs keeps
+    /// its users, because blocks list the certificates of its administrators.
+    pub fn leave_out_what_no_block_names(&mut self) {
+        // It would need the key for backups.
+        self.agents.backups.schedule = None;
+        for org in &mut self.orgs {
+            if org.kind == OrgKind::Peer {
+                org.nodes.clear();
+            }
+            if !org.node_ous.lists_admins() {
+                org.users.clear();
+            }
+            org.fabric_ca = None;
+            org.chaincodes.clear();
+        }
+    }
+
+    /// The channels whose genesis block is generated here. With a transaction, orderers generate
+    /// it.
+    pub fn channels_with_block(&self) -> impl Iterator<Item = &Channel> {
+        let channels = self.channels.iter();
+        channels.filter(|channel| channel.begins_with != Beginning::Transaction)
+    }
+}
+
+/// Whether nodes speak TLS with each other and with clients; consenters always do among themselves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Tls {
+    On,
+    Off,
+}
+
+/// A namespace with objects of the network.
+#[derive(Clone, Debug, Serialize)]
+pub struct Namespace {
+    pub name: String,
+    /// Whether fabkube renders it; otherwise it must already exist.
+    pub create: bool,
+    /// The strictest Pod Security level that all its pods meet; it is among the labels.
+    pub pod_security: PodSecurity,
+    /// For its orderers, of any org. The budgets of all namespaces together allow only what each
+    /// channel's consensus survives.
+    pub orderers_budget: Option<Budget>,
+    /// The Secret with the system channel's genesis block, if orderers in this namespace start
+    /// with it.
+    pub genesis: Option<GenesisSecret>,
+    /// The labels of the ConfigMap with the hosts of nodes, if the cluster's DNS does not resolve
+    /// them.
+    pub hosts: Option<Labels>,
+    /// Default resources for containers without their own, if there can be such.
+    pub limits: Option<Limits>,
+    /// Who may reach the network's pods in it, if that is limited.
+    pub network_policies: Vec<NetworkPolicy>,
+    /// Services for external nodes whose hosts are in this namespace.
+    pub external_services: Vec<ExternalService>,
+    pub labels: Labels,
+}
+
+impl Namespace {
+    /// Whether it only contains chaincodes that run as Jobs.
+    fn has_jobs_alone(&self) -> bool {
+        self.limits.is_some()
+    }
+}
+
+/// A LimitRange: default resources for containers without their own.
+#[derive(Clone, Debug, Serialize)]
+pub struct Limits {
+    pub name: String,
+    pub resources: Resources,
+}
+
+/// The Secret with the system channel's genesis block. It is public, but nodes mount all files of
+/// `channel` from Secrets.
+#[derive(Clone, Debug, Serialize)]
+pub struct GenesisSecret {
+    pub name: String,
+    pub labels: Labels,
+    /// The system channel.
+    pub channel: String,
+}
+
+/// Kubernetes labels, sorted.
+pub type Labels = BTreeMap<String, String>;

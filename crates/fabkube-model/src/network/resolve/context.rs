@@ -1,0 +1,200 @@
+//! The input of every step of `resolve`: the user's files, the lock file, facts about the whole
+//! network, and the problems.
+
+use crate::diag::{Code, Problem, Problems, Severity, Stop};
+use crate::input::Inputs;
+use crate::input::values::{Values, is_default};
+use crate::lock::Lock;
+use crate::network::resolve::others::OtherNodes;
+use crate::network::resolve::purpose::Purpose;
+use crate::network::resolve::wanted::{self, WantedChannels};
+use crate::network::{Addressing, FabricVersion, Period, Tls, addresses, names};
+use crate::yaml::Spanned;
+use std::cell::RefCell;
+use time::Duration;
+
+/// See the module.
+pub struct Context<'a> {
+    pub inputs: &'a Inputs,
+    pub lock: &'a Lock,
+    pub purpose: Purpose,
+    /// `network.name` of values.yaml.
+    pub network: String,
+    /// The cluster's DNS domain, `cluster.local` in most clusters.
+    pub cluster_domain: String,
+    pub addressing: Addressing,
+    pub tls: Tls,
+    pub certificate_lifetime: Duration,
+    /// The version that the user set; otherwise one that fits the files.
+    pub version: FabricVersion,
+    /// The channels that the files define.
+    pub wanted: WantedChannels<'a>,
+    /// The addresses that other parties declared for their nodes.
+    pub others: OtherNodes,
+    pub problems: RefCell<Problems>,
+}
+
+impl<'a> Context<'a> {
+    /// Reads the facts that the whole network shares; `problems` are those found so far.
+    pub fn new(
+        inputs: &'a Inputs,
+        lock: &'a Lock,
+        purpose: Purpose,
+        mut problems: Problems,
+    ) -> Self {
+        let name = &inputs.values.settings.network.name;
+        if let Err(reason) = names::check_label(name, names::LABEL_LIMIT) {
+            let message = format!("invalid network name `{}`: {reason}", name.value);
+            problems.push(
+                Problem::new(Code::FK0211, message)
+                    .at(&name.place)
+                    .help("use lower-case letters, digits and `-`; begin with a letter"),
+            );
+        }
+        let wanted = WantedChannels::new(inputs, lock);
+        Self {
+            inputs,
+            lock,
+            purpose,
+            network: name.value.clone(),
+            version: wanted::version(inputs, &wanted, &mut problems),
+            wanted,
+            certificate_lifetime: certificate_lifetime(&inputs.values, &mut problems),
+            cluster_domain: cluster_domain(&inputs.values, &mut problems),
+            addressing: addressing(inputs, lock, &mut problems),
+            tls: tls(inputs),
+            others: OtherNodes::new(lock),
+            problems: RefCell::new(problems),
+        }
+    }
+
+    /// Whether nodes require client certificates.
+    pub fn has_mutual_tls(&self) -> bool {
+        self.tls == Tls::On && self.inputs.values.settings.mutual_tls.value
+    }
+
+    /// Adds a problem to those of this run.
+    pub fn report(&self, problem: Problem) {
+        self.problems.borrow_mut().push(problem);
+    }
+
+    /// Adds a problem that several things can have: see [`Problems::push_listed`].
+    pub fn report_listed(&self, problem: Problem, thing: &str) {
+        self.problems.borrow_mut().push_listed(problem, thing);
+    }
+
+    /// The full DNS name of a Service.
+    pub fn service_fqdn(&self, service: &str, namespace: &str) -> String {
+        addresses::service_fqdn(service, namespace, &self.cluster_domain)
+    }
+
+    /// Every DNS name of a Service, shortest first.
+    pub fn service_names(&self, service: &str, namespace: &str) -> [String; 4] {
+        addresses::service_names(service, namespace, &self.cluster_domain)
+    }
+
+    /// How many problems there are so far: a mark for [`Self::errors_since`].
+    pub fn mark(&self) -> usize {
+        self.problems.borrow().iter().count()
+    }
+
+    /// The errors that were reported after a mark.
+    pub fn errors_since(&self, mark: usize) -> Vec<Code> {
+        let problems = self.problems.borrow();
+        let errors = problems
+            .iter()
+            .skip(mark)
+            .filter(|problem| problem.severity == Severity::Error);
+        errors.map(|problem| problem.code).collect()
+    }
+
+    /// Whether an error was reported.
+    pub fn has_errors(&self) -> bool {
+        self.problems.borrow().has_errors()
+    }
+
+    /// Stops where an error was reported.
+    pub fn stop_on_errors(&self) -> Result<(), Stop> {
+        self.problems.borrow().stop_on_errors()
+    }
+
+    /// Runs an optional step. Returns its result unless it reports an error, and drops its
+    /// problems.
+    pub fn attempt<T>(&self, step: impl FnOnce() -> T) -> Option<T> {
+        let before = self.problems.take();
+        let result = step();
+        let found = self.problems.replace(before);
+        (!found.has_errors()).then_some(result)
+    }
+}
+
+/// The cluster's DNS domain.
+pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
+    let domain = &values.settings.cluster_domain;
+    if domain.is_empty()
+        || domain
+            .split('.')
+            .any(|label| names::check_label(label, names::LABEL_LIMIT).is_err())
+    {
+        let problem = Problem::new(
+            Code::FK0211,
+            format!("invalid cluster domain `{}`", domain.value),
+        );
+        problems.push(
+            problem
+                .at(&domain.place)
+                .help("write the DNS domain of the cluster: `cluster.local` in most clusters"),
+        );
+    }
+    domain.trim_end_matches('.').to_owned()
+}
+
+/// `tlsEnabled` of network.yaml, if it is set.
+pub fn tls_setting(inputs: &Inputs) -> Option<&Spanned<bool>> {
+    inputs
+        .network
+        .as_ref()
+        .and_then(|network| network.content.tls_enabled.as_ref())
+}
+
+/// TLS is on unless PIVT's `tlsEnabled` switches it off.
+fn tls(inputs: &Inputs) -> Tls {
+    if tls_setting(inputs).is_some_and(|tls| !tls.value) {
+        Tls::Off
+    } else {
+        Tls::On
+    }
+}
+
+/// `addressing` of values.yaml; else PIVT's `useActualDomains`; else the lock file, which knows
+/// what existing keys need.
+fn addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressing {
+    let given = &inputs.values.settings.addressing;
+    let actual_domains = inputs
+        .network
+        .as_ref()
+        .and_then(|network| network.content.use_actual_domains.as_ref())
+        .map_or(lock.addressing == "domain", |wanted| wanted.value);
+    match given.get() {
+        Some(_) if is_default(given) && actual_domains => Addressing::Domain,
+        Some(addressing) => addressing,
+        None => {
+            let problem = Problem::new(Code::FK0212, format!("unknown addressing `{given}`"));
+            problems.push(problem.at(&given.place).help("write `service` or `domain`"));
+            Addressing::Service
+        }
+    }
+}
+
+fn certificate_lifetime(values: &Values, problems: &mut Problems) -> Duration {
+    let given = &values.settings.certificates.lifetime;
+    match given.parse() {
+        Ok(Period(lifetime)) if lifetime.is_positive() => lifetime,
+        _ => {
+            let message = format!("invalid lifetime `{}`", given.value);
+            let problem = Problem::new(Code::FK0224, message).at(&given.place);
+            problems.push(problem.help("write a number with `h`, `d`, `w` or `y`, such as `90d`"));
+            Duration::ZERO
+        }
+    }
+}

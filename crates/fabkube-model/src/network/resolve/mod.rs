@@ -1,0 +1,124 @@
+//! Resolves the user's files into a [`Network`], or reports everything that is wrong with them. It
+//! reads no files and generates nothing. Each submodule uses only those above it in this file, and
+//! none uses this module.
+
+mod purpose;
+
+mod others;
+
+mod wanted;
+
+mod context;
+
+mod pod;
+
+mod roster;
+
+mod reach;
+
+mod channels;
+
+mod chaincodes;
+
+mod kafka;
+
+mod plan;
+
+mod workloads;
+
+mod cluster;
+
+mod checks;
+
+pub(super) mod testing;
+
+#[cfg(test)]
+pub(super) mod tests;
+
+use super::{LoneOrg, Network};
+use crate::diag::{Problems, Stop};
+use crate::input::Inputs;
+use crate::lock::Lock;
+use cluster::{external_secrets, namespaces};
+use context::Context;
+pub use context::cluster_domain;
+use plan::Plan;
+pub use purpose::Purpose;
+use reach::exposure::Exposures;
+use reach::ordering::Ordering;
+use roster::Roster;
+pub use wanted::named_version;
+use workloads::{agents, monitoring, orgs};
+
+/// Resolves the inputs. `previous` is the lock file of the last run, which keeps node ports and
+/// bootstrap nodes stable.
+pub fn resolve(
+    inputs: &Inputs,
+    previous: &Lock,
+    purpose: Purpose,
+    problems: &mut Problems,
+) -> Result<Network, Stop> {
+    let cx = Context::new(inputs, previous, purpose, std::mem::take(problems));
+    let network = build(&cx);
+    *problems = cx.problems.into_inner();
+    network
+}
+
+/// Builds each value once, from the values before it.
+fn build(cx: &Context<'_>) -> Result<Network, Stop> {
+    let plan = Plan::new(cx);
+    let orgs = orgs::build(cx, &plan);
+    let network = Network {
+        name: cx.network.clone(),
+        fabric_version: cx.version,
+        tls: cx.tls,
+        has_mutual_tls: cx.has_mutual_tls(),
+        addressing: cx.addressing,
+        kube_context: Some(cx.inputs.values.settings.kube_context.clone())
+            .filter(|name| !name.is_empty()),
+        cluster_domain: cx.cluster_domain.clone(),
+        external_secrets: external_secrets::external_secrets(cx),
+        openshift: cx.inputs.values.settings.openshift.enabled,
+        common_namespace: plan.roster.placement.common_namespace(),
+        namespaces: namespaces::build(cx, &plan, &orgs),
+        flow: agents::flow(cx, &plan.external.hosts),
+        agents: agents::settings(cx),
+        topic_replicas: plan
+            .ordering
+            .by_kafka
+            .then(|| kafka::topic_replicas(plan.kafka.as_ref())),
+        monitoring: monitoring::network(cx, &orgs, plan.kafka.as_ref()),
+        allotted_ports: plan.exposures.allotted,
+        external_nodes: plan.external.nodes,
+        partner_namespaces: plan.external.namespaces,
+        orgs,
+        channels: plan.channels,
+        chaincodes: plan.chaincodes.list,
+        kafka: plan.kafka,
+    };
+    checks::run(cx, &plan.roster, &network)?;
+    Ok(network)
+}
+
+/// Resolves a single organization of configtx.yaml, by its `Name` or `ID` there, or by its name or
+/// domain in crypto-config.yaml. With `profile`, it is looked up in that profile.
+pub fn organization(
+    inputs: &Inputs,
+    previous: &Lock,
+    name: &str,
+    profile: Option<&str>,
+    problems: &mut Problems,
+) -> Result<LoneOrg, Stop> {
+    let purpose = Purpose::ChannelsAsWritten;
+    let cx = Context::new(inputs, previous, purpose, std::mem::take(problems));
+    let found = lone_organization(&cx, name, profile);
+    *problems = cx.problems.into_inner();
+    problems.stop_on_errors()?;
+    found.ok_or(Stop::Reported)
+}
+
+fn lone_organization(cx: &Context<'_>, name: &str, profile: Option<&str>) -> Option<LoneOrg> {
+    let roster = Roster::new(cx);
+    let exposures = Exposures::new(cx, &roster.orgs, &Ordering::new(cx));
+    channels::organization(cx, &roster, &exposures, name, profile)
+}

@@ -1,0 +1,367 @@
+//! Checks the settings of pods. `input` merges the levels of values.yaml.
+
+use crate::diag::{Code, Place, Problem};
+use crate::input::choices::PullPolicy;
+use crate::input::given;
+use crate::input::values::{ImageSettings, ResourceSettings, StorageSettings, TolerationSettings};
+use crate::network::fabric::versions;
+use crate::network::kubernetes::image_reference;
+use crate::network::quantity;
+use crate::network::resolve::context::Context;
+use crate::network::resolve::pod;
+use crate::network::{FabricVersion, Image, Resources, Storage, Toleration, addresses, names};
+use crate::yaml::{Choice, Ordered, Spanned, Variants};
+use std::collections::BTreeMap;
+
+/// Reports a required setting that is empty.
+pub fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
+    if !given(setting) {
+        let problem = Problem::new(Code::FK0217, format!("`{path}` cannot be empty"));
+        cx.report(
+            problem
+                .at(&setting.place)
+                .help("remove it to use the default"),
+        );
+    }
+    setting.value.clone()
+}
+
+/// Checks the name of an object that fabkube does not create, if it is set.
+pub fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &str) {
+    if given(name)
+        && let Err(reason) = names::check_subdomain(name)
+    {
+        let message = format!("invalid name `{name}` for {what}: {reason}");
+        let problem = Problem::new(Code::FK0211, message);
+        cx.report(problem.at(&name.place).help(help));
+    }
+}
+
+/// The variant that a setting names. Reports an empty or unknown name.
+pub fn choice<T: Variants>(
+    cx: &Context<'_>,
+    setting: &Spanned<Choice<T>>,
+    what: &str,
+) -> Option<T> {
+    if setting.get().is_none() {
+        let problem = Problem::new(Code::FK0212, format!("unknown {what} `{}`", setting.value));
+        cx.report(
+            problem
+                .at(&setting.place)
+                .help(format!("write one of `{}`", T::NAMES.join("`, `"))),
+        );
+    }
+    setting.get()
+}
+
+fn pull_policy(cx: &Context<'_>) -> PullPolicy {
+    let setting = &cx.inputs.values.settings.image.pull_policy;
+    choice(cx, setting, "imagePullPolicy").unwrap_or(PullPolicy::IfNotPresent)
+}
+
+/// Builds an image from its own settings, those of all images, and the default tag.
+pub fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Image {
+    let everywhere = &cx.inputs.values.settings.image;
+    let registry = if given(&image.registry) {
+        &image.registry
+    } else {
+        &everywhere.registry
+    };
+    let host = registry.trim_end_matches('/');
+    check_registry(cx, host, &registry.place);
+    if let Some((within, path)) = image_reference::registry_within(&image.repository, host) {
+        let message = format!(
+            "`{}` cannot be pulled from `{host}`: it begins with another registry, `{within}`",
+            image.repository
+        );
+        let help = format!("write `image: {{registry: {within}, repository: {path}}}`");
+        cx.report(
+            Problem::new(Code::FK0227, message)
+                .at(&image.repository.place)
+                .help(help),
+        );
+    }
+
+    let repository = needed(cx, &image.repository, "image.repository");
+    let path = if host.is_empty() {
+        repository
+    } else {
+        format!("{host}/{repository}")
+    };
+    // A digest identifies the image exactly, so it needs no tag.
+    let version = if given(&image.digest) {
+        image.digest.value.clone()
+    } else if given(&image.tag) || default_tag.is_empty() {
+        needed(cx, &image.tag, "image.tag")
+    } else {
+        default_tag.to_owned()
+    };
+    let separator = if given(&image.digest) || version.starts_with("sha256:") {
+        '@'
+    } else {
+        ':'
+    };
+    Image {
+        reference: format!("{path}{separator}{version}"),
+        pull_policy: pull_policy(cx),
+    }
+}
+
+/// An image that is written as one text, with or without its registry.
+pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
+    let (name, digest) = match text.split_once('@') {
+        Some((name, digest)) => (name, Some(digest)),
+        None => (text.as_str(), None),
+    };
+    let last = name.rfind('/').map_or(0, |slash| slash + 1);
+    let untagged = name[last..]
+        .find(':')
+        .map_or(name, |colon| &name[..last + colon]);
+    if digest.is_none() && untagged == name {
+        let message = format!("the image `{text}` has no tag or digest");
+        let help = format!(
+            "add a tag, such as `{text}:1.0`, or a digest: otherwise the image can change at any \
+             time"
+        );
+        let problem = Problem::new(Code::FK0227, message).at(&text.place);
+        cx.report(problem.help(help));
+    }
+    if let Some((before, _)) = text.rsplit_once('/') {
+        check_registry(cx, before, &text.place);
+    }
+
+    let reference = match digest {
+        Some(digest) => format!("{untagged}@{digest}"),
+        None => name.to_owned(),
+    };
+    Image {
+        reference: with_registry(cx, &reference),
+        pull_policy: pull_policy(cx),
+    }
+}
+
+/// An image in `image.registry`, unless it names a registry itself.
+pub fn with_registry(cx: &Context<'_>, image: &str) -> String {
+    let registry = cx
+        .inputs
+        .values
+        .settings
+        .image
+        .registry
+        .trim_end_matches('/');
+    if registry.is_empty() || image_reference::has_registry(image) {
+        image.to_owned()
+    } else {
+        format!("{registry}/{image}")
+    }
+}
+
+/// Refuses a user or password before a registry's host: it would be in every manifest, without any
+/// effect.
+pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
+    if registry.contains("://") || registry.contains('@') {
+        let message = format!(
+            "invalid registry `{}`: it has a scheme or a user before its host",
+            addresses::without_user(registry)
+        );
+        let help = "write only the host, such as `mirror.example.com:5000`; for a user and a \
+                    password, create a Secret and add its name to `image.pullSecrets`";
+        cx.report(Problem::new(Code::FK0227, message).at(place).help(help));
+    }
+}
+
+/// Reports an official Fabric image whose tag belongs to another release line than the network.
+/// Custom tags are accepted.
+pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
+    let version = cx.version;
+    let named =
+        image_reference::release(&image.repository, &image.tag).filter(|_| !given(&image.digest));
+    let Some((text, release)) =
+        named.and_then(|text| Some((text, text.parse::<FabricVersion>().ok()?)))
+    else {
+        return;
+    };
+    if (release.major, release.minor) != (version.major, version.minor) {
+        let message = format!(
+            "the tag `{}` belongs to Fabric {}.{}, but the network is configured for Fabric \
+             {version}",
+            image.tag.value, release.major, release.minor
+        );
+        let help = format!(
+            "remove the tag, and write `fabric: {{version: \"{text}\"}}` instead, which applies \
+             to images, settings and blocks"
+        );
+        cx.report(
+            Problem::new(Code::FK0770, message)
+                .at(&image.tag.place)
+                .help(help),
+        );
+    }
+}
+
+/// Warns of pods on ARM machines whose Fabric image exists only for other machines.
+pub fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, image: &Image) {
+    let mut labels = selector.iter();
+    let Some((_, arm)) =
+        labels.find(|(key, value)| key.value == "kubernetes.io/arch" && value.value == "arm64")
+    else {
+        return;
+    };
+    if cx.version < versions::OLDEST_ON_ARM && image.reference.contains("/hyperledger/fabric-") {
+        let message = format!("Fabric {} has no images for ARM machines", cx.version);
+        let help = format!(
+            "use Fabric {} or later, or remove `kubernetes.io/arch: arm64`",
+            versions::OLDEST_ON_ARM
+        );
+        cx.report(
+            Problem::new(Code::FK0771, message)
+                .at(&arm.place)
+                .help(help),
+        );
+    }
+}
+
+/// A smaller size is a number without its unit. It must be found early, because a StatefulSet's
+/// claim cannot be changed later.
+const SMALLEST_VOLUME: f64 = 1048576.0;
+
+/// A volume claim.
+pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
+    let (size, class) = (&settings.size, &settings.class_name);
+    let refuse = |reason: &str, help: &str| {
+        let problem = Problem::new(
+            Code::FK0216,
+            format!("invalid volume size `{}`{reason}", size.value),
+        );
+        cx.report(problem.at(&size.place).help(help));
+    };
+    match quantity(size) {
+        Some(bytes) if bytes >= SMALLEST_VOLUME => {}
+        Some(bytes) if bytes >= 1.0 => refuse(
+            &format!(": {bytes} bytes is too small"),
+            "write a larger size, such as `10Gi`",
+        ),
+        _ => refuse("", "write a Kubernetes quantity: `10Gi`"),
+    }
+    let help = "`kubectl get storageclasses` lists the valid names";
+    check_name(cx, class, "a StorageClass", help);
+    Storage {
+        size: size.value.clone(),
+        class: given(class).then(|| class.value.clone()),
+    }
+}
+
+/// Requests and limits.
+pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
+    // Requests and limits can come from different levels. The last entry for a resource wins.
+    let requests: BTreeMap<_, _> = settings
+        .requests
+        .iter()
+        .map(|(name, request)| (name.as_str(), request))
+        .collect();
+    for (name, request) in requests {
+        if let Some((_, limit)) = settings
+            .limits
+            .iter()
+            .rfind(|(resource, _)| resource.value == name)
+            && quantity(request)
+                .zip(quantity(limit))
+                .is_some_and(|(request, limit)| request > limit)
+        {
+            let message = format!(
+                "the request of `{request}` for `{name}` is above its limit of `{limit}`, so \
+                 Kubernetes refuses the pod"
+            );
+            let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
+            cx.report(
+                Problem::new(Code::FK0774, message)
+                    .at(&request.place)
+                    .at(&limit.place)
+                    .help(help),
+            );
+        }
+    }
+    Resources {
+        requests: pod::texts(&settings.requests),
+        limits: pod::texts(&settings.limits),
+    }
+}
+
+/// Names of Secrets with a registry's credentials.
+pub fn pull_secrets(cx: &Context<'_>) -> Vec<String> {
+    let names = cx.inputs.values.settings.image.pull_secrets.iter();
+    names.map(|name| name.value.clone()).collect()
+}
+
+pub fn tolerations(settings: &[Spanned<TolerationSettings>]) -> Vec<Toleration> {
+    let text = |word: &Option<Spanned<String>>| word.as_ref().map(|word| word.value.clone());
+    settings
+        .iter()
+        .map(|toleration| Toleration {
+            key: text(&toleration.key),
+            operator: text(&toleration.operator),
+            value: text(&toleration.value.value),
+            effect: text(&toleration.effect),
+            toleration_seconds: toleration.toleration_seconds,
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::network::resolve::testing::in_context;
+    use crate::network::sample;
+
+    #[test]
+    fn a_quantity_is_a_number_and_a_suffix() {
+        for (text, number) in [
+            ("500m", 0.5),
+            ("2", 2.0),
+            ("1Gi", 1073741824.0),
+            ("1e3", 1000.0),
+            (".5", 0.5),
+            ("1E", 1e18),
+        ] {
+            assert_eq!(quantity(text), Some(number), "{text}");
+        }
+        for wrong in [
+            "", "Gi", "1GB", "-1", "ten", "inf", "1 Gi", "0x10", "1e2Ki", "1E1k", ".",
+        ] {
+            assert_eq!(quantity(wrong), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_digest_is_distinguished_from_a_tag() {
+        let settings = |tag: &str| ImageSettings {
+            registry: Spanned::default(),
+            repository: Spanned::nowhere("fabric/peer".into()),
+            tag: Spanned::nowhere(tag.into()),
+            digest: Spanned::default(),
+        };
+        let inputs = sample::inputs("image: {registry: mirror.example.com/}");
+        let reference = |settings: &ImageSettings| {
+            let (image, problems) = in_context(&inputs, |cx| image(cx, settings, "2.5.16"));
+            assert!(problems.is_empty());
+            image.reference
+        };
+        assert_eq!(
+            reference(&settings("")),
+            "mirror.example.com/fabric/peer:2.5.16"
+        );
+        let digest = format!("sha256:{}", "ab".repeat(32));
+        assert_eq!(
+            reference(&settings(&digest)),
+            format!("mirror.example.com/fabric/peer@{digest}")
+        );
+        let with_digest = ImageSettings {
+            digest: Spanned::nowhere(digest.clone()),
+            ..settings("2.5.15")
+        };
+        assert_eq!(
+            reference(&with_digest),
+            format!("mirror.example.com/fabric/peer@{digest}")
+        );
+    }
+}

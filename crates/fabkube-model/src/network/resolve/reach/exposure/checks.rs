@@ -1,0 +1,227 @@
+//! Checks single settings of `expose` against the rules of Kubernetes and Fabric.
+
+use crate::diag::{Code, Place, Problem};
+use crate::input::choices::TrafficPolicy;
+use crate::input::given;
+use crate::input::values::RouteParentSettings;
+use crate::network::resolve::context::Context;
+use crate::network::resolve::pod::settings;
+use crate::network::{RouteParent, addresses, names};
+use crate::yaml::{Choice, Spanned};
+use std::net::IpAddr;
+
+/// Checks a port; 0 means that it is not set.
+pub fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
+    let port = u16::try_from(setting.value);
+    if port.is_err() {
+        let problem = Problem::new(
+            Code::FK0224,
+            format!(
+                "invalid port `{}`: use a number from 1 to 65535",
+                setting.value
+            ),
+        );
+        cx.report(
+            problem
+                .at(&setting.place)
+                .help("to let fabkube choose, write 0 or remove it"),
+        );
+    }
+    port.ok().filter(|port| *port > 0)
+}
+
+/// Checks an external host; with `ByName::Yes`, it must be a DNS name. The error is the reason and
+/// the remedy.
+pub fn host(host: &str, by_name: ByName) -> Result<(), (String, &'static str)> {
+    let help = "write only the host, without `*` or a port; the port has its own setting, `port`";
+    addresses::check_host(host).map_err(|_| {
+        (
+            "it is neither a DNS name nor an IP address".to_owned(),
+            help,
+        )
+    })?;
+    if host.ends_with('.') {
+        return Err((
+            "names in certificates do not end with a dot".to_owned(),
+            "remove the dot at the end",
+        ));
+    }
+    if addresses::is_loopback(host) {
+        let help = "write a host that other machines can reach, or remove it: certificates \
+                    contain `localhost` anyway";
+        return Err(("it always means the client's own machine".to_owned(), help));
+    }
+    // orderer/consensus/etcdraft/chain.go and gossip/service/gossip_service.go do not put them in
+    // brackets.
+    if host.contains(':') {
+        let help = "write a DNS name for that address";
+        return Err((
+            "Fabric cannot connect to IPv6 addresses in a channel's configuration".to_owned(),
+            help,
+        ));
+    }
+    if by_name == ByName::Yes {
+        let help = "write a DNS name in lower case that only this node has, and that resolves to \
+                    the Ingress or Gateway controller";
+        if host.parse::<IpAddr>().is_ok() {
+            return Err((
+                "`ingress` and `tlsRoute` select nodes by DNS name, not by IP address".to_owned(),
+                help,
+            ));
+        }
+        names::check_subdomain(host).map_err(|reason| (reason, help))?;
+    }
+    Ok(())
+}
+
+/// Whether nodes share an address and are selected by the TLS host name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ByName {
+    Yes,
+    No,
+}
+
+/// `externalTrafficPolicy`, if it is set.
+pub fn traffic_policy(
+    cx: &Context<'_>,
+    setting: &Spanned<Choice<TrafficPolicy>>,
+) -> Option<TrafficPolicy> {
+    if !setting.is_set() {
+        return None;
+    }
+    settings::choice(cx, setting, "externalTrafficPolicy")
+}
+
+/// The name of a class, with or without a prefix.
+pub fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> Option<String> {
+    let checked = match setting.split_once('/') {
+        Some((prefix, name)) => {
+            names::check_subdomain(prefix).and_then(|()| names::check_label_value(name))
+        }
+        None => names::check_subdomain(setting),
+    };
+    name(cx, setting, what, checked)
+}
+
+/// CIDRs: `192.0.2.0/24`.
+pub fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> {
+    for range in list {
+        let parts = range
+            .trim()
+            .split_once('/')
+            .and_then(|(ip, bits)| Some((ip.parse::<IpAddr>().ok()?, bits.parse::<u8>().ok()?)));
+        if parts.is_none_or(|(ip, bits)| bits > if ip.is_ipv4() { 32 } else { 128 }) {
+            let problem = Problem::new(Code::FK0224, format!("invalid address range `{range}`"));
+            cx.report(
+                problem
+                    .at(&range.place)
+                    .help("write a CIDR such as `192.0.2.0/24`"),
+            );
+        }
+    }
+    list.iter().map(|range| range.value.clone()).collect()
+}
+
+/// The Gateway of a TLSRoute; `place` is where the user asks for the route.
+pub fn parent(cx: &Context<'_>, settings: &RouteParentSettings, place: &Place) -> RouteParent {
+    let RouteParentSettings {
+        name: gateway,
+        namespace,
+        section_name,
+    } = settings;
+    if !given(gateway) {
+        let problem = Problem::new(Code::FK0707, "`type: tlsRoute` needs a Gateway");
+        cx.report(problem.at(place).help(
+            "write `gateway: {name: …}` next to `type`; `kubectl get gateways -A` lists the \
+             Gateways",
+        ));
+    }
+    RouteParent {
+        name: name(cx, gateway, "Gateway", names::check_subdomain(gateway)).unwrap_or_default(),
+        namespace: name(
+            cx,
+            namespace,
+            "namespace",
+            names::check_namespace(namespace),
+        ),
+        section: name(
+            cx,
+            section_name,
+            "Gateway listener",
+            names::check_subdomain(section_name),
+        ),
+    }
+}
+
+fn name(
+    cx: &Context<'_>,
+    setting: &Spanned<String>,
+    what: &str,
+    checked: Result<(), String>,
+) -> Option<String> {
+    if let (true, Err(reason)) = (given(setting), checked) {
+        let problem = Problem::new(
+            Code::FK0211,
+            format!("invalid {what} name `{setting}`: {reason}"),
+        );
+        cx.report(
+            problem
+                .at(&setting.place)
+                .help(format!("write the name that the {what} has in the cluster")),
+        );
+    }
+    text(setting)
+}
+
+fn text(setting: &Spanned<String>) -> Option<String> {
+    given(setting).then(|| setting.value.clone())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::network::resolve::testing::in_context;
+    use crate::network::sample;
+
+    #[test]
+    fn external_host_cannot_be_loopback_or_have_a_port() {
+        for fine in ["peer0.example.com", "192.0.2.7", "Peer0.example.com"] {
+            assert_eq!(host(fine, ByName::No), Ok(()), "{fine}");
+        }
+        for wrong in [
+            "localhost",
+            "127.0.0.1",
+            "::1",
+            "2001:db8::1",
+            "peer0.example.com:443",
+            "*.example.com",
+            "a b",
+        ] {
+            assert!(host(wrong, ByName::No).is_err(), "{wrong}");
+        }
+        assert_eq!(host("peer0.example.com", ByName::Yes), Ok(()));
+        for wrong in ["192.0.2.7", "Peer0.example.com", "peer_0.example.com"] {
+            assert!(host(wrong, ByName::Yes).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn cidr_prefix_must_fit_the_address_family() {
+        let inputs = sample::inputs("");
+        let count = |text: &str| {
+            let ranges = [Spanned::nowhere(text.to_owned())];
+            let (_, problems) = in_context(&inputs, |cx| source_ranges(cx, &ranges));
+            problems.iter().count()
+        };
+        assert!(
+            ["192.0.2.0/24", "0.0.0.0/0", "2001:db8::/128"]
+                .into_iter()
+                .all(|range| count(range) == 0)
+        );
+        assert!(
+            ["192.0.2.0", "192.0.2.0/33", "2001:db8::/129", "all/0", ""]
+                .into_iter()
+                .all(|range| count(range) == 1)
+        );
+    }
+}

@@ -1,0 +1,318 @@
+//! Chooses node ports: the declared port, the one in the lock file, or the first free one. A port
+//! never changes later.
+
+use crate::diag::{Code, Place, Problem, Severity};
+use crate::lock::NodePorts;
+use crate::network::resolve::context::Context;
+use crate::network::{AllottedPort, Listener};
+use crate::yaml::Spanned;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+/// The default range of node ports (kubernetes `pkg/kubeapiserver/options`).
+const USUAL_NODE_PORTS: RangeInclusive<u16> = 30000..=32767;
+
+/// A port that is needed.
+#[derive(Clone, Debug)]
+pub struct WantedPort {
+    /// The folder of the node, or of the gateway's org, in cryptogen's tree.
+    pub folder: String,
+    pub listener: Listener,
+    /// The name of the Service.
+    pub name: String,
+    pub declared: Option<u16>,
+    /// Where the port is declared, else the place of its node or org.
+    pub place: Place,
+}
+
+/// Ports by folder and the word of the listener.
+pub type Ports<'a> = BTreeMap<(&'a str, &'static str), u16>;
+
+/// Returns a port for each, and lists the new ones. Ports in `known`, from the lock file, are never
+/// given to another node.
+pub fn allot<'a>(
+    cx: &Context<'_>,
+    wanted: &'a [WantedPort],
+    range: &Spanned<String>,
+    known: &NodePorts,
+) -> (Ports<'a>, Vec<AllottedPort>) {
+    let mut ports = Ports::new();
+    let mut owners: BTreeMap<u16, &WantedPort> = BTreeMap::new();
+    let range_of_ports = read_range(cx, range);
+    let had = |port: &WantedPort| {
+        known
+            .get(&port.folder)?
+            .get(port.listener.as_str())
+            .copied()
+    };
+    let port_of = |port: &WantedPort| port.declared.or_else(|| had(port));
+    let (mut assigned, new): (Vec<_>, Vec<_>) =
+        wanted.iter().partition(|port| port_of(port).is_some());
+    // Declared ports take precedence over those in the lock file.
+    assigned.sort_by_key(|port| port.declared.is_none());
+    for (wanted, port) in assigned
+        .into_iter()
+        .filter_map(|wanted| Some((wanted, port_of(wanted)?)))
+    {
+        let is_usual = USUAL_NODE_PORTS.contains(&port) || range_of_ports.contains(&port);
+        if wanted.declared.is_some() && !is_usual {
+            cx.report(unusual(port, &wanted.place));
+        }
+        take(cx, wanted, port, &mut owners);
+        ports.insert((&wanted.folder, wanted.listener.as_str()), port);
+    }
+    let reserved: BTreeSet<u16> = known
+        .values()
+        .flat_map(|ports| ports.values())
+        .copied()
+        .collect();
+    let is_range = !range_of_ports.is_empty();
+    let mut free = range_of_ports
+        .filter(|port| !reserved.contains(port) && !owners.contains_key(port))
+        .collect::<Vec<_>>()
+        .into_iter();
+    let mut allotted = Vec::new();
+    for wanted in new {
+        match free.next() {
+            Some(port) => {
+                ports.insert((&wanted.folder, wanted.listener.as_str()), port);
+                allotted.push(AllottedPort {
+                    folder: wanted.folder.clone(),
+                    listener: wanted.listener,
+                    port,
+                    name: wanted.name.clone(),
+                    place: wanted.place.clone(),
+                });
+            }
+            // An invalid range is already reported.
+            None if !is_range => {}
+            None => {
+                let message = format!("no free port in `nodePorts.range` for `{}`", wanted.name);
+                cx.report(
+                    Problem::new(Code::FK0702, message)
+                        .at(&wanted.place)
+                        .at(&range.place)
+                        .help(
+                            "extend the range; or remove nodes that no longer exist from \
+                             `nodePorts` in fabkube.lock",
+                        ),
+                );
+            }
+        }
+    }
+    (ports, allotted)
+}
+
+/// Assigns a port, and reports if it is already taken.
+fn take<'a>(
+    cx: &Context<'_>,
+    wanted: &'a WantedPort,
+    port: u16,
+    owners: &mut BTreeMap<u16, &'a WantedPort>,
+) {
+    let Some(other) = owners.insert(port, wanted) else {
+        return;
+    };
+    let message = format!(
+        "`{}` and `{}` have the same node port {port}",
+        other.name, wanted.name
+    );
+    let help = match (other.declared, wanted.declared) {
+        (Some(_), Some(_)) => {
+            "change the `nodePort` of one of them, or remove it to let fabkube choose".to_owned()
+        }
+        (Some(_), None) => {
+            format!(
+                "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",
+                other.name, wanted.name
+            )
+        }
+        // This happens when two git branches that each added a node are merged.
+        (None, _) => "fabkube.lock contains this port twice: delete the newer line, and `fabkube \
+                      render` chooses another port for that node"
+            .to_owned(),
+    };
+    cx.report(
+        Problem::new(Code::FK0701, message)
+            .at(&other.place)
+            .at(&wanted.place)
+            .help(help),
+    );
+}
+
+fn unusual(port: u16, place: &Place) -> Problem {
+    let problem = Problem::new(
+        Code::FK0702,
+        format!("the node port {port} is outside Kubernetes' default range"),
+    );
+    let problem = Problem {
+        severity: Severity::Warning,
+        ..problem
+    };
+    problem.at(place).help(
+        "use a port from 30000 to 32767; or set `nodePorts.range` to the range of the cluster",
+    )
+}
+
+/// `30000-32767`; an empty range if it is invalid.
+fn read_range(cx: &Context<'_>, range: &Spanned<String>) -> RangeInclusive<u16> {
+    let ends = range
+        .split_once('-')
+        .and_then(|(first, last)| Some((first.trim().parse().ok()?, last.trim().parse().ok()?)));
+    match ends {
+        Some((first, last)) if 0 < first && first <= last => first..=last,
+        _ => {
+            let problem = Problem::new(Code::FK0702, format!("invalid port range `{range}`"));
+            cx.report(
+                problem
+                    .at(&range.place)
+                    .help("write the first and the last port: `30000-32767`"),
+            );
+            #[expect(clippy::reversed_empty_ranges, reason = "nothing is in it")]
+            (1..=0)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::network::resolve::testing::in_context;
+    use crate::network::sample;
+
+    fn wanted(name: &str, declared: Option<u16>) -> WantedPort {
+        WantedPort {
+            folder: name.to_owned(),
+            listener: Listener::Grpc,
+            name: name.to_owned(),
+            declared,
+            place: Place::option(name),
+        }
+    }
+
+    /// The ports of these, by name, and the lock after it; or the codes of what is wrong.
+    fn allotted(
+        names: &[(&str, Option<u16>)],
+        range: &str,
+        lock: &NodePorts,
+    ) -> Result<(Vec<u16>, NodePorts), Vec<Code>> {
+        let all: Vec<_> = names
+            .iter()
+            .map(|(name, declared)| wanted(name, *declared))
+            .collect();
+        let range = Spanned::nowhere(range.to_owned());
+        let ((ports, allotted), problems) =
+            in_context(&sample::inputs(""), |cx| allot(cx, &all, &range, lock));
+        if problems.has_errors() {
+            return Err(problems.iter().map(|problem| problem.code).collect());
+        }
+        let mut lock = lock.clone();
+        for AllottedPort {
+            folder,
+            listener,
+            port,
+            ..
+        } in allotted
+        {
+            lock.entry(folder)
+                .or_default()
+                .insert(listener.as_str().to_owned(), port);
+        }
+        Ok((
+            all.iter()
+                .map(|wanted| ports[&(wanted.folder.as_str(), "grpc")])
+                .collect(),
+            lock,
+        ))
+    }
+
+    #[test]
+    fn allotted_ports_are_stable_across_changes() {
+        let range = "30000-30009";
+        let (ports, lock) = allotted(
+            &[("a", None), ("b", None), ("c", None)],
+            range,
+            &NodePorts::new(),
+        )
+        .unwrap();
+        assert_eq!(ports, [30000, 30001, 30002]);
+        let (ports, lock) =
+            allotted(&[("new", None), ("c", None), ("a", None)], range, &lock).unwrap();
+        assert_eq!(ports, [30003, 30002, 30000], "b's is kept for it");
+        let (ports, lock) = allotted(
+            &[("d", Some(30004)), ("b", None), ("e", None)],
+            range,
+            &lock,
+        )
+        .unwrap();
+        assert_eq!(ports, [30004, 30001, 30005]);
+        let (ports, _) = allotted(&[("a", None), ("f", None)], "31000-31009", &lock).unwrap();
+        assert_eq!(ports, [30000, 31000], "of another range new ones alone");
+    }
+
+    #[test]
+    fn declared_port_wins_and_duplicates_are_errors() {
+        let (_, lock) = allotted(
+            &[("a", None), ("b", None)],
+            "30000-30009",
+            &NodePorts::new(),
+        )
+        .unwrap();
+        assert_eq!(
+            allotted(&[("a", Some(30007)), ("b", None)], "30000-30009", &lock)
+                .unwrap()
+                .0,
+            [30007, 30001]
+        );
+        assert_eq!(
+            allotted(
+                &[("gone's", Some(30000)), ("b", None)],
+                "30000-30009",
+                &lock
+            )
+            .unwrap()
+            .0,
+            [30000, 30001]
+        );
+        assert_eq!(
+            allotted(&[("c", Some(30001)), ("b", None)], "30000-30009", &lock),
+            Err(vec![Code::FK0701])
+        );
+        assert_eq!(
+            allotted(
+                &[("c", Some(30007)), ("d", Some(30007))],
+                "30000-30009",
+                &lock
+            ),
+            Err(vec![Code::FK0701])
+        );
+        let merged = ["a", "b"]
+            .map(|name| (name.to_owned(), [("grpc".to_owned(), 30000)].into()))
+            .into();
+        assert_eq!(
+            allotted(&[("a", None), ("b", None)], "30000-30009", &merged),
+            Err(vec![Code::FK0701])
+        );
+    }
+
+    #[test]
+    fn invalid_or_exhausted_range_is_an_error() {
+        for range in ["", "30000", "30001-30000", "0-5", "a-b", "30000-70000"] {
+            assert!(
+                allotted(&[("a", None)], range, &NodePorts::new())
+                    .unwrap_err()
+                    .contains(&Code::FK0702),
+                "{range}"
+            );
+        }
+        assert_eq!(
+            allotted(
+                &[("a", None), ("b", None)],
+                "30000-30000",
+                &NodePorts::new()
+            ),
+            Err(vec![Code::FK0702])
+        );
+        assert!(allotted(&[("a", Some(8080))], "30000-30000", &NodePorts::new()).is_ok());
+    }
+}

@@ -1,0 +1,49 @@
+//! Runs single steps, for tests. See [`crate::network::sample`].
+
+use super::cluster::namespaces;
+use super::context::Context;
+use super::kafka;
+use super::purpose::Purpose;
+use super::roster::Roster;
+use crate::diag::Problems;
+use crate::input::Inputs;
+use crate::network::{Consensus, Network};
+use crate::yaml::Spanned;
+
+/// Runs a step on inputs. Returns its result and the reported problems.
+pub fn in_context<T>(inputs: &Inputs, step: impl FnOnce(&Context<'_>) -> T) -> (T, Problems) {
+    let cx = Context::new(
+        inputs,
+        crate::network::sample::NO_LOCK,
+        Purpose::Deployment,
+        Problems::new(),
+    );
+    let result = step(&cx);
+    (result, cx.problems.into_inner())
+}
+
+/// Changes an existing network to use these Kafka brokers.
+pub fn order_by(cx: &Context<'_>, network: Network, brokers: &[&str]) -> Network {
+    let mut network = network;
+    for orderer in network
+        .channels
+        .iter_mut()
+        .filter_map(|channel| channel.config.orderer.as_mut())
+    {
+        let brokers = brokers
+            .iter()
+            .map(|broker| Spanned::nowhere((*broker).to_owned()))
+            .collect();
+        orderer.consensus = Consensus::Kafka { brokers };
+    }
+    let roster = Roster::new(cx);
+    network.kafka = kafka::kafka(cx, &network.channels, &roster.orgs);
+    network.topic_replicas = Some(kafka::topic_replicas(network.kafka.as_ref()));
+    if let Some(kafka) = &network.kafka {
+        let has_one = |of: &crate::network::Namespace| of.name == kafka.pods.namespace;
+        if !network.namespaces.iter().any(has_one) {
+            network.namespaces.push(namespaces::of_kafka(cx, kafka));
+        }
+    }
+    network
+}

@@ -1,0 +1,114 @@
+//! Networks for the tests of the stages after `resolve`, resolved from files like a user's.
+//!
+//! The tests of other crates use this module too. Behind a Cargo feature, it would make `cargo
+//! test` compile again all that `cargo run` has compiled.
+
+#![allow(clippy::unwrap_used, reason = "only tests call this")]
+
+use super::{
+    Network, OrgId, Purpose,
+    resolve::{self, resolve},
+};
+use crate::diag::{Problems, Severity};
+use crate::fs::testing::repository;
+use crate::input::{self, Inputs};
+use crate::lock::Lock;
+use crate::project::{Assignment, ChannelChoice, Project};
+use crate::yaml::SetKind;
+use std::collections::BTreeMap;
+
+/// The lock file of a new network.
+pub const NO_LOCK: &Lock = &Lock {
+    orgs: BTreeMap::new(),
+    replacing: BTreeMap::new(),
+    channels: BTreeMap::new(),
+    deployed: BTreeMap::new(),
+    node_ports: BTreeMap::new(),
+    chaincodes: BTreeMap::new(),
+    external_nodes: BTreeMap::new(),
+    revisions: BTreeMap::new(),
+    addressing: String::new(),
+    system_channel: String::new(),
+};
+
+/// `samples/`: an ordering org of three Raft consenters, two peer orgs of two peers and a user,
+/// NodeOUs, one channel.
+pub fn two_orgs() -> Network {
+    resolved("samples")
+}
+
+/// The network of the fixture with artifacts from Fabric's own tools.
+pub fn raft_two_orgs() -> Network {
+    resolved("tests/fixtures/raft-two-orgs")
+}
+
+/// The same, with `addressing: domain`.
+pub fn raft_two_orgs_by_domain() -> Network {
+    let mut project = in_package("tests/fixtures/raft-two-orgs");
+    project.assignments = vec![Assignment {
+        kind: SetKind::Typed,
+        text: "addressing=domain".to_owned(),
+    }];
+    resolved_for(&project, Purpose::Deployment)
+}
+
+/// The channel of a profile of a fixture, with hosts as written and the Fabric version that fits
+/// its files.
+pub fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network {
+    let choice = ChannelChoice {
+        channel: channel.to_owned(),
+        profile: Some(profile.to_owned()),
+    };
+    let project = in_package(&format!("tests/fixtures/{fixture}"));
+    resolved_for(
+        &Project {
+            channel: Some(choice),
+            ..project
+        },
+        Purpose::ChannelsAsWritten,
+    )
+}
+
+/// The same orgs, with one channel that uses these Kafka brokers, and the reported problems.
+/// `values` override the sample's own.
+pub fn by_kafka(brokers: &[&str], values: &str) -> (Network, Problems) {
+    // Problems of the original network, which uses Raft, do not matter: for example, that its Kafka
+    // settings have no effect.
+    let inputs = inputs(values);
+    let network = resolve(&inputs, NO_LOCK, Purpose::Deployment, &mut Problems::new()).unwrap();
+    resolve::testing::in_context(&inputs, |cx| {
+        resolve::testing::order_by(cx, network, brokers)
+    })
+}
+
+/// The files of `samples/`, with these values.
+pub fn inputs(values: &str) -> Inputs {
+    let dir = tempfile::tempdir().unwrap();
+    let samples = repository().join("samples");
+    for file in ["crypto-config.yaml", "configtx.yaml"] {
+        std::fs::copy(samples.join(file), dir.path().join(file)).unwrap();
+    }
+    crate::fs::testing::write(&dir.path().join("values.yaml"), values.as_bytes()).unwrap();
+    input::load(&Project::in_dir(dir.path()), &mut Problems::new()).unwrap()
+}
+
+/// The ID of an org by its index.
+pub fn org_id(index: usize) -> OrgId {
+    OrgId::new(index)
+}
+
+fn resolved(dir: &str) -> Network {
+    resolved_for(&in_package(dir), Purpose::Deployment)
+}
+
+fn in_package(dir: &str) -> Project {
+    Project::in_dir(&repository().join(dir))
+}
+
+fn resolved_for(project: &Project, purpose: Purpose) -> Network {
+    let mut problems = Problems::new();
+    let network = input::load(project, &mut problems)
+        .and_then(|inputs| resolve(&inputs, NO_LOCK, purpose, &mut problems));
+    assert_eq!(problems.count(Severity::Error), 0, "{problems:?}");
+    network.unwrap()
+}

@@ -1,0 +1,64 @@
+//! A small chaincode and its client, in each language that Fabric supports.
+
+use super::NewFile;
+
+/// The name of the sample's chaincode, which is also that in its client.
+pub const CHAINCODE: &str = "assets";
+
+/// The folder of its sources.
+pub const FOLDER: &str = "chaincode";
+
+/// The channel in the sources of the clients.
+pub const CHANNEL: &str = "mychannel";
+
+/// The language of a sample.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sample {
+    Go,
+    Node,
+    Java,
+}
+
+/// The paths and the texts of some files in a folder of `samples`. Builds leave other files there.
+macro_rules! files {
+    ($folder:literal: $($path:literal),+) => {
+        &[$(($path, include_str!(concat!("../../../../samples/", $folder, "/", $path)))),+]
+    };
+}
+
+impl Sample {
+    /// The folders `chaincode` and `client`, whose client calls this channel.
+    pub(super) fn files(self, channel: &str) -> impl Iterator<Item = NewFile> {
+        let files: &[(&str, &str)] = match self {
+            Self::Go => files!("app":
+                "chaincode/.gitignore", "chaincode/go.mod", "chaincode/go.sum", "chaincode/main.go",
+                "client/.gitignore", "client/go.mod", "client/go.sum", "client/main.go"),
+            Self::Node => files!("app-node":
+                "chaincode/.gitignore", "chaincode/index.js", "chaincode/package.json",
+                "client/.gitignore", "client/index.js", "client/package.json"),
+            Self::Java => files!("app-java":
+                "chaincode/.gitignore", "chaincode/pom.xml",
+                "chaincode/src/main/java/com/example/assets/Assets.java",
+                "client/.gitignore", "client/pom.xml",
+                "client/src/main/java/com/example/assets/Client.java"),
+        };
+        files.iter().map(move |&(name, text)| NewFile {
+            name,
+            text: text.replace(CHANNEL, channel),
+        })
+    }
+
+    /// The commands with which its client reads `car1`, in the project folder.
+    pub fn client_commands(self) -> &'static str {
+        match self {
+            Self::Go => "fabkube connect -- go run -C client . evaluate Read car1",
+            Self::Node => {
+                "npm install --prefix client && fabkube connect -- node client evaluate Read car1"
+            }
+            Self::Java => {
+                "fabkube connect -- mvn -q -f client compile exec:java -Dexec.args='evaluate Read \
+                 car1'"
+            }
+        }
+    }
+}

@@ -1,0 +1,337 @@
+//! Reads the transactions and the configuration in blocks.
+
+use crate::common::{
+    Block, ChannelHeader, Envelope, HEADER_TYPE_CONFIG, HEADER_TYPE_ENDORSER_TRANSACTION,
+    LastConfig, Metadata, OrdererBlockMetadata, Payload, SignatureHeader,
+};
+use crate::configtx::{Config, ConfigEnvelope, ConfigUpdateEnvelope};
+use crate::error::required;
+use crate::lenient::decode;
+use crate::msp::SerializedIdentity;
+use crate::peer::{
+    ChaincodeAction, ChaincodeActionPayload, ChaincodeEvent, ChaincodeInvocationSpec,
+    ChaincodeProposalPayload, ProposalResponsePayload, Transaction,
+};
+use crate::{Effects, Height, Result};
+use prost::Message;
+use prost::encoding::decode_varint;
+use sha2::{Digest, Sha256};
+use std::fmt;
+
+/// `common.BlockMetadataIndex`.
+const SIGNATURES: usize = 0;
+const LAST_CONFIG: usize = 1;
+const TRANSACTIONS_FILTER: usize = 2;
+const COMMIT_HASH: usize = 4;
+
+/// A peer's verdict on a transaction. It prints as its name in `protos.TxValidationCode`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ValidationCode(pub i32);
+
+impl ValidationCode {
+    pub const VALID: Self = Self(0);
+    pub const DUPLICATE_TXID: Self = Self(9);
+    pub const ENDORSEMENT_POLICY_FAILURE: Self = Self(10);
+    pub const MVCC_READ_CONFLICT: Self = Self(11);
+    pub const PHANTOM_READ_CONFLICT: Self = Self(12);
+    pub const NOT_VALIDATED: Self = Self(254);
+}
+
+impl Default for ValidationCode {
+    fn default() -> Self {
+        Self::NOT_VALIDATED
+    }
+}
+
+impl fmt::Display for ValidationCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const NAMES: &str = "VALID NIL_ENVELOPE BAD_PAYLOAD BAD_COMMON_HEADER BAD_CREATOR_SIGNATURE \
+             INVALID_ENDORSER_TRANSACTION INVALID_CONFIG_TRANSACTION UNSUPPORTED_TX_PAYLOAD \
+             BAD_PROPOSAL_TXID DUPLICATE_TXID ENDORSEMENT_POLICY_FAILURE MVCC_READ_CONFLICT \
+             PHANTOM_READ_CONFLICT UNKNOWN_TX_TYPE TARGET_CHAIN_NOT_FOUND MARSHAL_TX_ERROR \
+             NIL_TXACTION EXPIRED_CHAINCODE CHAINCODE_VERSION_CONFLICT BAD_HEADER_EXTENSION \
+             BAD_CHANNEL_HEADER BAD_RESPONSE_PAYLOAD BAD_RWSET ILLEGAL_WRITESET INVALID_WRITESET \
+             INVALID_CHAINCODE";
+        let index = usize::try_from(self.0).unwrap_or(usize::MAX);
+        f.pad(match *self {
+            Self::NOT_VALIDATED => "NOT_VALIDATED",
+            _ => NAMES
+                .split(' ')
+                .nth(index)
+                .unwrap_or("INVALID_OTHER_REASON"),
+        })
+    }
+}
+
+/// What shows whether two nodes have the same ledger up to one block.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BlockHashes {
+    /// The hash of its data, followed by that of the previous block.
+    pub header: Vec<u8>,
+    /// A peer's [`ValidationCode`] for each transaction.
+    pub codes: Vec<u8>,
+    /// Covers all that a peer has written to its state so far. Empty if the peer has joined the
+    /// channel before Fabric 1.4.2 (fabric `core/ledger/kvledger/kv_ledger.go`).
+    pub commit_hash: Vec<u8>,
+}
+
+/// The number and the [`BlockHashes::header`] of the last whole block in a node's block files, up
+/// to the first damage (fabric `common/ledger/blkstorage/block_serialization.go`).
+pub fn last_stored_block(mut files: &[u8]) -> Option<(u64, Vec<u8>)> {
+    fn sized<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
+        let size = decode_varint(bytes).ok()?;
+        bytes.split_off(..usize::try_from(size).ok()?)
+    }
+
+    let blocks = std::iter::from_fn(|| {
+        let block = &mut sized(&mut files)?;
+        let number = decode_varint(block).ok()?;
+        Some((number, [sized(block)?, sized(block)?].concat()))
+    });
+    let mut last: Option<(u64, _)> = None;
+    for (number, header) in blocks {
+        if last
+            .as_ref()
+            .is_some_and(|(before, _)| before.checked_add(1) != Some(number))
+        {
+            break;
+        }
+        last = Some((number, header));
+    }
+    last
+}
+
+/// A transaction in a block. Parts that it does not have, or that cannot be decoded, are empty.
+#[derive(Clone, Debug, Default)]
+pub struct BlockTransaction {
+    pub id: String,
+    pub height: Height,
+    /// Seconds since 1970, as its sender claims.
+    pub time: i64,
+    pub creator: SerializedIdentity,
+    pub is_config: bool,
+    pub chaincode: String,
+    /// The function, and then its arguments.
+    pub arguments: Vec<Vec<u8>>,
+    /// Its endorsers, or those who have signed the update of a configuration.
+    pub signers: Vec<SerializedIdentity>,
+    /// What the chaincode returned.
+    pub result: Vec<u8>,
+    pub effects: Effects,
+    pub event: Option<ChaincodeEvent>,
+    pub code: ValidationCode,
+}
+
+impl BlockTransaction {
+    /// Fills in the fields, up to the first part that cannot be decoded.
+    fn read(&mut self, envelope: &Envelope) -> Result<()> {
+        let payload = decode::<Payload>(&envelope.payload)?;
+        let header = required(payload.header.as_ref(), "header")?;
+        let channel = decode::<ChannelHeader>(&header.channel_header)?;
+        self.id = channel.tx_id;
+        self.time = channel.timestamp.unwrap_or_default().seconds;
+        self.is_config = channel.r#type == HEADER_TYPE_CONFIG;
+        let creator = decode::<SignatureHeader>(&header.signature_header)?.creator;
+        self.creator = decode::<SerializedIdentity>(&creator)?;
+        if self.is_config {
+            return self.read_update(&payload);
+        }
+        if channel.r#type != HEADER_TYPE_ENDORSER_TRANSACTION {
+            return Ok(());
+        }
+
+        let action = endorsed_action(&payload)?;
+        // Peers only hash the input, so it can be malformed in a valid transaction.
+        self.arguments = arguments(&action).unwrap_or_default();
+
+        let action = required(action.action, "endorsement")?;
+        let endorsers = action.endorsements.iter();
+        let endorsers = endorsers.map(|one| decode::<SerializedIdentity>(&one.endorser));
+        self.signers = endorsers.flatten().collect();
+
+        let outcome = outcome(&action.proposal_response_payload)?;
+        // Peers validate this name, but not the one in the input.
+        self.chaincode = outcome.chaincode_id.unwrap_or_default().name;
+        self.result = outcome.response.unwrap_or_default().payload;
+        self.effects = Effects::decode(&outcome.results)?;
+        self.event = Some(decode::<ChaincodeEvent>(&outcome.events)?)
+            .filter(|event| !event.event_name.is_empty());
+        Ok(())
+    }
+
+    fn read_update(&mut self, payload: &Payload) -> Result<()> {
+        let update = required(
+            decode::<ConfigEnvelope>(&payload.data)?.last_update,
+            "update",
+        )?;
+        let update = decode::<ConfigUpdateEnvelope>(&decode::<Payload>(&update.payload)?.data)?;
+        for signature in update.signatures {
+            let signer = decode::<SignatureHeader>(&signature.signature_header)?.creator;
+            self.signers.push(decode::<SerializedIdentity>(&signer)?);
+        }
+        Ok(())
+    }
+}
+
+fn arguments(action: &ChaincodeActionPayload) -> Result<Vec<Vec<u8>>> {
+    let input = decode::<ChaincodeProposalPayload>(&action.chaincode_proposal_payload)?.input;
+    let spec = decode::<ChaincodeInvocationSpec>(&input)?.chaincode_spec;
+    Ok(spec.and_then(|spec| spec.input).unwrap_or_default().args)
+}
+
+/// The only action of an endorsed transaction.
+pub fn endorsed_action(payload: &Payload) -> Result<ChaincodeActionPayload> {
+    let actions = decode::<Transaction>(&payload.data)?.actions;
+    let action = required(actions.first(), "action")?;
+    decode(&action.payload)
+}
+
+/// What the chaincode did, from the bytes that endorsers sign.
+pub fn outcome(signed: &[u8]) -> Result<ChaincodeAction> {
+    let response = decode::<ProposalResponsePayload>(signed)?;
+    decode(&response.extension)
+}
+
+impl Block {
+    /// Its position in the ledger; the genesis block has 0.
+    pub fn number(&self) -> u64 {
+        self.header.as_ref().map_or(0, |header| header.number)
+    }
+
+    /// Decodes the content of a block file.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self> {
+        Ok(Self::decode(bytes)?)
+    }
+
+    /// The hash of its transactions. That of a genesis block identifies its channel.
+    pub fn data_hash(&self) -> Vec<u8> {
+        let header = self.header.as_ref();
+        header
+            .map(|header| header.data_hash.clone())
+            .unwrap_or_default()
+    }
+
+    /// The hash of its header, which the next block repeats (fabric `protoutil`, BlockHeaderHash).
+    pub fn hash(&self) -> Vec<u8> {
+        // The header is hashed as DER. Real hashes are short enough for lengths of one byte.
+        let der = |tag: u8, content: &[u8]| [&[tag, content.len() as u8], content].concat();
+        let header = self.header.clone().unwrap_or_default();
+        let number = u128::from(header.number);
+        let length = (128 - number.leading_zeros() as usize) / 8 + 1;
+        let fields = [
+            der(2, &number.to_be_bytes()[16 - length..]),
+            der(4, &header.previous_hash),
+            der(4, &header.data_hash),
+        ];
+        Sha256::digest(der(0x30, &fields.concat())).to_vec()
+    }
+
+    /// The [`Self::hash`] of the block before it.
+    pub fn previous_hash(&self) -> &[u8] {
+        let header = self.header.as_ref();
+        header.map_or(&[], |header| &header.previous_hash)
+    }
+
+    /// The length of [`Self::to_bytes`].
+    pub fn size(&self) -> usize {
+        self.encoded_len()
+    }
+
+    /// Whether its transactions have the hash in its header.
+    pub fn is_intact(&self) -> bool {
+        let hash = self.envelopes().iter();
+        let hash = hash.fold(Sha256::new(), Sha256::chain_update);
+        *hash.finalize() == *self.data_hash()
+    }
+
+    /// For a comparison with the same block at other nodes.
+    pub fn hashes(&self) -> BlockHashes {
+        let header = self.header.clone().unwrap_or_default();
+        let commit_hash = Metadata::decode(self.metadata_at(COMMIT_HASH)).unwrap_or_default();
+        BlockHashes {
+            header: [header.data_hash, header.previous_hash].concat(),
+            codes: self.metadata_at(TRANSACTIONS_FILTER).to_vec(),
+            commit_hash: commit_hash.value,
+        }
+    }
+
+    /// Removes what a node has added when it stored the block. Returns whether there was anything.
+    pub fn remove_additions(&mut self) -> bool {
+        let entries = self.metadata.iter_mut().flat_map(|all| &mut all.metadata);
+        let sizes = entries
+            .skip(TRANSACTIONS_FILTER)
+            .map(|entry| std::mem::take(entry).len());
+        sizes.sum::<usize>() > 0
+    }
+
+    /// The content of a block file.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.encode_to_vec()
+    }
+
+    /// Its transactions. Only blocks from peers have validation codes.
+    pub fn transactions(&self) -> Vec<BlockTransaction> {
+        let codes = self.metadata_at(TRANSACTIONS_FILTER);
+        let read = |(index, bytes): (usize, &Vec<u8>)| {
+            let mut transaction = BlockTransaction {
+                height: Height {
+                    block: self.number(),
+                    index: index as u64,
+                },
+                ..Default::default()
+            };
+            if let Some(&code) = codes.get(index) {
+                transaction.code = ValidationCode(code.into());
+            }
+            // Blocks also contain malformed transactions, which their code marks as invalid.
+            let _ = transaction.read(&decode(bytes).unwrap_or_default());
+            transaction
+        };
+        self.envelopes().iter().enumerate().map(read).collect()
+    }
+
+    /// The configuration in a config block.
+    pub fn config(&self) -> Result<Config> {
+        let envelope = Envelope::decode(&**required(self.envelopes().first(), "transaction")?)?;
+        let data = Payload::decode(&*envelope.payload)?.data;
+        required(ConfigEnvelope::decode(&*data)?.config, "configuration")
+    }
+
+    /// The number of the latest config block (fabric `protoutil`, GetLastConfigIndexFromBlock).
+    pub fn last_config(&self) -> Result<u64> {
+        let value = Metadata::decode(self.metadata_at(SIGNATURES))?.value;
+        if let Some(last) = OrdererBlockMetadata::decode(&*value)?.last_config {
+            return Ok(last.index);
+        }
+        let value = Metadata::decode(self.metadata_at(LAST_CONFIG))?.value;
+        Ok(LastConfig::decode(&*value)?.index)
+    }
+
+    fn envelopes(&self) -> &[Vec<u8>] {
+        self.data.as_ref().map_or(&[], |data| &data.data)
+    }
+
+    fn metadata_at(&self, index: usize) -> &[u8] {
+        let entry = self
+            .metadata
+            .as_ref()
+            .and_then(|all| all.metadata.get(index));
+        entry.map_or(&[], Vec::as_slice)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn block_files_are_read_up_to_the_first_damage() {
+        let block = |number: u8| vec![7, number, 1, 0xd0 + number, 1, 0xa0, 0xff, 0xff];
+        let last = |parts: &[Vec<u8>]| last_stored_block(&parts.concat());
+        assert_eq!(last(&[block(4), block(5)]), Some((5, vec![0xd5, 0xa0])));
+        for damaged in [block(5)[..7].to_vec(), vec![0; 8], block(9)] {
+            assert_eq!(last(&[block(4), damaged]), Some((4, vec![0xd4, 0xa0])));
+        }
+        assert_eq!(last(&[]), None);
+    }
+}

@@ -1,0 +1,81 @@
+//! The definition of a chaincode, as the state of its channel stores it.
+
+use crate::StateKey;
+use crate::peer::{ApplicationPolicy, ChaincodeSpec};
+use crate::policies::SignaturePolicyEnvelope;
+use crate::rpc::lifecycle::{
+    CollectionConfigPackage, StateData, StaticCollectionConfig, ValidationInfo,
+};
+use crate::rpc::peer::ChaincodeData;
+use prost::Message;
+
+/// The parts of a definition by which peers validate transactions.
+#[derive(Clone, Debug, Default)]
+pub struct StoredDefinition {
+    /// `None` if the chaincode is not defined.
+    pub policy: Option<ApplicationPolicy>,
+    pub collections: Vec<StaticCollectionConfig>,
+}
+
+impl StoredDefinition {
+    /// Reads it with `get`, which returns the value of a key. `_lifecycle` (fabric
+    /// `core/chaincode/lifecycle/serializer.go`) takes precedence over `lscc` of Fabric 1.4.
+    pub fn read<E>(
+        chaincode: &str,
+        get: impl Fn(&StateKey) -> Result<Option<Vec<u8>>, E>,
+    ) -> Result<Self, E> {
+        let get = |system: &str, key: String| {
+            get(&StateKey {
+                chaincode: system.to_owned(),
+                collection: String::new(),
+                key: key.into(),
+            })
+        };
+        let field = |name: &str| {
+            let value = get(
+                "_lifecycle",
+                format!("namespaces/fields/{chaincode}/{name}"),
+            )?;
+            Ok(decoded::<StateData>(value).map(|data| data.bytes))
+        };
+
+        let (policy, collections) = match decoded::<ValidationInfo>(field("ValidationInfo")?) {
+            Some(info) => (info.validation_parameter, field("Collections")?),
+            None => {
+                let data = decoded::<ChaincodeData>(get("lscc", chaincode.to_owned())?);
+                let policy = data.map(|data| ApplicationPolicy {
+                    signature_policy: data.policy,
+                    channel_config_policy_reference: None,
+                });
+                (policy, get("lscc", format!("{chaincode}~collection"))?)
+            }
+        };
+        let collections = decoded::<CollectionConfigPackage>(collections).unwrap_or_default();
+        Ok(Self {
+            policy,
+            collections: (collections.config.into_iter())
+                .filter_map(|config| config.static_collection_config)
+                .collect(),
+        })
+    }
+
+    /// The collection with this name. Implicit collections are not part of a definition.
+    pub fn collection(&self, name: &str) -> Option<&StaticCollectionConfig> {
+        self.collections.iter().find(|config| config.name == name)
+    }
+}
+
+fn decoded<M: Message + Default>(bytes: Option<Vec<u8>>) -> Option<M> {
+    M::decode(&*bytes?).ok()
+}
+
+/// A version of a chaincode for a channel of Fabric 1.4. Empty fields select Fabric's defaults.
+#[derive(Clone, Debug, Default)]
+pub struct Instantiation {
+    /// The language, the name, the version, and the arguments of `Init`.
+    pub spec: ChaincodeSpec,
+    pub policy: SignaturePolicyEnvelope,
+    pub endorsement_plugin: String,
+    pub validation_plugin: String,
+    pub collections: Option<CollectionConfigPackage>,
+}

@@ -1,0 +1,73 @@
+//! Turns a declaration in `messages!` into a struct with prost's derive.
+
+/// Writes a struct, given `[its head] [finished fields] remaining fields`. It takes one field at a
+/// time, because a macro cannot be called in the position of an attribute.
+macro_rules! message {
+    ([$($head:tt)*] [$($done:tt)*]) => {
+        #[derive(Clone, PartialEq, prost::Message)]
+        #[prost(prost_path = "crate::go_maps")]
+        $($head)* { $($done)* }
+    };
+    (@field [$($kind:tt)*] {
+        $head:tt [$($done:tt)*] $tag:literal $field:ident:
+        $type:ty $(, $detail:ident $arguments:tt)*; $($rest:tt)*
+    }) => {
+        super::derive::message! {
+            $head [$($done)* #[prost($($kind)*, tag($tag))] pub $field: $type,] $($rest)*
+        }
+    };
+    ($head:tt [$($done:tt)*] $(#[$doc:meta])* $tag:literal $field:ident: $($rest:tt)*) => {
+        super::derive::kind! { { $head [$($done)* $(#[$doc])*] $tag $field: $($rest)* } $($rest)* }
+    };
+}
+
+/// Continues [`message!`] with prost's attribute for a Rust type. The first match counts.
+macro_rules! kind {
+    ($state:tt bool $($_:tt)*) => {
+        super::derive::message! { @field [bool] $state }
+    };
+    ($state:tt i32 $($_:tt)*) => {
+        super::derive::message! { @field [int32] $state }
+    };
+    ($state:tt i64 $($_:tt)*) => {
+        super::derive::message! { @field [int64] $state }
+    };
+    ($state:tt u32 $($_:tt)*) => {
+        super::derive::message! { @field [uint32] $state }
+    };
+    ($state:tt u64 $($_:tt)*) => {
+        super::derive::message! { @field [uint64] $state }
+    };
+    ($state:tt String $($_:tt)*) => {
+        super::derive::message! { @field [string] $state }
+    };
+    ($state:tt Vec<u8> $($_:tt)*) => {
+        super::derive::message! { @field [bytes = "vec"] $state }
+    };
+    ($state:tt Vec<Vec<u8>> $($_:tt)*) => {
+        super::derive::message! { @field [bytes = "vec", repeated] $state }
+    };
+    ($state:tt Vec<String> $($_:tt)*) => {
+        super::derive::message! { @field [string, repeated] $state }
+    };
+    ($state:tt Vec $($_:tt)*) => {
+        super::derive::message! { @field [message, repeated] $state }
+    };
+    ($state:tt Option<i32> $($_:tt)*) => {
+        super::derive::message! { @field [int32, optional] $state }
+    };
+    ($state:tt Option<String> $($_:tt)*) => {
+        super::derive::message! { @field [string, optional] $state }
+    };
+    ($state:tt Option $($_:tt)*) => {
+        super::derive::message! { @field [message, optional] $state }
+    };
+    ($state:tt BTreeMap<String, Vec<u8>> $($_:tt)*) => {
+        super::derive::message! { @field [btree_map = "string, bytes"] $state }
+    };
+    ($state:tt BTreeMap $($_:tt)*) => {
+        super::derive::message! { @field [btree_map = "string, message"] $state }
+    };
+}
+
+pub(super) use {kind, message};

@@ -1,0 +1,216 @@
+//! What a chaincode has read and written: the read-write sets of a transaction.
+
+use crate::Result;
+use crate::ledger::{
+    HashedRwSet, KvMetadataEntry, KvRead, KvRwSet, RangeQueryInfo, TxReadWriteSet, Version,
+};
+use crate::lenient::decode;
+use crate::policies::SignaturePolicyEnvelope;
+use prost::Message;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+
+/// The place of a transaction in a ledger. It is also the version of the keys that it has written.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+pub struct Height {
+    pub block: u64,
+    /// Its position in the block, from 0.
+    pub index: u64,
+}
+
+/// A key in the state of a channel.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StateKey {
+    pub chaincode: String,
+    /// Empty for public data.
+    pub collection: String,
+    /// In a collection, the SHA-256 of the key.
+    pub key: Vec<u8>,
+}
+
+/// The reads and writes of a transaction, in all chaincodes and collections.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Effects {
+    pub reads: Vec<Read>,
+    pub ranges: Vec<RangeRead>,
+    pub writes: Vec<Write>,
+}
+
+/// A key that a transaction has read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Read {
+    pub key: StateKey,
+    /// `None` if the key did not exist.
+    pub version: Option<Height>,
+}
+
+/// A range query. Peers repeat it before they commit the transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RangeRead {
+    pub chaincode: String,
+    pub start: Vec<u8>,
+    /// Empty if the range is open.
+    pub end: Vec<u8>,
+    /// If not, the chaincode has stopped at `end`, which is then part of the range.
+    pub is_exhausted: bool,
+    /// The keys that it has found; `None` if there were so many that only their hash is known.
+    pub found: Option<Vec<Vec<u8>>>,
+    /// Covers the keys that it has found, and their versions.
+    pub digest: [u8; 32],
+}
+
+/// The change of one key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Write {
+    pub key: StateKey,
+    pub update: Update,
+    /// The key's new endorsement policy, encoded. It is empty if the policy is removed.
+    pub policy: Option<Vec<u8>>,
+}
+
+/// What happens to a value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Update {
+    /// In a collection, this is the SHA-256 of the value.
+    Put(Vec<u8>),
+    Delete,
+    /// Only the metadata changes. Peers ignore that if the key does not exist.
+    Keep,
+}
+
+impl RangeRead {
+    /// Whether the range covers a key.
+    pub fn contains(&self, key: &StateKey) -> bool {
+        let is_before_end = match self.is_exhausted {
+            true => self.end.is_empty() || key.key < self.end,
+            false => key.key <= self.end,
+        };
+        key.chaincode == self.chaincode
+            && key.collection.is_empty()
+            && key.key >= self.start
+            && is_before_end
+    }
+
+    fn new(chaincode: &str, query: RangeQueryInfo) -> Self {
+        let digest = Sha256::digest(query.encode_to_vec()).into();
+        let reads = query.raw_reads.unwrap_or_default().kv_reads.into_iter();
+        Self {
+            chaincode: chaincode.to_owned(),
+            start: query.start_key.into(),
+            end: query.end_key.into(),
+            is_exhausted: query.itr_exhausted,
+            digest,
+            found: (query.reads_merkle_hashes.is_none())
+                .then(|| reads.map(|read| read.key.into()).collect()),
+        }
+    }
+}
+
+impl Effects {
+    /// Whether the same read has found other versions in another run of the call.
+    pub fn saw_other_state(&self, other: &Self) -> bool {
+        let versions = other.reads.iter().map(|read| (&read.key, read.version));
+        let versions: BTreeMap<_, _> = versions.collect();
+        let differs = |read: &Read| {
+            versions
+                .get(&read.key)
+                .is_some_and(|other| *other != read.version)
+        };
+        let mut ranges = self.ranges.iter().zip(&other.ranges);
+        self.reads.iter().any(differs)
+            || ranges.any(|(one, other)| one.start == other.start && one.digest != other.digest)
+    }
+
+    /// Decodes `ChaincodeAction.results`. An empty value deletes its key (fabric
+    /// `core/ledger/kvledger/txmgmt/rwsetutil`, IsKVWriteDelete and IsKVWriteHashDelete).
+    pub fn decode(results: &[u8]) -> Result<Self> {
+        let mut all = Self::default();
+        for sets in decode::<TxReadWriteSet>(results)?.ns_rwset {
+            let key = |collection: &str, key: Vec<u8>| StateKey {
+                chaincode: sets.namespace.clone(),
+                collection: collection.to_owned(),
+                key,
+            };
+
+            let public = decode::<KvRwSet>(&sets.rwset)?;
+            for KvRead { key: name, version } in public.reads {
+                all.read(key("", name.into()), version);
+            }
+            let ranges = public.range_queries_info.into_iter();
+            all.ranges
+                .extend(ranges.map(|query| RangeRead::new(&sets.namespace, query)));
+            for write in public.writes {
+                let value = Some(write.value).filter(|value| !write.is_delete && !value.is_empty());
+                all.write(key("", write.key.into()), value);
+            }
+            for write in public.metadata_writes {
+                all.write_metadata(key("", write.key.into()), write.entries);
+            }
+
+            for set in &sets.collection_hashed_rwset {
+                let (name, hashed) = (
+                    &set.collection_name,
+                    decode::<HashedRwSet>(&set.hashed_rwset)?,
+                );
+                for read in hashed.hashed_reads {
+                    all.read(key(name, read.key_hash), read.version);
+                }
+                for write in hashed.hashed_writes {
+                    let hash = Some(write.value_hash).filter(|hash| {
+                        !write.is_delete && !hash.is_empty() && **hash != *Sha256::digest([])
+                    });
+                    all.write(key(name, write.key_hash), hash);
+                }
+                for write in hashed.metadata_writes {
+                    all.write_metadata(key(name, write.key_hash), write.entries);
+                }
+            }
+        }
+
+        // One write for each key. Later ones win.
+        all.writes.sort_by(|one, other| one.key.cmp(&other.key));
+        all.writes.dedup_by(|later, earlier| {
+            let is_same = later.key == earlier.key;
+            if is_same && later.update == Update::Keep {
+                earlier.policy = later.policy.take();
+            } else if is_same {
+                earlier.update = later.update.clone();
+            }
+            is_same
+        });
+        Ok(all)
+    }
+
+    fn read(&mut self, key: StateKey, version: Option<Version>) {
+        let version = version.map(|version| Height {
+            block: version.block_num,
+            index: version.tx_num,
+        });
+        self.reads.push(Read { key, version });
+    }
+
+    fn write(&mut self, key: StateKey, value: Option<Vec<u8>>) {
+        self.writes.push(Write {
+            key,
+            update: value.map_or(Update::Delete, Update::Put),
+            policy: None,
+        });
+    }
+
+    /// The entries replace all metadata of the key.
+    fn write_metadata(&mut self, key: StateKey, entries: Vec<KvMetadataEntry>) {
+        let mut entries = entries.into_iter();
+        let policy = entries.rfind(|entry| entry.name == "VALIDATION_PARAMETER");
+        self.writes.push(Write {
+            key,
+            update: Update::Keep,
+            policy: Some(policy.unwrap_or_default().value),
+        });
+    }
+}
+
+/// Decodes [`Write::policy`]; `None` if it is empty or invalid.
+pub fn key_policy(bytes: &[u8]) -> Option<SignaturePolicyEnvelope> {
+    let policy = decode::<SignaturePolicyEnvelope>(bytes).ok();
+    policy.filter(|policy| policy.rule.is_some())
+}

@@ -1,0 +1,32 @@
+//! Hyperledger Fabric's protobuf messages, and the content of its blocks and transactions. Nothing
+//! here opens a connection.
+//!
+//! Field numbers are the same in 1.4, 2.5 and 3.1 (fabric-protos). fabric-config's
+//! `protolator/protoext` defines which bytes contain another message.
+
+pub mod block;
+mod definition;
+mod effects;
+mod error;
+mod lenient;
+pub mod signer;
+pub mod common;
+pub mod configtx;
+pub mod configuration;
+mod derive;
+mod go_maps;
+pub mod ledger;
+pub mod msp;
+pub mod orderer;
+pub mod peer;
+pub mod policies;
+pub mod rpc;
+pub mod schema;
+pub mod smartbft;
+pub mod wire;
+
+pub use block::{BlockHashes, BlockTransaction, ValidationCode, last_stored_block};
+pub use definition::{Instantiation, StoredDefinition};
+pub use effects::{Effects, Height, RangeRead, Read, StateKey, Update, Write, key_policy};
+pub use error::{Error, Result, required};
+pub use signer::{Signer, TlsIdentity};

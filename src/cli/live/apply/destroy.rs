@@ -1,0 +1,143 @@
+//! `fabkube destroy`: removes the network from the cluster.
+
+use super::{ask, confirm, progress, refuse, text};
+use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::live::ledger;
+use crate::cli::live::live_args;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{duration, report};
+use fabkube_generate::desired::Desired;
+use fabkube_live::live::{Live, Teardown, Volumes};
+use fabkube_live::reconcile::status::Commands;
+use fabkube_model::diag::{Code, Problem, count, first};
+use std::path::Path;
+use std::time::Duration;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Also delete the volumes with all ledgers; asks for the network's name, even with `--yes`
+    #[arg(long)]
+    delete_volumes: bool,
+    /// The network's name, to confirm `--delete-volumes` in a script
+    #[arg(long, value_name = "NAME", requires = "delete_volumes")]
+    confirm: Option<String>,
+    /// Do not ask before stopping the network
+    #[arg(short, long)]
+    yes: bool,
+    /// How long to wait for another run, and for pods to stop
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout)]
+    timeout: Duration,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+impl Args {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let (network, wallets) = live_args::load(args)?;
+        let desired = Desired::new(&network, &wallets);
+        self.cluster.access(&network).run(args, async |cluster| {
+            report::line(text::heading(&desired, &cluster.context));
+            self.destroy(&Live::new(desired, wallets, cluster), args)
+                .await
+        })
+    }
+
+    async fn destroy(&self, live: &Live, args: &ProjectArgs) -> anyhow::Result<()> {
+        let (name, commands) = (&live.desired.name, live_args::commands(args, &live.cluster));
+        let teardown = live
+            .teardown()
+            .await?
+            .map_err(|refusal| refuse(args, &[refusal]))?;
+        self.warn(&teardown, name, &commands);
+        let objects = count(teardown.objects.len(), "object");
+        let claims = count(teardown.claims.len(), "volume");
+
+        let volumes = if self.delete_volumes {
+            Volumes::Delete
+        } else {
+            Volumes::Keep
+        };
+        if teardown.is_empty(volumes) {
+            report::line("nothing to delete");
+            return Ok(());
+        }
+        if volumes == Volumes::Delete {
+            let question = format!(
+                "This deletes {objects} and {claims}, with all ledgers. Type `{name}` to \
+                 continue: "
+            );
+            if self.confirm.clone().map_or_else(|| ask(&question), Ok)? != *name {
+                let problem = Problem::new(Code::FK0928, "the network's name was not confirmed");
+                let help = format!("to delete all ledgers of `{name}`, add `--confirm {name}`");
+                return Err(refuse(args, &[problem.help(help)]));
+            }
+        } else if !self.yes {
+            confirm(&format!(
+                "delete {objects}, and keep the ledgers in {claims}"
+            ))?;
+        }
+
+        let on_wait = |holder: &str| report::line(progress::locked(holder));
+        let ended = tokio::select! {
+            ended = live.destroy(&teardown, volumes, self.timeout, on_wait) => Some(ended),
+            () = live_args::interrupted() => None,
+        };
+        let Some(ended) = ended else {
+            live.cluster.release(&live.desired.named_namespaces()).await;
+            return Err(live_args::interruption(
+                "\ninterrupted: a part of the network may be left\n  help: run the command again",
+            ));
+        };
+        ended?;
+        if volumes == Volumes::Delete {
+            // The network is gone, even if this fails.
+            if let Ok(cache) = ledger::cache(live) {
+                let _ = cache.remove(Path::new(""));
+            }
+        }
+        report::line(match volumes {
+            Volumes::Delete => {
+                format!("deleted {objects} and {claims}; your keys stay in the project")
+            }
+            Volumes::Keep => format!(
+                "deleted {objects}; the ledgers are kept in {claims}: {} starts the network again \
+                 with them, and {} deletes them",
+                commands.deploy(),
+                commands.on_cluster("destroy --delete-volumes")
+            ),
+        });
+        Ok(())
+    }
+
+    /// Says what may stay.
+    fn warn(&self, teardown: &Teardown, name: &str, commands: &Commands) {
+        let selector = format!("app.kubernetes.io/instance={name}");
+        for namespace in &teardown.former_namespaces {
+            report::error(format!(
+                "warning: the network may have objects in the namespace `{namespace}`, which \
+                 stay because your files do not name it\n  help: list them with {}",
+                commands.kubectl(namespace, &format!("get all,secrets,pvc -l {selector}"))
+            ));
+        }
+        if !teardown.hidden_kinds.is_empty() {
+            report::error(format!(
+                "warning: you may not list these kinds, so any such objects stay: {}\n  \
+                 help: if somebody else has created them, ask that person to delete those with \
+                 the label `{selector}`",
+                first(usize::MAX, teardown.hidden_kinds.iter())
+            ));
+        }
+        for claim in teardown
+            .unproven_claims
+            .iter()
+            .filter(|_| self.delete_volumes)
+        {
+            report::error(format!(
+                "warning: the volume `{}` stays, because nothing proves that it belongs to this \
+                 network\n  help: if it is that of a former node, delete it with {}",
+                claim.qualified(),
+                commands.kubectl(&claim.namespace, &format!("delete pvc {claim}"))
+            ));
+        }
+    }
+}

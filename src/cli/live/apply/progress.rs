@@ -1,0 +1,127 @@
+//! The progress of `apply` on stderr: a line for each finished step, and what the run waits for.
+
+use super::text;
+use crate::cli::live::status;
+use crate::cli::progress::spinner;
+use crate::cli::report;
+use crate::cli::terminal::one_line;
+use fabkube_live::live::Event;
+use fabkube_live::reconcile::action::Step;
+use fabkube_model::diag::{first, more};
+use indicatif::ProgressBar;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+/// Without a terminal, a wait is printed when it has lasted this long. Most are brief.
+const NOTABLE_WAIT: Duration = Duration::from_secs(3);
+
+pub fn locked(holder: &str) -> String {
+    format!(
+        "waiting for another run of fabkube ({}); a killed one takes 15 seconds",
+        one_line(holder)
+    )
+}
+
+pub struct Printer {
+    begun: Instant,
+    /// The last line in a terminal.
+    spinner: ProgressBar,
+    /// The line that may be printed next, and since when it is true.
+    waiting: RefCell<(String, Instant)>,
+    printed: RefCell<BTreeSet<String>>,
+}
+
+impl Printer {
+    pub fn new() -> Self {
+        Self {
+            begun: Instant::now(),
+            spinner: spinner(),
+            waiting: RefCell::new((String::new(), Instant::now())),
+            printed: RefCell::default(),
+        }
+    }
+
+    pub fn show(&self, event: Event<'_>) {
+        match event {
+            Event::Locked(holder) => self.line(&locked(holder)),
+            Event::Planned(..) => {}
+            Event::Done(steps) => {
+                let visible: Vec<_> = steps
+                    .iter()
+                    .copied()
+                    .filter(|step| step.is_change())
+                    .collect();
+                for group in text::groups(&visible, |one, other| {
+                    (&one.title, &one.reason) == (&other.title, &other.reason)
+                }) {
+                    let subjects = first(4, group.iter().map(|step| &step.subject));
+                    let Step { title, reason, .. } = group[0];
+                    let reason = if reason.is_empty() {
+                        String::new()
+                    } else {
+                        format!(" ({reason})")
+                    };
+                    self.line(&one_line(&format!("done: {title}: {subjects}{reason}")));
+                    self.spinner.set_message("");
+                }
+            }
+            Event::Failed(step, reason) => {
+                self.once(
+                    step.label(),
+                    &format!("trying again: {}: {reason}", step.label()),
+                );
+            }
+            Event::Fault(finding) => {
+                let text = status::problem(&finding.clone().into_warning());
+                self.spinner.suspend(|| report::line(text.trimmed()));
+            }
+            Event::Waiting(reasons) => self.wait(&reasons),
+        }
+    }
+
+    /// Shows the most common reason. Each has the form `subject: reason`.
+    fn wait(&self, reasons: &[&str]) {
+        let mut subjects = BTreeMap::<_, BTreeSet<_>>::new();
+        for (subject, reason) in reasons.iter().filter_map(|line| line.split_once(": ")) {
+            subjects.entry(reason).or_default().insert(subject);
+        }
+        let Some((reason, subjects)) = subjects.iter().max_by_key(|(_, subjects)| subjects.len())
+        else {
+            return;
+        };
+        let subject = subjects.first().unwrap_or(&"");
+        let line = one_line(&format!(
+            "waiting: {subject}{}: {reason}",
+            more(subjects.len(), 1)
+        ));
+
+        let mut waiting = self.waiting.borrow_mut();
+        if waiting.0 != line {
+            *waiting = (line.clone(), Instant::now());
+        }
+        if !self.spinner.is_hidden() {
+            self.spinner.set_message(line);
+        } else if waiting.1.elapsed() >= NOTABLE_WAIT {
+            self.once(line.clone(), &line);
+        }
+    }
+
+    fn once(&self, key: String, text: &str) {
+        if self.printed.borrow_mut().insert(key) {
+            self.line(&one_line(text));
+        }
+    }
+
+    fn line(&self, text: &str) {
+        let seconds = self.begun.elapsed().as_secs();
+        self.spinner
+            .suspend(|| report::line(format!("{seconds:>3}s {text}")));
+    }
+}
+
+impl Drop for Printer {
+    fn drop(&mut self) {
+        self.spinner.finish_and_clear();
+    }
+}

@@ -1,0 +1,165 @@
+//! A plan as text and as Markdown.
+
+use crate::cli::report;
+use crate::cli::terminal::{self, Text, one_line};
+use anstyle::AnsiColor;
+use fabkube_generate::desired::Desired;
+use fabkube_live::reconcile::Plan;
+use fabkube_live::reconcile::action::{Action, Effect, Step};
+use fabkube_model::diag::{count, first};
+use std::collections::BTreeSet;
+use std::fmt::Write;
+
+/// How many subjects of an added group are named. Changes and removals name all.
+const MOST_ADDED: usize = 6;
+
+/// Names the network, the context and the namespaces.
+pub fn heading(desired: &Desired, context: &str) -> String {
+    let namespaces = first(3, desired.managed_namespaces().iter());
+    format!(
+        "network `{}` (context {context}, namespace {namespaces})",
+        desired.name
+    )
+}
+
+/// The steps that users see, with those of Fabric first. A refused plan has none.
+pub fn visible(plan: &Plan) -> Vec<&Step> {
+    let steps = plan.steps.iter().filter(|_| plan.refusals.is_empty());
+    let mut steps: Vec<_> = steps.filter(|step| step.effect != Effect::None).collect();
+    steps.sort_by_key(|step| {
+        (
+            !step.is_change(),
+            step.action.kind().changes_object(),
+            step.action == Action::Prepare,
+        )
+    });
+    steps
+}
+
+/// With colors.
+pub fn text(plan: &Plan, heading: &str) -> Text {
+    let lines = steps(&visible(plan));
+    let gap = if lines.is_empty() { "" } else { "\n" };
+    let mut text = Text::from(format!("{heading}\n{gap}"));
+    text.push(lines).push(format!("{gap}{}\n", summary(plan)));
+    text.wrapped(terminal::width())
+}
+
+/// GitHub and GitLab color the lines of a `diff` block by their first character.
+pub fn markdown(plan: &Plan, heading: &str) -> String {
+    let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
+    let mut lines = steps(&visible(plan)).to_string();
+    for problem in plan.refusals.iter().chain(&plan.obstacles) {
+        let _ = writeln!(lines, "! {}", report::in_color(problem));
+    }
+    if !lines.is_empty() {
+        // Others control some of these texts, and must not be able to end the block.
+        let _ = write!(text, "\n```diff\n{}```\n", lines.replace("```", "'''"));
+    }
+    text
+}
+
+/// Steps in groups, each at the place of its first step.
+pub fn groups<'a>(
+    steps: &[&'a Step],
+    is_alike: impl Fn(&Step, &Step) -> bool,
+) -> Vec<Vec<&'a Step>> {
+    let mut groups: Vec<Vec<&Step>> = Vec::new();
+    for &step in steps {
+        match groups.iter_mut().find(|group| is_alike(group[0], step)) {
+            Some(group) => group.push(step),
+            None => groups.push(vec![step]),
+        }
+    }
+    groups
+}
+
+/// One line for all steps that differ only in their subject, and lines with their details.
+pub fn steps(steps: &[&Step]) -> Text {
+    let mut text = Text::default();
+    let is_alike =
+        |one: &Step, other: &Step| one.title == other.title && notes(one) == notes(other);
+    for group in groups(steps, is_alike) {
+        let step = group[0];
+        let (sign, color) = match step.effect {
+            Effect::Add => ('+', AnsiColor::Green),
+            Effect::Change => ('~', AnsiColor::Yellow),
+            Effect::Remove => ('-', AnsiColor::Red),
+            Effect::Wait | Effect::None => ('?', AnsiColor::Cyan),
+        };
+        let most = if step.effect == Effect::Add {
+            MOST_ADDED
+        } else {
+            usize::MAX
+        };
+        let subjects = one_line(&first(most, group.iter().map(|step| &step.subject)));
+        let title = format!("{sign} {}", one_line(&step.title));
+        text.paint(color.on_default(), &title)
+            .push(format!(": {subjects}\n"));
+        for note in notes(step) {
+            let is_hazard = note.starts_with("destructive: ");
+            let style = if is_hazard {
+                AnsiColor::Red.on_default().bold()
+            } else {
+                Default::default()
+            };
+            text.push("    ").paint(style, &one_line(&note)).push("\n");
+        }
+    }
+    text
+}
+
+fn notes(step: &Step) -> Vec<String> {
+    let list = |intro: &str, names: &[String]| {
+        (!names.is_empty() && names != [step.subject.as_str()])
+            .then(|| format!("{intro} {}", first(10, names.iter())))
+    };
+    let mut notes: Vec<_> = Some(step.reason.clone())
+        .filter(|reason| !reason.is_empty())
+        .into_iter()
+        .collect();
+    notes.extend(step.details.iter().cloned());
+    notes.extend(list("signed by", &step.signers));
+    notes.extend(list("needs", &step.others));
+    notes.extend(step.interrupts.then(|| "interrupts clients".to_owned()));
+    notes.extend(harms(step).map(|harms| format!("destructive: {harms}")));
+    notes
+}
+
+/// Why a step needs consent.
+pub fn harms(step: &Step) -> Option<String> {
+    let harms: BTreeSet<_> = step
+        .hazards
+        .iter()
+        .map(|hazard| hazard.harm.to_string())
+        .collect();
+    harms
+        .into_iter()
+        .reduce(|all, harm| format!("{all}; {harm}"))
+}
+
+/// `2 to add, 0 to change, 0 to remove`, or the like.
+pub fn summary(plan: &Plan) -> String {
+    let steps = visible(plan);
+    let number = |effect| steps.iter().filter(|step| step.effect == effect).count();
+    let [add, change, remove] = [Effect::Add, Effect::Change, Effect::Remove].map(number);
+    let mut summary = match add + change + remove {
+        _ if !plan.refusals.is_empty() => return "refused".to_owned(),
+        0 if steps.is_empty() && plan.obstacles.is_empty() => return "no changes".to_owned(),
+        _ => format!("{add} to add, {change} to change, {remove} to remove"),
+    };
+    let destructive = steps.iter().filter(|step| !step.hazards.is_empty()).count();
+    for (number, text) in [
+        (destructive, format!("{destructive} destructive")),
+        (
+            number(Effect::Wait),
+            "more can follow when the nodes work".to_owned(),
+        ),
+        (plan.obstacles.len(), count(plan.obstacles.len(), "problem")),
+    ] {
+        if number > 0 {
+            summary += &format!("; {text}");
+        }
+    }
+    summary
+}

@@ -1,0 +1,227 @@
+//! `fabkube bench`: measures a chaincode under load, and names what limits the network.
+
+use super::apply;
+use super::call::Call;
+use super::live_args::{interrupted, interruption};
+use crate::cli::formats::TextOrJson;
+use crate::cli::progress::Bar;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::table::Table;
+use crate::cli::terminal::one_line;
+use crate::cli::{duration, print, report};
+use anyhow::bail;
+use fabkube_live::bench::{Argument, Kind, Latency, Load, Pace, Report};
+use fabkube_live::live::Bench;
+use fabkube_model::diag::{Code, Problem, Progress, Stop, count};
+use fabric_client::Error;
+use std::convert::Infallible;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+/// The width of the longest bar in the histogram.
+const BAR_WIDTH: u64 = 40;
+
+/// More clients or calls per second would only fill this machine's memory.
+const HEAVIEST_LOAD: u32 = 100_000;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    call: Call,
+    /// Number of concurrent clients; each waits for its previous call
+    #[arg(long, value_name = "N", default_value = "20", value_parser = load)]
+    clients: NonZeroU32,
+    /// Start this many calls per second instead, however long they take
+    #[arg(long, value_name = "N", conflicts_with = "clients", value_parser = load)]
+    rate: Option<NonZeroU32>,
+    /// How long to send calls
+    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::timeout)]
+    duration: Duration,
+    /// Only query the chaincode, and write nothing
+    #[arg(long)]
+    query: bool,
+    /// Do not ask before writing to the ledger
+    #[arg(short, long)]
+    yes: bool,
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    output: TextOrJson,
+}
+
+fn load(text: &str) -> Result<NonZeroU32, String> {
+    let number = text.parse::<NonZeroU32>().ok();
+    let number = number.filter(|number| number.get() <= HEAVIEST_LOAD);
+    number.ok_or_else(|| format!("expected a number from 1 to {HEAVIEST_LOAD}"))
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let arguments = self.call.arguments.iter().map(|text| text.parse());
+        let arguments: Vec<Argument> =
+            arguments.collect::<Result<_, String>>().map_err(|reason| {
+                let help = "write `{counter}`, `{counter:0}`, `{random:1000}` or `{payload:1024}`";
+                Stop::Refused(
+                    Problem::new(Code::FK0601, one_line(&reason))
+                        .help(help)
+                        .into(),
+                )
+            })?;
+        let load = Load {
+            kind: if self.query {
+                Kind::Query
+            } else {
+                Kind::Transaction
+            },
+            pace: self.rate.map_or(Pace::Clients(self.clients), Pace::Rate),
+            duration: self.duration,
+            timeout: self.call.timeout,
+        };
+
+        self.call.run(project, async |caller, invocation| {
+            let bench = match Bench::new(caller, load, invocation, &arguments).await {
+                Err(failure) if matches!(failure.error, Error::Unsupported(_)) => bail!(
+                    "{}\n  help: `bench` needs the gateway of Fabric 2.4 or later, and TLS",
+                    one_line(&failure.to_string())
+                ),
+                bench => bench?,
+            };
+            if load.kind == Kind::Transaction && !self.yes {
+                apply::confirm(&format!(
+                    "add transactions to `{}` (context {}) permanently",
+                    caller.channel, caller.live.cluster.context
+                ))?;
+            }
+
+            let bar = Bar::new();
+            let ended = tokio::select! {
+                report = bench.run() => Some(report),
+                () = stop_on_request(&bench, &bar) => None,
+                never = self.show_progress(&bench, &bar) => match never {},
+            };
+            bar.end();
+            let report = ended.ok_or_else(|| {
+                interruption("interrupted: pending calls may still be committed")
+            })??;
+            match self.output {
+                TextOrJson::Text => print(text(&report, load.kind))?,
+                TextOrJson::Json => print(serde_json::to_string_pretty(&report)? + "\n")?,
+            }
+            if report.valid == 0 {
+                bail!("no calls succeeded");
+            }
+            Ok(())
+        })
+    }
+
+    async fn show_progress(&self, bench: &Bench<'_>, bar: &Bar) -> Infallible {
+        let seconds = self.duration.as_secs();
+        let mut ticks = tokio::time::interval(Duration::from_secs(1));
+        let (mut second, mut valid_before) = (0, 0);
+        loop {
+            ticks.tick().await;
+            let (valid, failed) = (bench.tally().valid, bench.tally().failed());
+            let state = format!(
+                "{}/s, {valid} valid, {failed} failed, {} pending",
+                valid - valid_before,
+                bench.pending()
+            );
+            bar.begin(&state, seconds as usize);
+            if (1..=seconds).contains(&second) {
+                bar.step();
+            }
+            (second, valid_before) = (second + 1, valid);
+        }
+    }
+}
+
+/// The first Ctrl-C ends the load, so that the report is still right. The second ends the wait.
+async fn stop_on_request(bench: &Bench<'_>, bar: &Bar) {
+    interrupted().await;
+    bench.stop();
+    bar.end();
+    report::line("waiting for pending calls; press Ctrl-C again to quit");
+    interrupted().await;
+}
+
+fn text(report: &Report, kind: Kind) -> String {
+    let what = match kind {
+        Kind::Transaction => "valid transaction",
+        Kind::Query => "answer",
+    };
+    let mut text = format!(
+        "{} in {:.1} s: {:.1} per second, {} failed\n",
+        count(report.valid as usize, what),
+        report.seconds,
+        report.rate,
+        report.failed
+    );
+
+    let mut phases = Table::new(&["MILLISECONDS", "MEAN", "P50", "P90", "P99", "MAX"]);
+    for (name, latency) in [
+        ("endorsement", report.endorsement),
+        ("ordering", report.ordering),
+        ("commit", report.commit),
+        ("total", report.total),
+    ] {
+        if let Some(Latency {
+            mean,
+            p50,
+            p90,
+            p99,
+            max,
+        }) = latency
+        {
+            let times = [mean, p50, p90, p99, max].map(|time| format!("{time:.0}"));
+            phases.row(&[&[name.to_owned()], &times[..]].concat());
+        }
+    }
+    let mut histogram = Table::new(&["UP TO", "CALLS", ""]);
+    let most = report
+        .histogram
+        .iter()
+        .map(|bar| bar.calls)
+        .max()
+        .unwrap_or(1);
+    for bar in &report.histogram {
+        let width = (bar.calls * BAR_WIDTH).div_ceil(most) as usize;
+        histogram.row(&[
+            format!("{:.0} ms", bar.up_to),
+            bar.calls.to_string(),
+            "#".repeat(width),
+        ]);
+    }
+    let mut failures = Table::new(&["FAILED", "CAUSE", "EXAMPLE"]);
+    for (cause, failed) in &report.failures {
+        failures.row(&[
+            failed.calls.to_string(),
+            cause.clone(),
+            failed.example.clone(),
+        ]);
+    }
+    for table in [phases, histogram, failures]
+        .iter()
+        .filter(|table| !table.is_empty())
+    {
+        text += &format!("\n{}", table.text());
+    }
+
+    text.push('\n');
+    if let Some(blocks) = report.blocks {
+        text += &format!(
+            "{} with {:.1} transactions on average, and at most {}\n",
+            count(blocks.count, "block"),
+            blocks.mean_size,
+            blocks.max_size
+        );
+    }
+    text + &match &report.limit {
+        Some(limit) => format!(
+            "limit: {}\n  help: {}\n",
+            limit.message,
+            one_line(&limit.help)
+        ),
+        None if report.total.is_none() => String::new(),
+        None => "limit: unknown, because a peer has restarted or its metrics cannot be read\n"
+            .to_owned(),
+    }
+}

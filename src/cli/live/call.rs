@@ -1,0 +1,242 @@
+//! `fabkube chaincode invoke` and `query`.
+
+use super::failure;
+use crate::cli::live::live_args::{self, CallerArgs};
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::terminal::{self, one_line};
+use crate::cli::{duration, report};
+use anyhow::{anyhow, bail};
+use fabkube_live::ledger::Failure;
+use fabkube_live::live::{Caller, Outcome, Reply};
+use fabkube_model::diag::{Code, Problem, Problems, Stop, count, names_or};
+use fabric_client::{Commit, Error, Invocation};
+use fabric_proto::ValidationCode;
+use std::fmt;
+use std::io::{IsTerminal, Write};
+use std::time::Duration;
+
+#[derive(Debug, clap::Args)]
+pub struct Call {
+    /// The chaincode
+    name: String,
+    /// The function to call
+    function: String,
+    /// Its arguments; put `--` before those that begin with `-`
+    #[arg(value_name = "ARG", allow_negative_numbers = true)]
+    pub(in crate::cli) arguments: Vec<String>,
+    /// Private input that is not stored in the ledger; `KEY=@FILE` reads it from a file;
+    /// repeatable
+    #[arg(long, value_name = "KEY=VALUE")]
+    transient: Vec<Transient>,
+    /// How long to wait for the chaincode, and then for the commit
+    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = duration::timeout)]
+    pub(in crate::cli) timeout: Duration,
+    #[command(flatten)]
+    caller: CallerArgs,
+}
+
+/// The text of `--transient`. It is secret, so clap must not parse it: its errors quote the value.
+#[derive(Clone)]
+struct Transient(String);
+
+impl From<String> for Transient {
+    fn from(text: String) -> Self {
+        Self(text)
+    }
+}
+
+impl fmt::Debug for Transient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Transient")
+    }
+}
+
+impl Transient {
+    fn read(&self) -> Result<(String, Vec<u8>), Stop> {
+        let wrong = |reason: &str| {
+            report::error(format!(
+                "error: invalid `--transient`: {reason}\n  \
+                 help: write `KEY=VALUE` without base64, or `KEY=@FILE`"
+            ));
+            Stop::Reported
+        };
+        // Fabric's `peer` takes a JSON object here.
+        let pair = self
+            .0
+            .split_once('=')
+            .filter(|(key, _)| !key.is_empty() && !key.starts_with('{'));
+        let (key, value) = pair.ok_or_else(|| wrong("it does not begin with a key and `=`"))?;
+        let value = match value.strip_prefix('@') {
+            // The error would quote the name, which may be a secret that begins with `@`.
+            Some(file) => fabkube_model::fs::named::read(file.as_ref())
+                .ok()
+                .flatten()
+                .ok_or_else(|| wrong(&format!("cannot read the file after `{key}=@`")))?,
+            None => value.into(),
+        };
+        Ok((key.to_owned(), value))
+    }
+}
+
+impl Call {
+    pub fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        self.run(project, async |caller, invocation| {
+            let Reply { result, writes } = caller.query(invocation, self.timeout).await?;
+            if writes > 0 {
+                report::error(format!(
+                    "warning: `{}` has tried to write {}, but a query stores nothing\n  \
+                     help: use `invoke` instead of `query`",
+                    self.function,
+                    count(writes, "key")
+                ));
+            }
+            print_answer(&result)
+        })
+    }
+
+    pub fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        self.run(project, async |caller, invocation| {
+            let note = |text: &str| report::line(one_line(text));
+            let Outcome {
+                transaction,
+                commit,
+            } = caller.invoke(invocation, self.timeout, note).await?;
+            let (id, commands) = (
+                &transaction.id,
+                live_args::commands(project, &caller.live.cluster),
+            );
+            let lookup =
+                commands.on_cluster(&format!("ledger tx {id} --channel {}", caller.channel));
+            let Commit { block, code } = commit.map_err(|failure| {
+                anyhow!(
+                    "transaction {id} was sent, but its commit was not seen: {}\n  \
+                     help: it may still be committed, so run {lookup} before you repeat the \
+                     call; {} shows the cause",
+                    one_line(&failure.to_string()),
+                    commands.status()
+                )
+            })?;
+
+            let sender = &caller.user.certificate.common_name;
+            let outcome = format!(
+                "transaction {id} by {sender} is in block {block} of `{}`: {code}",
+                caller.channel
+            );
+            if code != ValidationCode::VALID {
+                bail!("{outcome}\n{}", failure::invalid(caller, id, &lookup).await);
+            }
+            report::line(&outcome);
+            print_answer(&transaction.result)
+        })
+    }
+
+    /// Runs a command with the call, and explains its failure.
+    pub(in crate::cli) fn run(
+        &self,
+        project: &ProjectArgs,
+        call: impl AsyncFnOnce(&Caller, &Invocation) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let transient = self
+            .transient
+            .iter()
+            .map(Transient::read)
+            .collect::<Result<_, _>>()?;
+        let arguments: Vec<_> = [&self.function]
+            .into_iter()
+            .chain(&self.arguments)
+            .map(String::as_bytes)
+            .collect();
+        self.caller.run(project, Some(&self.name), async |caller| {
+            let invocation = Invocation {
+                transient,
+                ..Invocation::new(&caller.channel, &self.name, &arguments)
+            };
+            let result = call(&caller, &invocation).await;
+            let failure = result
+                .as_ref()
+                .err()
+                .and_then(|error| error.downcast_ref::<Failure>());
+            let Some(failure) = failure else {
+                return result;
+            };
+            match failure.error {
+                Error::Disagreement(_) => {
+                    return Err(failure::disagreement(&caller, &invocation, self.timeout).await);
+                }
+                Error::Crashed(_) => {
+                    let commands = live_args::commands(project, &caller.live.cluster);
+                    return Err(failure::crash(&caller, &self.name, project, &commands).await);
+                }
+                Error::Chaincode(_) if failure.error.is_unknown_function() => {
+                    let known = caller.functions(&self.name, self.timeout).await;
+                    failure::check_function(&self.name, &self.function, &known)?;
+                }
+                // Java's library hides the exception from the caller.
+                Error::Chaincode(ref message) if message == "Unexpected error" => {
+                    let logs = live_args::commands(project, &caller.live.cluster).logs(&self.name);
+                    report::error(format!(
+                        "error: the chaincode failed: {message}\n  help: {logs} shows the cause"
+                    ));
+                    bail!(Stop::Reported);
+                }
+                Error::NotFound(_) | Error::NoEndorsers(_) => {
+                    project.reported(|problems| self.check_name(&caller, problems))?;
+                }
+                // `status` sees neither a function that hangs, nor a chaincode that a peer cannot
+                // start.
+                Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_)
+                    if caller
+                        .live
+                        .desired
+                        .chaincodes()
+                        .any(|chaincode| chaincode.name == self.name) =>
+                {
+                    let commands = live_args::commands(project, &caller.live.cluster);
+                    bail!(
+                        "{}\n  help: run {} to find the cause; if the network is healthy, run {}",
+                        one_line(&failure.to_string()),
+                        commands.status(),
+                        commands.logs(&self.name)
+                    );
+                }
+                _ => {}
+            }
+            result
+        })
+    }
+
+    /// Runs only after a failed call, because a channel can have chaincodes that the files lack.
+    fn check_name(&self, caller: &Caller, problems: &mut Problems) -> Result<(), Stop> {
+        let mut known: Vec<_> = caller
+            .live
+            .desired
+            .chaincodes()
+            .map(|chaincode| &*chaincode.name)
+            .collect();
+        known.sort();
+        known.dedup();
+        if !known.contains(&&*self.name) {
+            let message = format!("unknown chaincode `{}` in `{}`", self.name, caller.channel);
+            let help = names_or(
+                "use one of",
+                &known,
+                "deploy it, as `fabkube explain chaincode` shows",
+            );
+            problems.push(Problem::new(Code::FK0601, message).help(help));
+        }
+        problems.stop_on_errors()
+    }
+}
+
+/// Pipes and files get the exact bytes, and terminals whole lines without control characters.
+fn print_answer(answer: &[u8]) -> anyhow::Result<()> {
+    let mut out = terminal::exact();
+    if out.is_terminal() {
+        for line in String::from_utf8_lossy(answer).lines() {
+            terminal::print(format!("{line}\n"))?;
+        }
+    } else {
+        out.write_all(answer)?;
+    }
+    Ok(out.flush()?)
+}

@@ -1,0 +1,210 @@
+//! `fabkube connect`: the network on localhost.
+
+mod debug;
+mod variables;
+
+use super::live_args::{self, interrupted};
+use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::terminal::one_line;
+use crate::cli::{Exit, print, report};
+use anyhow::{Context, bail};
+use debug::{Debugged, Wanted};
+use fabkube_generate::pipeline::WantedUser;
+use fabkube_live::cluster::{Cluster, Tunnel};
+use fabkube_model::network::{Forward, LOCALHOST, Network};
+use futures_util::future::join_all;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::net::Ipv4Addr;
+use std::process::Command;
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
+use variables::Variables;
+
+/// A client that retries would repeat a message many times.
+const SILENCE: Duration = Duration::from_secs(30);
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Print the variables of this organization, by name, Domain or MSP ID (default: the first
+    /// with peers)
+    #[arg(long, value_name = "ORG")]
+    org: Option<String>,
+    /// Print the variables of this user, such as `User1` or `Admin` (default: the organization's
+    /// first user)
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
+    /// Send the calls of the organization's peers to this chaincode on your machine (default port:
+    /// 9999)
+    #[arg(long, value_name = "CHAINCODE[=PORT]", value_parser = debug::parse)]
+    debug: Option<Wanted>,
+    /// Run this program with the variables, and end when it ends
+    #[arg(last = true, value_name = "PROGRAM")]
+    command: Vec<String>,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+impl Args {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let project = &args.running_project();
+        let wanted = WantedUser {
+            org: self.org.as_deref(),
+            user: self.user.as_deref(),
+        };
+        let local = args.quietly(|problems| wanted.select(project, problems))?;
+        let network = &local.network;
+        let debugged = self.debug.as_ref();
+        let debugged = debugged
+            .map(|wanted| args.reported(|problems| Debugged::new(&local, wanted, problems)));
+        let debugged = debugged.transpose()?;
+
+        self.cluster.access(network).run(args, async |cluster| {
+            let found = cluster.workloads(&network.org(local.org).namespace).await?;
+            let mut servers = debugged.iter().flat_map(Debugged::servers);
+            let missing = match found
+                .values()
+                .any(|workload| workload.network == network.name)
+            {
+                true => servers
+                    .find(|server| !found.contains_key(server))
+                    .map(|server| &server.name),
+                false => Some(&network.name),
+            };
+            if let Some(name) = missing {
+                let deploy = live_args::commands(args, &cluster).deploy();
+                report::error(format!(
+                    "error: `{name}` does not run in the cluster `{}`\n  help: run {deploy}",
+                    cluster.context
+                ));
+                bail!(Exit(1));
+            }
+            let mut forwards = network.forwards();
+            let listeners = listen(&mut forwards).await?;
+            let mut variables = Variables::new(&local, &forwards);
+            if let Some(debugged) = &debugged {
+                variables = debugged.variables();
+            }
+
+            let messages = Messages::default();
+            let session = async {
+                tokio::select! {
+                    biased;
+                    () = interrupted(), if self.command.is_empty() => Ok(()),
+                    ended = self.use_variables(&variables, network, &forwards) => ended,
+                    () = serve(&cluster, listeners, &forwards, &messages) => Ok(()),
+                }
+            };
+            match &debugged {
+                Some(debugged) => debugged.around(&cluster, &messages, session).await,
+                None => session.await,
+            }
+        })
+    }
+
+    /// Runs the user's program; or prints the variables, and never returns.
+    async fn use_variables(
+        &self,
+        variables: &Variables,
+        network: &Network,
+        forwards: &[Forward],
+    ) -> anyhow::Result<()> {
+        let [program, arguments @ ..] = &self.command[..] else {
+            print(variables.for_shell())?;
+            for Forward { name, port, .. } in forwards.iter().take(report::MOST_LINES) {
+                report::line(format!("{LOCALHOST}:{port} → {name}"));
+            }
+            report::line(format!(
+                "connected to the network `{}`; press Ctrl-C to stop",
+                network.name
+            ));
+            return std::future::pending().await;
+        };
+
+        let mut command = Command::new(program);
+        let child = command.args(arguments).envs(variables.all()).spawn();
+        let mut child = child.with_context(|| format!("cannot run `{program}`"))?;
+        let status = loop {
+            // The terminal also sends Ctrl-C to the program, and a debugger goes on after it.
+            tokio::select! {
+                _ = tokio::signal::ctrl_c() => {}
+                // Unlike `Child::kill`, this lets the program end its own children.
+                () = live_args::terminated() => drop(Command::new("kill").arg(child.id().to_string()).status()),
+                () = tokio::time::sleep(Duration::from_millis(50)) => {}
+            }
+            if let Some(status) = child.try_wait()? {
+                break status;
+            }
+        };
+        match status.code() {
+            Some(0) => Ok(()),
+            code => bail!(Exit(
+                code.and_then(|code| code.try_into().ok()).unwrap_or(1)
+            )),
+        }
+    }
+}
+
+/// Opens the ports, and replaces those that are taken.
+async fn listen(forwards: &mut [Forward]) -> anyhow::Result<Vec<TcpListener>> {
+    let (mut listeners, mut taken) = (Vec::new(), Vec::new());
+    for Forward { port, .. } in forwards {
+        let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).await {
+            Ok(listener) => listener,
+            Err(_) => {
+                taken.push(port.to_string());
+                let any = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await;
+                any.context("cannot listen on localhost")?
+            }
+        };
+        *port = listener.local_addr()?.port();
+        listeners.push(listener);
+    }
+    if !taken.is_empty() {
+        let taken = fabkube_model::diag::first(5, taken.iter());
+        report::line(format!(
+            "note: using other ports, because another program listens at {taken}"
+        ));
+    }
+    Ok(listeners)
+}
+
+/// Never returns.
+async fn serve(
+    cluster: &Cluster,
+    listeners: Vec<TcpListener>,
+    forwards: &[Forward],
+    messages: &Messages,
+) {
+    let named = &forwards
+        .iter()
+        .flat_map(|forward| &forward.upstreams)
+        .collect::<Vec<_>>();
+    let report = |reason| messages.say(format!("warning: {reason}"));
+    let tunnels = listeners
+        .into_iter()
+        .zip(forwards)
+        .map(|(listener, forward)| Tunnel {
+            listener,
+            usual: &forward.upstreams,
+            named,
+        });
+    join_all(tunnels.map(|tunnel| cluster.serve(tunnel, &report))).await;
+}
+
+/// When each message was last printed.
+#[derive(Default)]
+struct Messages(RefCell<BTreeMap<String, Instant>>);
+
+impl Messages {
+    fn say(&self, text: String) {
+        let mut said = self.0.borrow_mut();
+        said.retain(|_, last_said| last_said.elapsed() < SILENCE);
+        if let Entry::Vacant(new) = said.entry(text) {
+            report::error(one_line(new.key()));
+            new.insert(Instant::now());
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! `fabkube chaincode events`.
+
+use crate::cli::live::live_args::CallerArgs;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{print, report};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use fabric_proto::ValidationCode;
+use fabric_proto::common::Block;
+use serde_json::json;
+
+#[derive(Debug, clap::Args)]
+pub struct Events {
+    /// The chaincode
+    name: String,
+    /// Begin with this block (default: only new events)
+    #[arg(long, value_name = "BLOCK")]
+    from: Option<u64>,
+    #[command(flatten)]
+    caller: CallerArgs,
+}
+
+impl Events {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        self.caller.run(project, Some(&self.name), async |caller| {
+            let first = self.from.unwrap_or(caller.height().await?);
+            if !caller
+                .live
+                .desired
+                .chaincodes()
+                .any(|chaincode| chaincode.name == self.name)
+            {
+                report::line(format!("note: `{}` is not in network.yaml", self.name));
+            }
+            report::line(format!(
+                "waiting for events of `{}` in `{}`, from block {first}",
+                self.name, caller.channel
+            ));
+            caller
+                .follow(first..u64::MAX, |block| print(self.lines(&block)))
+                .await
+        })
+    }
+
+    fn lines(&self, block: &Block) -> String {
+        let mut lines = String::new();
+        for transaction in block.transactions() {
+            if transaction.code == ValidationCode::VALID
+                && transaction.chaincode == self.name
+                && let Some(event) = transaction.event
+            {
+                let (key, payload) = match String::from_utf8(event.payload) {
+                    Ok(text) => ("payload", text),
+                    Err(binary) => ("payloadBase64", STANDARD.encode(binary.as_bytes())),
+                };
+                let line = json!({"block": block.number(), "transaction": transaction.id, "name": event.event_name, key: payload});
+                lines += &format!("{line}\n");
+            }
+        }
+        lines
+    }
+}

@@ -1,0 +1,114 @@
+//! Explains why a call of a chaincode has failed.
+
+use crate::cli::live::{ledger, live_args, logs};
+use crate::cli::progress::Bar;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::report;
+use crate::cli::terminal::one_line;
+use fabkube_live::live::Caller;
+use fabkube_live::reconcile::status::Commands;
+use fabkube_model::diag::{Code, Problem, Stop, first, near};
+use fabric_client::Invocation;
+use std::time::Duration;
+
+/// The most lines of a stack trace, and the most differences between endorsers.
+const MOST_LINES: usize = 30;
+const MOST_DIFFERENCES: usize = 10;
+
+/// The time that Kubernetes gets to notice a crash.
+const TIME_TO_NOTICE: Duration = Duration::from_secs(1);
+
+/// The lines below the message about an invalid transaction. `lookup` is the command that shows it.
+pub(super) async fn invalid(caller: &Caller, id: &str, lookup: &str) -> String {
+    let explanation = async {
+        let ledger = ledger::open(caller.clone()).ok()?;
+        ledger.find(id, &Bar::new()).await.ok()?.explanation
+    };
+    match explanation.await {
+        Some(explanation) => ledger::text::explanation(&explanation)
+            .trim_end()
+            .to_owned(),
+        None => format!("  help: it has changed nothing; {lookup} says why"),
+    }
+}
+
+/// Prints how the endorsers' results differ.
+pub(super) async fn disagreement(
+    caller: &Caller,
+    invocation: &Invocation,
+    timeout: Duration,
+) -> anyhow::Error {
+    let found = caller.compare(invocation, timeout).await;
+    let mut text =
+        "error: the endorsers computed different results, so nothing was sent\n".to_owned();
+    for difference in found.differences.iter().take(MOST_DIFFERENCES) {
+        text += &format!("  {}:\n", one_line(&difference.subject));
+        for side in &difference.sides {
+            text += &format!(
+                "    {}: {}\n",
+                first(4, side.peers.iter()),
+                one_line(&side.value)
+            );
+        }
+    }
+    report::error(format!(
+        "{text}  likely cause: {}\n  help: {}",
+        found.cause, found.help
+    ));
+    Stop::Reported.into()
+}
+
+/// Prints the stack trace of a chaincode whose process has ended during the call.
+pub(super) async fn crash(
+    caller: &Caller,
+    chaincode: &str,
+    project: &ProjectArgs,
+    commands: &Commands,
+) -> anyhow::Error {
+    let mut trace = Vec::new();
+    if let Ok((network, _)) = live_args::load(project)
+        && let Ok(pods) = logs::select(&network, chaincode)
+    {
+        for _ in 0..3 {
+            tokio::time::sleep(TIME_TO_NOTICE).await;
+            trace = caller.live.cluster.last_trace(&pods).await;
+            if !trace.is_empty() {
+                break;
+            }
+        }
+    }
+    let lines = trace.iter().take(MOST_LINES);
+    let lines: String = lines
+        .map(|line| format!("  | {:.200}\n", line.replace('\t', "    ")))
+        .collect();
+    report::error(format!(
+        "error: the chaincode `{chaincode}` stopped during the call, so nothing was sent\n\
+         {lines}  help: {} shows its whole log",
+        commands.logs(chaincode)
+    ));
+    Stop::Reported.into()
+}
+
+/// Fails if the chaincode has listed its functions, and this is none of them.
+pub(super) fn check_function(
+    chaincode: &str,
+    function: &str,
+    known: &[String],
+) -> Result<(), Stop> {
+    let known: Vec<_> = known.iter().map(String::as_str).collect();
+    if known.is_empty() || known.contains(&function) {
+        return Ok(());
+    }
+    let suggestion = near(function, &known).map(|name| format!("did you mean `{name}`? "));
+    let help = format!(
+        "{}its functions are {}",
+        suggestion.unwrap_or_default(),
+        first(50, known.iter())
+    );
+    let message = format!("the chaincode `{chaincode}` has no function `{function}`");
+    Err(Stop::Refused(
+        Problem::new(Code::FK0601, message)
+            .help(one_line(&help))
+            .into(),
+    ))
+}

@@ -1,0 +1,73 @@
+//! `fabkube channel fetch`: one block of a running channel.
+
+use crate::cli::live::live_args::CallerArgs;
+use crate::cli::output::check_output;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{print, report};
+use fabkube_generate::channel::Inspection;
+use fabkube_model::diag::Place;
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::guard;
+use fabric_client::Position;
+use std::path::PathBuf;
+
+#[derive(Debug, clap::Args)]
+pub struct Fetch {
+    /// `config` for the current configuration, `newest`, `oldest`, or a block number
+    #[arg(default_value = "config", value_parser = position)]
+    block: Position,
+    /// Write the block to this new file, instead of printing it as JSON
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    caller: CallerArgs,
+}
+
+fn position(text: &str) -> Result<Position, &'static str> {
+    match text {
+        "config" => Ok(Position::Config),
+        "newest" => Ok(Position::Newest),
+        "oldest" => Ok(Position::Number(0)),
+        _ => text.parse().map(Position::Number).map_err(|_| {
+            "expected `config`, `newest`, `oldest` or a number; select the channel with `--channel`"
+        }),
+    }
+}
+
+impl Fetch {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        if let Some(file) = &self.output {
+            project.reported(|problems| check_output(file, "a block", problems))?;
+        }
+
+        self.caller.run(project, None, async |caller| {
+            let block = caller.block(self.block).await?;
+            let name = format!("block {} of `{}`", block.number(), caller.channel);
+            if let Some(file) = &self.output {
+                let (bytes, mut mode) = (block.to_bytes(), Mode::Public);
+                // Any member can write a key into the ledger, and must not block updates with it.
+                if guard::holds_key(&bytes) {
+                    report::error(format!(
+                        "warning: {name} contains a private key, which all members can read"
+                    ));
+                    mode = Mode::Secret;
+                }
+                fs::named::write_new(file, &bytes, mode)?;
+                report::line(format!("wrote {name} to {}", file.display()));
+                return Ok(());
+            }
+
+            let version = Some(caller.live.desired.version);
+            let inspection = project.reported(|problems| {
+                Inspection::from_bytes(
+                    &block.to_bytes(),
+                    Place::option(&name),
+                    Some("common.Block"),
+                    version,
+                    problems,
+                )
+            })?;
+            print(inspection.json())
+        })
+    }
+}

@@ -1,0 +1,92 @@
+//! `fabkube history`: the last runs of `apply`, the operator, flows and restores.
+
+use super::live_args;
+use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::formats::TextOrJson;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::table::Table;
+use crate::cli::terminal::{self, Text, one_line};
+use crate::cli::{print, report};
+use fabkube_generate::desired::Desired;
+use fabkube_live::cluster::{self, Cluster};
+use fabkube_live::reconcile::history::Entry;
+use fabkube_model::diag::minute;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Show only this many of the newest runs
+    #[arg(long, value_name = "RUNS", default_value_t = 10)]
+    max: usize,
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    output: TextOrJson,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let (network, wallets) = live_args::load(project)?;
+        let desired = Desired::new(&network, &wallets);
+        self.cluster.access(&network).run(project, async |cluster| {
+            let entries = runs(&desired, &cluster).await?;
+            let entries = &entries[entries.len().saturating_sub(self.max)..];
+
+            match self.output {
+                TextOrJson::Json => print(serde_json::to_string_pretty(entries)? + "\n"),
+                TextOrJson::Text if entries.is_empty() => {
+                    report::line(format!(
+                        "no run has changed the network `{}` yet",
+                        desired.name
+                    ));
+                    Ok(())
+                }
+                TextOrJson::Text => print(text(entries)),
+            }
+        })
+    }
+}
+
+/// The runs in all namespaces of a network, the oldest first.
+pub(super) async fn runs(
+    desired: &Desired,
+    cluster: &Cluster,
+) -> Result<Vec<Entry>, cluster::Error> {
+    let mut entries = Vec::new();
+    for namespace in desired.namespaces() {
+        entries.extend(cluster.history(&desired.name, namespace).await?);
+    }
+    entries.sort_by_key(|entry| entry.time);
+    Ok(entries)
+}
+
+/// A table, with the changes and the reason of each run below its row.
+fn text(entries: &[Entry]) -> String {
+    let word = |value: serde_json::Value| value.as_str().unwrap_or_default().to_owned();
+    let mut table = Table::new(&["TIME", "COMMAND", "OUTCOME", "COMMIT", "WHO"]);
+    for entry in entries {
+        table.row(&[
+            minute(entry.time),
+            word(serde_json::json!(entry.command)),
+            word(serde_json::json!(entry.outcome)),
+            entry.commit.clone().unwrap_or("-".to_owned()),
+            entry.who.clone(),
+        ]);
+    }
+
+    let table = table.text();
+    let mut rows = table.lines();
+    let mut text = format!("{}\n", rows.next().unwrap_or_default());
+    for (row, entry) in rows.zip(entries) {
+        text += &format!("{row}\n");
+        let reason = entry
+            .reason
+            .iter()
+            .map(|reason| format!("reason: {reason}"));
+        for line in entry.changes.iter().cloned().chain(reason) {
+            let line = Text::from(format!("    {}\n", one_line(&line)));
+            text += &line.wrapped(terminal::width()).to_string();
+        }
+    }
+    text
+}

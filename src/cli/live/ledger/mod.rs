@@ -1,0 +1,313 @@
+//! `fabkube ledger`: the transactions, the state and the history of a running channel.
+
+pub(super) mod text;
+
+use super::live_args::CallerArgs;
+use crate::cli::formats::TextOrJson;
+use crate::cli::progress::Bar;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::terminal::one_line;
+use crate::cli::{print, report};
+use anyhow::anyhow;
+use clap::Subcommand;
+use fabkube_live::ledger::{self, Index, Ledger, Selection, Summary};
+use fabkube_live::live::{Caller, Live, Peers};
+use fabkube_model::diag::{Code, Problem, Stop, names_or};
+use fabkube_model::fs::Dir;
+use fabric_proto::common::Block;
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+use std::path::PathBuf;
+
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// List the transactions in the newest blocks
+    #[command(after_help = "Examples:\n  \
+                            fabkube ledger blocks --follow\n  \
+                            fabkube ledger blocks --invalid")]
+    Blocks {
+        /// How many of the newest blocks to show
+        #[arg(long, value_name = "NUMBER", default_value_t = 10)]
+        tail: u64,
+        /// Keep showing new blocks
+        #[arg(long)]
+        follow: bool,
+        /// Show only invalid transactions, from all blocks
+        #[arg(long, conflicts_with_all = ["tail", "follow"])]
+        invalid: bool,
+        #[command(flatten)]
+        common: Common,
+    },
+    /// Show what a transaction has read and written, and why it is invalid
+    #[command(after_help = "Examples:\n  fabkube ledger tx 5d41402abc4b")]
+    Tx {
+        /// Its ID or the start of it; for a transaction without one, BLOCK.POSITION, such as `5.0`
+        id: String,
+        #[command(flatten)]
+        common: Common,
+    },
+    /// List the keys of a chaincode with their values
+    ///
+    /// Private data is shown as hashes.
+    #[command(after_help = "Examples:\n  \
+                            fabkube ledger state assets\n  \
+                            fabkube ledger state assets car1 -o json\n  \
+                            fabkube ledger state assets 'color~name / blue'")]
+    State {
+        #[command(flatten)]
+        keys: Keys,
+        /// Only keys that begin with this; separate the parts of a composite key with ` / `
+        prefix: Option<String>,
+    },
+    /// List all values that a key has had, the newest first
+    #[command(after_help = "Examples:\n  \
+                            fabkube ledger history assets car1\n  \
+                            fabkube ledger history assets car1 --collection prices")]
+    History {
+        #[command(flatten)]
+        keys: Keys,
+        /// The key; separate the parts of a composite key with ` / `
+        key: String,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Common {
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    output: TextOrJson,
+    #[command(flatten)]
+    caller: CallerArgs,
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Keys {
+    /// The chaincode
+    chaincode: String,
+    /// Look in this collection of private data, for a whole key or the start of its hash
+    #[arg(long, value_name = "NAME")]
+    collection: Option<String>,
+    #[command(flatten)]
+    common: Common,
+}
+
+impl Command {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        match self {
+            Self::Blocks {
+                invalid: true,
+                common,
+                ..
+            } => common.caller.run(project, None, async |caller| {
+                let found = indexed(caller, |index| index.invalid(None, u32::MAX)).await?;
+                print(common.output.heading())?;
+                common.output.print(found.into_iter().rev())
+            }),
+            Self::Blocks {
+                tail,
+                follow,
+                common,
+                ..
+            } => common.caller.run(project, None, async |caller| {
+                let height = caller.height().await?;
+                let end = if *follow { u64::MAX } else { height };
+                print(common.output.heading())?;
+                let show = |block: Block| {
+                    common
+                        .output
+                        .print(block.transactions().iter().map(Summary::new))
+                };
+                caller.follow(height.saturating_sub(*tail)..end, show).await
+            }),
+            Self::Tx { id, common } => common.caller.run(project, None, async |caller| {
+                let found = open(caller)?
+                    .find(id, &Bar::new())
+                    .await
+                    .map_err(explained)?;
+                match common.output {
+                    TextOrJson::Text => print(text::transaction(&found)),
+                    TextOrJson::Json => print(serde_json::to_string_pretty(&found)? + "\n"),
+                }
+            }),
+            Self::State { keys, prefix } => keys.state(prefix.as_deref().unwrap_or(""), project),
+            Self::History { keys, key } => keys.history(key, project),
+        }
+    }
+}
+
+/// Lists of transactions can be endless, so as JSON, each is an object on a line of its own.
+impl TextOrJson {
+    fn heading(self) -> String {
+        match self {
+            Self::Text => text::blocks_heading(),
+            Self::Json => String::new(),
+        }
+    }
+
+    fn print(self, transactions: impl Iterator<Item = Summary>) -> anyhow::Result<()> {
+        let mut lines = String::new();
+        for summary in transactions {
+            lines += &match self {
+                Self::Text => text::blocks_row(&summary),
+                Self::Json => serde_json::to_string(&summary)? + "\n",
+            };
+        }
+        print(lines)
+    }
+}
+
+impl Keys {
+    fn state(&self, prefix: &str, project: &ProjectArgs) -> anyhow::Result<()> {
+        let selection = self.selection(prefix);
+        let read = |index: &Index| index.state(&selection, None, usize::MAX);
+        self.list(prefix, project, read, text::state)
+    }
+
+    fn history(&self, key: &str, project: &ProjectArgs) -> anyhow::Result<()> {
+        let read = |index: &Index| match index.key(&self.selection(key))? {
+            Some(key) => index.history(&key, None, u32::MAX),
+            None => Ok(Vec::new()),
+        };
+        self.list(key, project, read, text::history)
+    }
+
+    fn selection(&self, text: &str) -> Selection {
+        Selection {
+            chaincode: self.chaincode.clone(),
+            collection: self.collection.clone(),
+            text: text.to_owned(),
+        }
+    }
+
+    /// Prints what `read` finds for the `wanted` key or prefix, as a `table` or as a JSON array.
+    fn list<T: Serialize>(
+        &self,
+        wanted: &str,
+        project: &ProjectArgs,
+        read: impl Fn(&Index) -> Result<Vec<T>, ledger::Error>,
+        table: fn(&[T]) -> String,
+    ) -> anyhow::Result<()> {
+        let Common { output, caller } = &self.common;
+        caller.run(project, Some(&self.chaincode), async |caller| {
+            let listed = caller.live.desired.chaincodes();
+            let listed: Vec<_> = listed.map(|chaincode| chaincode.name.clone()).collect();
+            let read = |index: &Index| Ok((read(index)?, self.unknown_name(index, &listed)?));
+            let (rows, unknown) = indexed(caller, read).await?;
+            if let Some(problem) = unknown {
+                return Err(Stop::Refused(problem.into()).into());
+            }
+            match output {
+                TextOrJson::Json => print(serde_json::to_string_pretty(&rows)? + "\n"),
+                TextOrJson::Text if rows.is_empty() => {
+                    report::line(match wanted {
+                        "" => "there are no keys".to_owned(),
+                        _ => format!("no key of `{}` matches `{wanted}`", self.chaincode),
+                    });
+                    Ok(())
+                }
+                TextOrJson::Text => print(table(&rows)),
+            }
+        })
+    }
+
+    /// `listed` are the chaincodes in the files. With a snapshot, any name may exist.
+    fn unknown_name(
+        &self,
+        index: &Index,
+        listed: &[String],
+    ) -> Result<Option<Problem>, ledger::Error> {
+        if index.first()? > 0 {
+            return Ok(None);
+        }
+        let unknown = |what: &str, name: &str, mut known: Vec<String>| {
+            known.sort();
+            known.dedup();
+            let known: Vec<_> = known.iter().map(String::as_str).collect();
+            let problem = Problem::new(Code::FK0601, format!("unknown {what} `{name}`"));
+            let help = names_or(
+                "use one of",
+                &known,
+                "`fabkube status` lists the chaincodes",
+            );
+            (!known.contains(&name)).then(|| problem.help(help))
+        };
+        let definition = index.current_definition(&self.chaincode)?;
+        if definition.policy.is_none() {
+            let problem = unknown(
+                "chaincode",
+                &self.chaincode,
+                [&index.chaincodes()?, listed].concat(),
+            );
+            if problem.is_some() {
+                return Ok(problem);
+            }
+        }
+        let mut collections = index.collections(&self.chaincode)?;
+        collections.extend(definition.collections.into_iter().map(|config| config.name));
+        Ok((self.collection.as_ref()).and_then(|name| unknown("collection", name, collections)))
+    }
+}
+
+/// Reads the index of the caller's ledger, and warns if it lacks older blocks.
+async fn indexed<T>(
+    caller: Caller,
+    read: impl Fn(&Index) -> Result<T, ledger::Error>,
+) -> anyhow::Result<T> {
+    let read = |index: &Index| Ok((read(index)?, index.first()?));
+    let found = open(caller)?.indexed(&Bar::new(), read).await;
+    let (value, first) = found.map_err(explained)?;
+    if first > 0 {
+        report::error(format!(
+            "warning: this covers only the blocks from {first} on, because the peers began from a \
+             snapshot\n  help: use `--org` with an organization that has all blocks"
+        ));
+    }
+    Ok(value)
+}
+
+/// The caller's ledger.
+pub(super) fn open(caller: Caller) -> anyhow::Result<Ledger<Peers>> {
+    if !caller.has_peers() {
+        let message = format!("`{}` has no peers in `{}`", caller.org, caller.channel);
+        let help = "use `--org` with an organization that has peers; `fabkube ledger blocks` also \
+                    reads from orderers";
+        return Err(Stop::Refused(Problem::new(Code::FK0601, message).help(help).into()).into());
+    }
+    Ok(Ledger {
+        channel: caller.channel.clone(),
+        cache: cache(&caller.live)?,
+        source: Peers::new(caller),
+    })
+}
+
+/// The folder with the indexes of a network's ledgers, in the user's cache.
+pub(super) fn cache(live: &Live) -> anyhow::Result<Dir> {
+    let named = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
+    let named = named.filter(|path| path.is_absolute());
+    let root = named.or_else(|| Some(std::env::home_dir()?.join(".cache")));
+    let root = root.ok_or_else(|| anyhow!("no home folder found\n  help: set `XDG_CACHE_HOME`"))?;
+
+    let place = format!("{}\n{}", live.cluster.context, live.desired.home());
+    let name = format!(
+        "{}-{:.12}",
+        live.desired.name,
+        hex::encode(Sha256::digest(place))
+    );
+    Ok(Dir::anywhere(&root.join("fabkube").join(name))?)
+}
+
+/// Adds the remedy. Wrong names end with exit code 1.
+pub(super) fn explained(error: ledger::Error) -> anyhow::Error {
+    let text = one_line(&error.to_string());
+    match error {
+        ledger::Error::Peer(failure) => failure.into(),
+        ledger::Error::Unknown(_) => {
+            let help = "`fabkube ledger blocks` lists the newest transactions";
+            Stop::Refused(Problem::new(Code::FK0601, text).help(help).into()).into()
+        }
+        ledger::Error::BrokenChain(_) => anyhow!("{text}\n  help: run `fabkube status`"),
+        ledger::Error::Index(_) | ledger::Error::DamagedIndex | ledger::Error::Cache(_) => {
+            anyhow!("{text}\n  help: set `XDG_CACHE_HOME` to a writable folder with free space")
+        }
+    }
+}

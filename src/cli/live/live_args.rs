@@ -1,0 +1,241 @@
+//! Options and errors of the commands that talk to the running network.
+
+use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::project_args::{ProjectArgs, option};
+use crate::cli::terminal::{Text, one_line};
+use crate::cli::{Exit, report};
+use anyhow::anyhow;
+use fabkube_generate::crypto::Wallet;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::pipeline::{self, SelectedCaller, WantedCaller};
+use fabkube_live::cluster::{self, Cluster};
+use fabkube_live::ledger::Failure;
+use fabkube_live::live::{Caller, Live};
+use fabkube_live::reconcile::status::Commands;
+use fabkube_model::diag::{Severity, Stop};
+use fabkube_model::fs::Dir;
+use fabkube_model::network::Network;
+use fabric_client::Error;
+
+#[derive(Debug, clap::Args)]
+pub struct CallerArgs {
+    /// The channel, if there are several
+    #[arg(long, value_name = "NAME")]
+    channel: Option<String>,
+    /// Act for this organization, by name, Domain or MSP ID (default: the first in the channel)
+    #[arg(long, value_name = "ORG")]
+    org: Option<String>,
+    /// Sign as this user, such as `User1` or `Admin` (default: the organization's first user)
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+/// Reads the project. Its warnings are left to `check`: they would bury the command's result.
+pub fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
+    project.quietly(|problems| pipeline::wallets(&project.running_project(), problems))
+}
+
+/// Ends at Ctrl-C or SIGTERM. From its first poll on, these no longer end the program.
+pub async fn interrupted() {
+    tokio::select! {
+        () = terminated() => {}
+        _ = tokio::signal::ctrl_c() => {}
+    }
+}
+
+/// The same for SIGTERM and the end of the terminal.
+pub async fn terminated() {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        if let (Ok(mut term), Ok(mut hangup)) = (
+            signal(SignalKind::terminate()),
+            signal(SignalKind::hangup()),
+        ) {
+            tokio::select! {
+                _ = term.recv() => return,
+                _ = hangup.recv() => return,
+            }
+        }
+    }
+    std::future::pending().await
+}
+
+/// Prints a text, and returns the error for the exit code after Ctrl-C.
+pub fn interruption(text: impl Into<Text>) -> anyhow::Error {
+    report::error(text);
+    Exit(130).into()
+}
+
+/// The git commit of a project, for the history.
+pub fn commit(project: &ProjectArgs) -> Option<String> {
+    Dir::named(&project.project(None).dir).ok()?.commit()
+}
+
+impl ClusterArgs {
+    /// Selects the cluster of a network, also for the commands in messages.
+    pub fn access(&self, network: &Network) -> Access {
+        Access {
+            context: self.select(network),
+        }
+    }
+}
+
+/// The cluster that a command uses. By default, that of the current context or of the pod.
+#[derive(Default)]
+pub struct Access {
+    context: Option<String>,
+}
+
+impl Access {
+    /// Runs a command with access to the cluster, and adds remedies to its errors. Warns of a wrong
+    /// clock first.
+    pub fn run(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        self.run_optional(project, async |cluster| {
+            let mut cluster = cluster?;
+            cluster.compare_clocks().await;
+            if let Some(mut problem) = cluster.wrong_clock() {
+                problem.severity = Severity::Warning;
+                report::error(report::in_color(&problem));
+            }
+            command(cluster).await
+        })
+    }
+
+    /// The same for a command that may not need a cluster.
+    pub fn run_optional(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        block_on(self.with_cluster(project, command))
+    }
+
+    /// The same for a command that plans changes, which a wrong clock stops.
+    pub async fn for_changes(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let checked = async |cluster: Result<Cluster, cluster::Error>| {
+            let mut cluster = cluster?;
+            cluster.compare_clocks().await;
+            match cluster.wrong_clock() {
+                Some(problem) => Err(Stop::from(problem).into()),
+                None => command(cluster).await,
+            }
+        };
+        self.with_cluster(project, checked).await
+    }
+
+    async fn with_cluster(
+        &self,
+        project: &ProjectArgs,
+        command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let context = self.context.as_deref();
+        let result = command(Cluster::new(context).await).await;
+        result.map_err(|error| {
+            match (error.downcast_ref::<cluster::Error>(), error.downcast_ref()) {
+                (Some(error), _) => {
+                    anyhow!("{}\n  help: {}", one_line(&error.to_string()), error.help())
+                }
+                (_, Some(failure)) => explained(failure, &commands_for(project, context)),
+                _ => error,
+            }
+        })
+    }
+}
+
+/// Runs the asynchronous part of a command.
+pub fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let result = runtime.block_on(command);
+    // A DNS lookup that hangs must not delay the exit.
+    runtime.shutdown_background();
+    result
+}
+
+/// Writes commands for the same project and cluster.
+pub fn commands(project: &ProjectArgs, cluster: &Cluster) -> Commands {
+    commands_for(project, cluster.selected.as_deref())
+}
+
+/// The same for the name of a context.
+fn commands_for(project: &ProjectArgs, context: Option<&str>) -> Commands {
+    Commands {
+        fabkube_options: project.repeated(),
+        kubectl_options: context.map_or(String::new(), |name| option("--context", name)),
+    }
+}
+
+impl CallerArgs {
+    /// Runs a command as the selected user. `chaincode` narrows the defaults.
+    pub fn run(
+        &self,
+        project: &ProjectArgs,
+        chaincode: Option<&str>,
+        command: impl AsyncFnOnce(Caller) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let (network, wallets) = load(project)?;
+        let wanted = WantedCaller {
+            channel: self.channel.as_deref(),
+            org: self.org.as_deref(),
+            user: self.user.as_deref(),
+            chaincode,
+        };
+        let SelectedCaller {
+            channel,
+            org,
+            user,
+            note,
+        } = project.reported(|problems| {
+            wanted.select(&network, &wallets).map_err(|problem| {
+                problems.push(*problem);
+                Stop::Reported
+            })
+        })?;
+        if let Some(note) = note {
+            report::line(format!("note: {note}"));
+        }
+
+        self.cluster.access(&network).run(project, async |cluster| {
+            let desired = Desired::new(&network, &wallets);
+            let org = desired.orgs[org.index()].name.clone();
+            let live = Live::new(desired, wallets, cluster).into();
+            command(Caller {
+                live,
+                org,
+                user,
+                channel,
+            })
+            .await
+        })
+    }
+}
+
+/// Errors that the user's arguments cause end with exit code 1.
+fn explained(failure: &Failure, commands: &Commands) -> anyhow::Error {
+    let (text, status) = (one_line(&failure.to_string()), commands.status());
+    report::error(&match &failure.error {
+        Error::Chaincode(message) => format!("error: the chaincode failed: {}", one_line(message)),
+        Error::NotFound(_) => {
+            format!("error: {text}\n  help: {status} lists the chaincodes, channels and heights")
+        }
+        Error::Denied(_) => format!(
+            "error: {text}\n  \
+             help: select another user with `--user` or `--org`; {} checks their certificates",
+            commands.fabkube("crypto verify")
+        ),
+        _ => return anyhow!("{text}\n  help: run {status} to find the cause"),
+    });
+    Stop::Reported.into()
+}

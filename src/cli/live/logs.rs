@@ -1,0 +1,158 @@
+//! `fabkube logs`.
+
+use super::live_args;
+use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{report, terminal};
+use anyhow::bail;
+use fabkube_live::cluster::{Logs, Pods};
+use fabkube_model::diag::{Code, Place, Problem, Stop, names_or};
+use fabkube_model::network::{Content, Network, Org, Workload, names};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// A node (`org1-peer0` or `peer0.org1.example.com`), a chaincode, an organization, or
+    /// `operator`
+    name: String,
+    /// Keep printing new lines, also after pods restart
+    #[arg(short, long)]
+    follow: bool,
+    /// Override values.yaml with the settings in this file; repeatable, the last file wins
+    // This replaces the global option, which has `-f`, and passes its values to it.
+    #[arg(long, value_name = "FILE", help_heading = "Project")]
+    values: Vec<PathBuf>,
+    /// Print only this many earlier lines of each pod (default: all; with `--follow`, 10)
+    #[arg(long, value_name = "LINES")]
+    tail: Option<u32>,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let (network, _) = live_args::load(project)?;
+        let pods = project.reported(|problems| {
+            select(&network, &self.name).map_err(|problem| {
+                problems.push(*problem);
+                Stop::Reported
+            })
+        })?;
+        // A chaincode can have replicas, or a Job for each peer.
+        let is_one = pods.len() == 1
+            && !network
+                .chaincodes
+                .iter()
+                .any(|chaincode| chaincode.name == self.name);
+        let logs = Logs {
+            pods: &pods,
+            follow: self.follow,
+            tail: self.tail.or(self.follow.then_some(10)),
+            print: &|pod, line| {
+                // Fabric's logs have colors, which would be printed as escapes.
+                let line = anstream::adapter::strip_str(line);
+                terminal::print(match is_one {
+                    true => format!("{line}\n"),
+                    false => format!("[{pod}] {line}\n"),
+                })
+            },
+        };
+        self.cluster.access(&network).run(project, async |cluster| {
+            if cluster.logs(&logs).await? == 0 {
+                let commands = live_args::commands(project, &cluster);
+                // `status` does not see the Jobs that peers start.
+                let mut builders = network.orgs.iter().filter_map(Org::k8s_builder);
+                let next = match builders.find(|builder| {
+                    pods.iter()
+                        .any(|selected| selected.namespace == builder.namespace)
+                }) {
+                    Some(builder) => commands.kubectl(&builder.namespace, "get events"),
+                    None => commands.status(),
+                };
+                report::error(format!(
+                    "error: no pod of `{}` has started\n  help: run {next} to find the cause",
+                    self.name
+                ));
+                bail!(Stop::Reported);
+            }
+            Ok(())
+        })
+    }
+}
+
+/// Everything that has this name.
+pub(super) fn select<'a>(
+    network: &'a Network,
+    name: &str,
+) -> Result<BTreeSet<Pods<'a>>, Box<Problem>> {
+    let mut found = BTreeSet::new();
+    for org in &network.orgs {
+        let nodes = org.nodes.iter().filter(|node| node.common_name == name);
+        let servers = org
+            .chaincodes
+            .iter()
+            .filter(|server| server.chaincode == name);
+        let names: BTreeSet<_> = nodes
+            .map(|node| &node.name)
+            .chain(servers.map(|server| &server.name))
+            .collect();
+        let is_meant = |workload: &&Workload| {
+            org.is_selected_by(name) || workload.name == name || names.contains(&workload.name)
+        };
+        found.extend(org.workloads().filter(is_meant).map(pods_of));
+    }
+
+    let chaincodes = network
+        .chaincodes
+        .iter()
+        .filter(|chaincode| chaincode.name == name);
+    for install in chaincodes.flat_map(|chaincode| &chaincode.installs) {
+        let org = &network.orgs[install.org.index()];
+        match install.content {
+            Content::Service { .. } => {}
+            Content::Job { .. } => found.extend(org.k8s_builder().map(|builder| Pods {
+                namespace: &builder.namespace,
+                selector: names::package_jobs_selector(&install.label),
+            })),
+            // Its containers are not pods, but peers log why they cannot build or start them.
+            Content::Source { .. } => found.extend(org.nodes.iter().map(|node| pods_of(node))),
+        }
+    }
+    let operators = network.operators();
+    let workloads = operators.iter().map(|operator| &operator.workload);
+    for workload in workloads.filter(|workload| name == names::OPERATOR || name == workload.name) {
+        let mut namespaces = network.orgs.iter().map(|org| &*org.namespace);
+        let namespace = namespaces.find(|namespace| *namespace == workload.namespace);
+        found.extend(namespace.map(|namespace| Pods {
+            namespace,
+            selector: workload.selector.clone(),
+        }));
+    }
+    if !found.is_empty() {
+        return Ok(found);
+    }
+
+    let installed = network
+        .chaincodes
+        .iter()
+        .filter(|chaincode| !chaincode.installs.is_empty());
+    let mut known: Vec<_> = installed
+        .map(|chaincode| &*chaincode.name)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect();
+    known.extend(operators.first().map(|_| names::OPERATOR));
+    known.extend(network.orgs.iter().map(|org| &*org.short_name));
+    known.extend(network.nodes().map(|node| &*node.name));
+    let message = format!("no node, organization or installed chaincode is called `{name}`");
+    let problem = Problem::new(Code::FK0601, message).at(&Place::option(name));
+    Err(problem.help(names_or("use one of", &known, "")).into())
+}
+
+fn pods_of(workload: &Workload) -> Pods<'_> {
+    Pods {
+        namespace: &workload.namespace,
+        selector: workload.selector.clone(),
+    }
+}

@@ -1,0 +1,178 @@
+//! `fabkube status`: whether the running network works, and why not.
+
+mod text;
+
+pub use text::{headline, problem};
+
+use super::live_args;
+use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::terminal::{self, Text, one_line};
+use crate::cli::{duration, print, report};
+use anyhow::anyhow;
+use clap::ValueEnum;
+use fabkube_generate::desired::Desired;
+use fabkube_live::cluster;
+use fabkube_live::live::Live;
+use fabkube_live::reconcile::status::{Cause, Commands, Health, Status};
+use fabkube_model::diag::Stop;
+use fabkube_model::input::watch::Watch;
+use serde::Serialize;
+use std::time::Duration;
+use time::OffsetDateTime;
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// The pause between two observations.
+const POLL_PERIOD: Duration = Duration::from_secs(2);
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Keep running, and show the status again whenever it or your files change
+    #[arg(short, long, conflicts_with = "wait")]
+    watch: bool,
+    /// Wait until the network is healthy
+    #[arg(long)]
+    wait: bool,
+    /// How long `--wait` waits
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::timeout, requires = "wait")]
+    timeout: Duration,
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    output: Format,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+}
+
+/// Computes the status of one network, as often as needed.
+struct Monitor {
+    live: Live,
+    commands: Commands,
+    format: Format,
+}
+
+impl Args {
+    pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        let mut files = Watch::default();
+        if self.watch {
+            files.restart(&project.project(None));
+        }
+        let (network, wallets) = live_args::load(project)?;
+        self.cluster.access(&network).run(project, async |cluster| {
+            let monitor = Monitor {
+                commands: live_args::commands(project, &cluster),
+                live: Live::new(Desired::new(&network, &wallets), wallets, cluster),
+                format: self.output,
+            };
+            let until = Instant::now() + self.timeout;
+            let mut status = monitor.status().await?;
+            if self.watch {
+                return monitor.watch(status, files, project).await;
+            }
+            if self.wait && timeout_at(until, monitor.wait(&mut status)).await.is_err() {
+                report::error(format!(
+                    "the network is not healthy after {:?}",
+                    self.timeout
+                ));
+            }
+
+            let printed = print(monitor.text(&status)?);
+            // A closed pipe must not turn a bad result into exit code 0.
+            match status.health {
+                Health::Healthy => printed,
+                Health::Unhealthy => Err(Stop::Reported.into()),
+                Health::Unknown => Err(anyhow!("not everything could be checked")),
+            }
+        })
+    }
+}
+
+impl Monitor {
+    async fn status(&self) -> Result<Status, cluster::Error> {
+        let observed = self.live.examine().await?;
+        Ok(Status::new(
+            &self.live.desired,
+            &observed,
+            &self.commands,
+            OffsetDateTime::now_utc(),
+        ))
+    }
+
+    /// The next status. A cluster that has answered before may come back.
+    async fn next(&self) -> Status {
+        loop {
+            sleep(POLL_PERIOD).await;
+            match self.status().await {
+                Ok(status) => return status,
+                Err(error) => report::error(format!("warning: {}", one_line(&error.to_string()))),
+            }
+        }
+    }
+
+    /// Updates `status` until it is healthy, or until waiting cannot help.
+    async fn wait(&self, status: &mut Status) {
+        let mut reported = None;
+        while status.health != Health::Healthy
+            && let Some(first) = status.problems.first()
+            && !matches!(
+                first.cause,
+                Cause::OtherNetwork | Cause::Damaged | Cause::NoCredentials | Cause::NoAccess
+            )
+        {
+            if reported.replace(first.message.clone()).as_ref() != Some(&first.message) {
+                report::line(format!("waiting: {}", text::headline(first)));
+            }
+            *status = self.next().await;
+        }
+    }
+
+    async fn watch(
+        mut self,
+        mut status: Status,
+        mut files: Watch,
+        project: &ProjectArgs,
+    ) -> anyhow::Result<()> {
+        let mut shown = Text::default();
+        loop {
+            let text = self.text(&status)?;
+            if text != shown {
+                if self.format == Format::Text {
+                    terminal::clear()?;
+                }
+                print(text.clone())?;
+                shown = text;
+            }
+            if files.change().is_some() {
+                files.restart(&project.project(None));
+                // While the files have errors, which `load` prints, the last good ones count.
+                if let Ok((network, wallets)) = live_args::load(project) {
+                    self.live =
+                        Live::new(Desired::new(&network, &wallets), wallets, self.live.cluster);
+                }
+            }
+            status = self.next().await;
+        }
+    }
+
+    fn text(&self, status: &Status) -> serde_json::Result<Text> {
+        #[derive(Serialize)]
+        struct Json<'a> {
+            context: &'a str,
+            #[serde(flatten)]
+            status: &'a Status,
+        }
+
+        let context = &self.live.cluster.context;
+        Ok(match self.format {
+            Format::Text => text::text(status, context),
+            Format::Json => {
+                (serde_json::to_string_pretty(&Json { context, status })? + "\n").into()
+            }
+        })
+    }
+}

@@ -1,0 +1,240 @@
+//! The status for people: problems first, then a table each of nodes, channels and chaincodes.
+
+use crate::cli::table::Table;
+use crate::cli::terminal::{self, Text, one_line};
+use anstyle::AnsiColor;
+use fabkube_live::reconcile::observed::Definition;
+use fabkube_live::reconcile::status::{
+    Finding, Health, LedgerStatus, NodeStatus, Quorum, Severity, Status,
+};
+use fabkube_model::diag::{count, first};
+use std::collections::BTreeMap;
+
+/// With more nodes, those in the same state share a row.
+const MOST_NODES: usize = 16;
+
+/// With more channels, a node's row only names those in which it is behind.
+const MOST_CHANNELS: usize = 4;
+
+pub fn text(status: &Status, context: &str) -> Text {
+    let health = match status.health {
+        Health::Healthy => paint(AnsiColor::Green, "healthy"),
+        Health::Unhealthy => paint(AnsiColor::Red, "not healthy"),
+        Health::Unknown => paint(AnsiColor::Yellow, "only partly visible"),
+    };
+    let namespaces = first(3, status.namespaces.iter());
+    let mut text = Text::from(format!("network `{}` is ", status.network));
+    text.push(health)
+        .push(format!(" (context {context}, namespace {namespaces})\n"));
+
+    for finding in &status.problems {
+        text.push("\n").push(problem(finding));
+    }
+    let mut text = text.wrapped(terminal::width());
+    let tables = [nodes(status), channels(status), chaincodes(status)];
+    for table in tables.iter().filter(|table| !table.is_empty()) {
+        text.push("\n").push(table.text());
+    }
+    text
+}
+
+/// Who has the problem, and what it is.
+pub fn headline(finding: &Finding) -> String {
+    one_line(&format!(
+        "{}: {}",
+        first(4, finding.subjects.iter()),
+        finding.message
+    ))
+}
+
+/// A finding with its details and its remedy.
+pub fn problem(finding: &Finding) -> Text {
+    let mut text = match finding.severity {
+        Severity::Error => paint(AnsiColor::Red, "error"),
+        Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),
+        Severity::Warning => paint(AnsiColor::Yellow, "warning"),
+    };
+    let details: String = finding
+        .details
+        .iter()
+        .map(|line| format!("  | {:.400}\n", one_line(line)))
+        .collect();
+    let (headline, help) = (headline(finding), one_line(&finding.help));
+    text.push(format!(": {headline}\n{details}  help: {help}\n"));
+    text
+}
+
+fn nodes(status: &Status) -> Table {
+    let mut ledgers: BTreeMap<&str, Vec<(&str, &LedgerStatus)>> = BTreeMap::new();
+    for channel in &status.channels {
+        for ledger in &channel.nodes {
+            ledgers
+                .entry(&ledger.name)
+                .or_default()
+                .push((&channel.name, ledger));
+        }
+    }
+
+    let is_large = status.nodes.len() > MOST_NODES;
+    let mut rows: Vec<(Vec<&NodeStatus>, [String; 5])> = Vec::new();
+    for node in &status.nodes {
+        let ledgers = ledgers.remove(&*node.name).unwrap_or_default();
+        let cells = [
+            cell(node.ready.map(|ready| if ready { "yes" } else { "no" })),
+            cell(node.version.as_ref()),
+            node.restarts.to_string(),
+            cell(node.outdated.then_some("yes")),
+            match is_large || ledgers.len() > MOST_CHANNELS {
+                true => lags(&ledgers),
+                false => first(
+                    MOST_CHANNELS,
+                    ledgers
+                        .iter()
+                        .map(|(channel, ledger)| height(channel, ledger)),
+                ),
+            },
+        ];
+        match rows
+            .iter_mut()
+            .find(|(nodes, known)| is_large && nodes[0].role == node.role && *known == cells)
+        {
+            Some((nodes, _)) => nodes.push(node),
+            None => rows.push((vec![node], cells)),
+        }
+    }
+
+    let mut table = Table::new(&["NODE", "READY", "VERSION", "RESTARTS", "OUTDATED", "HEIGHT"]);
+    for (nodes, cells) in rows {
+        let names = first(2, nodes.iter().map(|node| &node.name));
+        table.row(&[&[names], &cells[..]].concat());
+    }
+    table
+}
+
+fn height(channel: &str, ledger: &LedgerStatus) -> String {
+    match ledger.lag {
+        Some(lag @ 1..) => format!("{channel} {} ({lag} behind)", cell(ledger.height)),
+        _ => format!("{channel} {}", cell(ledger.height)),
+    }
+}
+
+fn lags(ledgers: &[(&str, &LedgerStatus)]) -> String {
+    let behind: Vec<_> = ledgers
+        .iter()
+        .filter(|(_, ledger)| ledger.lag != Some(0))
+        .collect();
+    match behind[..] {
+        [] => format!("up to date in {}", count(ledgers.len(), "channel")),
+        _ => first(
+            MOST_CHANNELS,
+            behind
+                .iter()
+                .map(|(channel, ledger)| height(channel, ledger)),
+        ),
+    }
+}
+
+fn channels(status: &Status) -> Table {
+    let quorum = |Quorum {
+                      consenters,
+                      needed,
+                      up,
+                      unknown,
+                  }| match unknown {
+        0 => format!("{up} of {consenters} up, {needed} needed"),
+        _ => format!("{up} of {consenters} up, {unknown} not visible, {needed} needed"),
+    };
+    let mut table = Table::new(&["CHANNEL", "HEIGHT", "CONSENSUS", "LEADER", "QUORUM"]);
+    for channel in &status.channels {
+        table.row(&[
+            channel.name.clone(),
+            cell(channel.height),
+            cell(channel.consensus.as_ref()),
+            cell(channel.leader.as_ref()),
+            cell(channel.quorum.map(quorum)),
+        ]);
+    }
+    table
+}
+
+fn chaincodes(status: &Status) -> Table {
+    let share = |all: &BTreeMap<String, bool>| {
+        let yes = all.values().filter(|is_yes| **is_yes).count();
+        (!all.is_empty()).then(|| format!("{yes} of {}", all.len()))
+    };
+    let mut table = Table::new(&[
+        "CHAINCODE",
+        "CHANNEL",
+        "VERSION",
+        "SEQUENCE",
+        "APPROVALS",
+        "SERVERS",
+        "RESTARTS",
+    ]);
+    for chaincode in &status.chaincodes {
+        let mut row = |definition: Option<&Definition>, remark: &str, servers: Option<String>| {
+            table.row(&[
+                chaincode.name.clone(),
+                chaincode.channel.clone(),
+                cell(definition.map(|definition| &definition.version)) + remark,
+                cell(definition.and_then(|definition| definition.sequence)),
+                cell(definition.and_then(|definition| share(&definition.approvals))),
+                cell(servers.as_ref()),
+                cell(servers.map(|_| chaincode.restarts)),
+            ]);
+        };
+        // The servers belong to the definition in the files.
+        let servers = share(&chaincode.servers);
+        if chaincode.committed.is_some() || chaincode.pending.is_none() {
+            row(
+                chaincode.committed.as_ref(),
+                "",
+                servers.clone().filter(|_| chaincode.pending.is_none()),
+            );
+        }
+        if chaincode.pending.is_some() {
+            row(chaincode.pending.as_ref(), " (pending)", servers);
+        }
+    }
+    table
+}
+
+fn cell(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
+}
+
+fn paint(color: AnsiColor, word: &str) -> Text {
+    let mut text = Text::default();
+    text.paint(color.on_default().bold(), word);
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabkube_model::network::Role;
+
+    #[test]
+    fn a_large_network_shows_only_unusual_nodes_separately() {
+        let peer = |number| NodeStatus {
+            name: format!("peer{number}"),
+            namespace: String::new(),
+            role: Role::Peer,
+            msp_id: String::new(),
+            ready: Some(number != 57),
+            version: None,
+            restarts: 0,
+            outdated: false,
+        };
+        let status = Status {
+            nodes: (0..100).map(peer).collect(),
+            ..Status::default()
+        };
+        let table = nodes(&status).text();
+        let names: Vec<_> = table
+            .lines()
+            .filter_map(|line| line.split("  ").next())
+            .collect();
+        assert_eq!(names, ["NODE", "peer0, peer1 and 97 more", "peer57"]);
+    }
+}

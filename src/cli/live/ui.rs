@@ -1,0 +1,202 @@
+//! `fabkube ui`: connects the pages of `fabkube_live::ui` to the project and its cluster.
+
+use super::apply::{self, Target};
+use super::live_args;
+use super::{history, ledger};
+use crate::cli::cluster_args::ClusterArgs;
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::{print, report};
+use anyhow::Context;
+use fabkube_generate::crypto::Wallet;
+use fabkube_generate::desired::Desired;
+use fabkube_generate::graph::Graph;
+use fabkube_generate::pipeline::WantedCaller;
+use fabkube_live::cluster::{self, Cluster};
+use fabkube_live::live::{Caller, Live, Peers};
+use fabkube_live::reconcile::history::Entry;
+use fabkube_live::reconcile::status::{Commands, Status};
+use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
+use fabkube_model::fs::{self, Mode};
+use fabkube_model::input::watch::Watch;
+use fabkube_model::network::Network;
+use std::process::{Command, Stdio};
+use std::rc::Rc;
+use std::time::Duration;
+use time::OffsetDateTime;
+use tokio::sync::OnceCell;
+
+/// How often the project's files are checked for changes.
+const POLL_PERIOD: Duration = Duration::from_secs(1);
+
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// The port on 127.0.0.1 (default: a free one)
+    #[arg(long, value_name = "PORT")]
+    port: Option<u16>,
+    /// Do not start a browser
+    #[arg(long)]
+    no_open: bool,
+    #[command(flatten)]
+    cluster: ClusterArgs,
+}
+
+/// The project as it was read at one time, and its network.
+struct Session<'a> {
+    args: &'a ProjectArgs,
+    commands: Commands,
+    live: Rc<Live>,
+    site: Site<Peers>,
+    /// Rendering takes a while, so the first page does not wait for it.
+    target: OnceCell<Result<Target, String>>,
+}
+
+impl Args {
+    pub fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
+        let mut files = Watch::default();
+        files.restart(&args.project(None));
+        let (network, wallets) = live_args::load(args)?;
+        self.cluster.access(&network).run(args, async |cluster| {
+            let mut session = Self::session(args, &network, wallets, &cluster)?;
+            let port = self.port.unwrap_or(0);
+            let server = Server::bind(port).await.with_context(|| {
+                format!("cannot listen on port {port}; choose another with `--port`")
+            })?;
+            print(format!("{}\n", server.url()))?;
+            report::line("press Ctrl-C to stop");
+            let launcher = (!self.no_open).then(|| open(&server));
+
+            loop {
+                let changed = async {
+                    while files.change().is_none() {
+                        tokio::time::sleep(POLL_PERIOD).await;
+                    }
+                };
+                tokio::select! {
+                    () = server.serve(&session.site, &session) => {}
+                    () = changed => {}
+                    () = live_args::interrupted() => break,
+                }
+                files.restart(&args.project(None));
+                match live_args::load(args) {
+                    Ok((network, wallets)) => {
+                        session = Self::session(args, &network, wallets, &cluster)?;
+                    }
+                    // `load` has printed the errors. The last good files count, except for the plan.
+                    Err(_) => session.target = OnceCell::new(),
+                }
+            }
+            drop(launcher);
+            Ok(())
+        })
+    }
+
+    fn session<'a>(
+        args: &'a ProjectArgs,
+        network: &Network,
+        wallets: Vec<Wallet>,
+        cluster: &Cluster,
+    ) -> anyhow::Result<Session<'a>> {
+        let desired = Desired::new(network, &wallets);
+        let live = Rc::new(Live::new(desired, wallets, cluster.clone()));
+        let callers = live.desired.channels.iter().filter_map(|channel| {
+            let wanted = WantedCaller {
+                channel: Some(&channel.name),
+                org: None,
+                user: None,
+                chaincode: None,
+            };
+            let selected = wanted.select(network, &live.wallets).ok()?;
+            Some(Caller {
+                live: live.clone(),
+                org: live.desired.orgs[selected.org.index()].name.clone(),
+                user: selected.user,
+                channel: selected.channel,
+            })
+        });
+        let entries = live.wallets.iter().flat_map(|wallet| &wallet.certificates);
+        let site = Site {
+            name: live.desired.name.clone(),
+            context: cluster.context.clone(),
+            graph: Graph::new(network),
+            ledgers: callers
+                .filter(Caller::has_peers)
+                .map(ledger::open)
+                .collect::<Result<_, _>>()?,
+            certificates: entries.filter_map(CertificateRow::new).collect(),
+        };
+        Ok(Session {
+            args,
+            commands: live_args::commands(args, cluster),
+            live,
+            site,
+            target: OnceCell::new(),
+        })
+    }
+}
+
+impl Monitor for Session<'_> {
+    async fn status(&self) -> Result<Status, String> {
+        let observed = self.live.examine().await.map_err(with_help)?;
+        let now = OffsetDateTime::now_utc();
+        Ok(Status::new(
+            &self.live.desired,
+            &observed,
+            &self.commands,
+            now,
+        ))
+    }
+
+    async fn plan(&self) -> Result<PlanText, String> {
+        let read = async || match apply::plan::target(self.args, self.live.cluster.clone()).await {
+            Ok(target) => Ok(Ok(target)),
+            Err(error) => match error.downcast::<cluster::Error>() {
+                Ok(error) => Err(with_help(error)),
+                Err(_) => Ok(Err(format!(
+                    "your files cannot be deployed: {} says why",
+                    self.commands.on_cluster("plan")
+                ))),
+            },
+        };
+        let target = self.target.get_or_try_init(read).await?.as_ref()?;
+        let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;
+
+        let mut lines = apply::text::steps(&apply::text::visible(&plan)).to_string();
+        for problem in plan.refusals.iter().chain(&plan.obstacles) {
+            lines += &format!("! {}\n", report::in_color(problem));
+        }
+        Ok(PlanText {
+            is_empty: lines.is_empty() && !target.is_replacing_ca(),
+            summary: match target.is_replacing_ca() {
+                true => "a CA is being replaced".to_owned(),
+                false => apply::text::summary(&plan),
+            },
+            lines: lines.lines().map(str::to_owned).collect(),
+        })
+    }
+
+    async fn runs(&self) -> Result<Vec<Entry>, String> {
+        let runs = history::runs(&self.live.desired, &self.live.cluster);
+        runs.await.map_err(with_help)
+    }
+}
+
+fn with_help(error: cluster::Error) -> String {
+    format!("{error}: {}", error.help())
+}
+
+/// Starts a browser. Other users can see its arguments, so it gets a private file that leads to the
+/// page. The file exists until the result is dropped.
+fn open(server: &Server) -> Option<tempfile::TempDir> {
+    let dir = tempfile::tempdir().ok()?;
+    let file = dir.path().join("fabkube.html");
+    fs::named::write_new(&file, server.launcher().as_bytes(), Mode::Secret).ok()?;
+    let program = match std::env::consts::OS {
+        "macos" => "open",
+        "windows" => "explorer",
+        _ => "xdg-open",
+    };
+    let mut command = Command::new(program);
+    command.arg(file).stdin(Stdio::null());
+    command.stdout(Stdio::null()).stderr(Stdio::null());
+    command.spawn().ok().map(|_| dir)
+}

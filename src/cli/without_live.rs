@@ -1,0 +1,38 @@
+//! Stands in for the commands of `live/` in a build that has only the generator.
+
+use super::project_args::ProjectArgs;
+use std::ffi::OsString;
+
+pub use self::{
+    Missing as Apply, Missing as Plan, Missing as Destroy, Missing as Repair, Missing as Ledger,
+    Missing as Backup, Missing as Status, Missing as History, Missing as Ui, Missing as Bench,
+    Missing as Logs, Missing as Connect, Missing as Agent, Missing as Call, Missing as Events,
+    Missing as Fetch,
+};
+
+#[derive(Debug, clap::Args)]
+pub struct Missing {
+    #[arg(hide = true, trailing_var_arg = true, allow_hyphen_values = true)]
+    arguments: Vec<OsString>,
+}
+
+impl Missing {
+    #[expect(
+        clippy::unused_self,
+        reason = "it has the signature of the real commands"
+    )]
+    pub fn run(&self, _: &ProjectArgs) -> anyhow::Result<()> {
+        anyhow::bail!(
+            "this fabkube was built without the commands for a running network\n  \
+             help: to get them, run `cargo install --locked --path .` in a clone of fabkube"
+        )
+    }
+
+    pub fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        self.run(project)
+    }
+
+    pub fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
+        self.run(project)
+    }
+}
