@@ -90,20 +90,21 @@ impl Network {
                     "another run of fabkube has changed `fabkube.lock` in the meantime, so the \
                      {new} is no longer valid"
                 );
+                let help = "run the command again";
                 let problem = Problem::new(Code::FK0708, message)
                     .at(&Place::file(lock))
                     .at(&new.place);
-                problems.push(problem.help("run the command again"));
+                problems.push(problem.help(help));
             } else if generate == Generate::Never {
                 let message = format!(
                     "`{}` has no node port yet, and this command does not assign one",
                     new.name
                 );
-                problems.push(Problem::new(Code::FK0700, message).at(&new.place).help(
-                    "run `fabkube apply`, or `fabkube render` without `--frozen` or `--check`, \
-                     and commit fabkube.lock; or choose a port yourself with `nodePort`, next to \
-                     `type`",
-                ));
+                let help = "run `fabkube apply`, or `fabkube render` without `--frozen` or \
+                            `--check`, and commit fabkube.lock; or choose a port yourself with \
+                            `nodePort`, next to `type`";
+                let problem = Problem::new(Code::FK0700, message).at(&new.place);
+                problems.push(problem.help(help));
             }
         }
     }

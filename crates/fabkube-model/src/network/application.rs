@@ -35,12 +35,13 @@ impl ApplicationConfig {
     /// The endorsement policy for the commit of a chaincode definition; the default is a majority
     /// (fabric `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
     pub fn commit_endorsement(&self) -> Cow<'_, Policy> {
-        let majority = || Policy::ImplicitMeta {
-            rule: ImplicitRule::Majority,
-            sub_policy: DEFAULT.to_owned(),
-        };
-        self.policy("LifecycleEndorsement")
-            .map_or_else(|| Cow::Owned(majority()), Cow::Borrowed)
+        match self.policy("LifecycleEndorsement") {
+            Some(policy) => Cow::Borrowed(policy),
+            None => Cow::Owned(Policy::ImplicitMeta {
+                rule: ImplicitRule::Majority,
+                sub_policy: DEFAULT.to_owned(),
+            }),
+        }
     }
 
     /// Whether the peers of all orgs for which `signs` is true satisfy a policy.

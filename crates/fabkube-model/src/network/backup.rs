@@ -54,10 +54,10 @@ impl Network {
                     "backups do not contain the external state database of `{}`",
                     peer.name
                 );
-                problems.push(Problem::new(Code::FK0765, message).at(&peer.place).help(
-                    "before a restore, stop the peer and empty this database: the peer rebuilds \
-                     it from its blocks",
-                ));
+                let help = "before a restore, stop the peer and empty this database: the peer \
+                            rebuilds it from its blocks";
+                let problem = Problem::new(Code::FK0765, message).at(&peer.place);
+                problems.push(problem.help(help));
             }
         }
     }

@@ -35,12 +35,11 @@ impl Chaincode {
     /// Whether peers install it. Channels that only run chaincodes of Fabric 1.4 cannot define it
     /// yet.
     pub fn is_installed(&self, channels: &[Channel]) -> bool {
-        let is_its = |channel: &&Channel| self.channels.iter().any(|own| own.name == channel.name);
         self.lifecycle == Lifecycle::Instantiation
             || self.channels.is_empty()
             || channels
                 .iter()
-                .filter(is_its)
+                .filter(|channel| self.channels.iter().any(|own| own.name == channel.name))
                 .any(Channel::takes_definitions)
     }
 }

@@ -28,8 +28,10 @@ pub struct Channel {
 impl Channel {
     /// Whether it contains an external org with the folder `dir` in cryptogen's tree.
     pub fn has_elsewhere(&self, dir: &Path) -> bool {
-        let is_it = |org: &MemberOrg| matches!(&org.msp, MspSource::Folder(msp) if msp.ends_with(dir.join("msp")));
-        self.config.orgs().any(|(_, org)| is_it(org))
+        let msp_dir = dir.join("msp");
+        self.config
+            .orgs()
+            .any(|(_, org)| matches!(&org.msp, MspSource::Folder(msp) if msp.ends_with(&msp_dir)))
     }
 
     /// Whether peers accept chaincode definitions for it.
@@ -100,8 +102,9 @@ impl ChannelConfig {
 
     /// Whether an org of this network is in its Orderer section.
     pub fn is_ordered_by(&self, org: OrgId) -> bool {
-        let mut orgs = self.orderer_orgs().iter();
-        orgs.any(|member| member.org() == Some(org))
+        self.orderer_orgs()
+            .iter()
+            .any(|member| member.org() == Some(org))
     }
 
     /// The orgs of its Application section.
@@ -113,9 +116,10 @@ impl ChannelConfig {
 
     /// All its addresses.
     pub fn addresses(&self) -> impl Iterator<Item = &Address> {
-        let consenters = self.consenters().into_iter();
-        let consenters = consenters.map(|consenter| &consenter.address);
-        consenters.chain(self.endpoints())
+        self.consenters()
+            .into_iter()
+            .map(|consenter| &consenter.address)
+            .chain(self.endpoints())
     }
 
     /// The addresses that clients dial: of orderers, then of anchor peers.
@@ -158,12 +162,9 @@ impl ChannelConfig {
             .application
             .iter_mut()
             .map(|application| (vec!["Application".to_owned()], &mut application.orgs));
-        let consortiums = self.consortiums.iter_mut().flatten();
-        let consortiums = consortiums.map(|one| {
-            (
-                vec!["Consortiums".to_owned(), one.name.clone()],
-                &mut one.orgs,
-            )
+        let consortiums = self.consortiums.iter_mut().flatten().map(|consortium| {
+            let path = vec!["Consortiums".to_owned(), consortium.name.clone()];
+            (path, &mut consortium.orgs)
         });
         orderer.chain(application).chain(consortiums)
     }
@@ -242,6 +243,16 @@ pub struct MemberOrg {
     pub place: Place,
 }
 
+impl MemberOrg {
+    /// The org of this network, if it is one.
+    pub fn org(&self) -> Option<OrgId> {
+        match &self.msp {
+            MspSource::Org(id) => Some(*id),
+            MspSource::Folder(_) | MspSource::Idemix(_) => None,
+        }
+    }
+}
+
 /// A single org, which can be added to a channel.
 #[derive(Clone, Debug)]
 pub enum LoneOrg {
@@ -318,8 +329,9 @@ pub fn check_channel_name(name: &str) -> Result<(), String> {
             name.len()
         ));
     }
-    let legal = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '.' || c == '-';
-    if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(legal) {
+    if !name.starts_with(|c: char| c.is_ascii_lowercase())
+        || !name.chars().all(is_channel_name_char)
+    {
         return Err(
             "it must begin with a lower-case letter and contain only lower-case letters, digits, \
              `.` and `-`"
@@ -327,6 +339,10 @@ pub fn check_channel_name(name: &str) -> Result<(), String> {
         );
     }
     Ok(())
+}
+
+pub(super) fn is_channel_name_char(c: char) -> bool {
+    c.is_ascii_lowercase() || c.is_ascii_digit() || c == '.' || c == '-'
 }
 
 #[cfg(test)]

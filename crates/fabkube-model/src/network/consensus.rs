@@ -39,8 +39,9 @@ impl Consensus {
 
     /// Whether a node of this network is one of them.
     pub fn has_consenter(&self, node: NodeId) -> bool {
-        let mut consenters = self.consenters().into_iter();
-        consenters.any(|consenter| consenter.node() == Some(node))
+        self.consenters()
+            .into_iter()
+            .any(|consenter| consenter.node() == Some(node))
     }
 
     /// The consenters, mutable.

@@ -118,9 +118,9 @@ fn service_of<'h>(host: &'h str, cluster_domain: &str) -> Option<(&'h str, &'h s
         .strip_suffix(cluster_domain)?
         .strip_suffix(".svc.")?
         .split_once('.')?;
-    let is_one = names::check_label(name, names::LABEL_LIMIT).is_ok()
+    let is_valid = names::check_label(name, names::LABEL_LIMIT).is_ok()
         && names::check_namespace(namespace).is_ok();
-    is_one.then_some((name, namespace))
+    is_valid.then_some((name, namespace))
 }
 
 /// Whether Kubernetes refuses an IP address in endpoints (`pkg/apis/core/validation`,
@@ -136,14 +136,11 @@ fn is_special(ip: IpAddr) -> bool {
 /// Checks a host name. If its last part begins with a digit, it is an incorrect IP address.
 fn check_name(host: &str) -> Result<(), String> {
     names::check_subdomain(host).map_err(|reason| format!("invalid host `{host}`: {reason}"))?;
-    match host
-        .rsplit('.')
-        .next()
-        .is_some_and(|last| last.starts_with(|c: char| c.is_ascii_digit()))
-    {
-        true => Err(format!("`{host}` is neither a host name nor an IP address")),
-        false => Ok(()),
+    let last_label = host.rsplit('.').next().unwrap_or_default();
+    if last_label.starts_with(|c: char| c.is_ascii_digit()) {
+        return Err(format!("`{host}` is neither a host name nor an IP address"));
     }
+    Ok(())
 }
 
 /// Whether a host is only valid inside one cluster.

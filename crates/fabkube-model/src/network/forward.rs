@@ -33,44 +33,48 @@ pub struct Forward {
 impl Network {
     /// The gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054, …).
     pub fn forwards(&self) -> Vec<Forward> {
-        let port = |first, step, index| u16::try_from(first + step * index).unwrap_or(0);
         let mut orgs: Vec<_> = self.orgs.iter().collect();
         orgs.sort_by_key(|org| org.kind != OrgKind::Peer);
 
-        let gateways = orgs.iter().filter(|org| org.has_peers()).enumerate();
-        let gateways = gateways.map(|(index, org)| Forward {
-            name: org
-                .service
-                .as_ref()
-                .map_or(&org.name, |service| &service.name)
-                .clone(),
-            org: org.id,
-            role: Some(Role::Peer),
-            port: port(7051, 2000, index),
-            upstreams: org.nodes.iter().filter_map(of_node).collect(),
-        });
+        let mut forwards = Vec::new();
+        for (index, org) in orgs.iter().filter(|org| org.has_peers()).enumerate() {
+            let gateway = org.service.as_ref();
+            forwards.push(Forward {
+                name: gateway.map_or(&org.name, |service| &service.name).clone(),
+                org: org.id,
+                role: Some(Role::Peer),
+                port: port(7051, 2000, index),
+                upstreams: org.nodes.iter().filter_map(of_node).collect(),
+            });
+        }
         let orderers = self.nodes().filter(|node| node.role == Role::Orderer);
-        let orderers = orderers.enumerate().map(|(index, node)| Forward {
-            name: node.name.clone(),
-            org: node.id.org(),
-            role: Some(Role::Orderer),
-            port: port(7050, 1000, index),
-            upstreams: of_node(node).into_iter().collect::<Vec<_>>(),
-        });
-        let authorities = orgs.iter().enumerate().filter_map(|(index, org)| {
-            let ca = org.fabric_ca.as_ref()?;
-            Some(Forward {
+        for (index, node) in orderers.enumerate() {
+            forwards.push(Forward {
+                name: node.name.clone(),
+                org: node.id.org(),
+                role: Some(Role::Orderer),
+                port: port(7050, 1000, index),
+                upstreams: of_node(node).into_iter().collect(),
+            });
+        }
+        for (index, org) in orgs.iter().enumerate() {
+            let Some(ca) = &org.fabric_ca else { continue };
+            forwards.push(Forward {
                 name: ca.name.clone(),
                 org: org.id,
                 role: None,
                 port: port(7054, 1000, index),
                 upstreams: upstream(ca, &ca.ports, Listener::Https)
                     .into_iter()
-                    .collect::<Vec<_>>(),
-            })
-        });
-        gateways.chain(orderers).chain(authorities).collect()
+                    .collect(),
+            });
+        }
+        forwards
     }
+}
+
+fn port(first: usize, step: usize, index: usize) -> u16 {
+    u16::try_from(first + step * index).unwrap_or(0)
 }
 
 fn of_node(node: &Node) -> Option<Upstream> {

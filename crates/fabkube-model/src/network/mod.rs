@@ -154,14 +154,17 @@ impl Network {
 
     /// The org that `--org` selects.
     pub fn select_org(&self, name: &str, problems: &mut Problems) -> Result<&Org, Stop> {
-        let mut orgs = self.orgs.iter();
-        orgs.find(|org| org.is_selected_by(name)).ok_or_else(|| {
-            let known: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
-            let problem = Problem::new(Code::FK0601, format!("unknown organization `{name}`"));
-            let help = names_or("use `--org` with one of", &known, "remove `--org`");
-            problems.push(problem.at(&Place::option("--org")).help(help));
-            Stop::Reported
-        })
+        self.orgs
+            .iter()
+            .find(|org| org.is_selected_by(name))
+            .ok_or_else(|| {
+                let known: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
+                let message = format!("unknown organization `{name}`");
+                let help = names_or("use `--org` with one of", &known, "remove `--org`");
+                let problem = Problem::new(Code::FK0601, message).at(&Place::option("--org"));
+                problems.push(problem.help(help));
+                Stop::Reported
+            })
     }
 
     /// The chaincodes that peers install.
@@ -173,12 +176,16 @@ impl Network {
 
     /// The MSP IDs of its orgs and of all members of its channels, with repetitions.
     pub fn msp_ids(&self) -> impl Iterator<Item = &str> {
-        let members = self
-            .channels
-            .iter()
-            .flat_map(|channel| channel.config.orgs());
         let own = self.orgs.iter().map(|org| org.msp_id.as_str());
-        own.chain(members.map(|(_, member)| member.msp_id.as_str()))
+        own.chain(self.members().map(|member| member.msp_id.as_str()))
+    }
+
+    /// The organizations of all channels, with repetitions.
+    fn members(&self) -> impl Iterator<Item = &MemberOrg> {
+        self.channels
+            .iter()
+            .flat_map(|channel| channel.config.orgs())
+            .map(|(_, member)| member)
     }
 
     /// The channel with a name.
@@ -202,42 +209,38 @@ impl Network {
     pub fn hosts_to_resolve(&self) -> BTreeMap<&str, &Node> {
         match self.addressing {
             Addressing::Service => BTreeMap::new(),
-            Addressing::Domain => {
-                let hosts = self
-                    .nodes()
-                    .flat_map(|node| node.dialled.iter().map(move |host| (host.as_str(), node)));
-                let is_known = |node: &Node, host: &str| {
-                    self.is_service_name(node, host) || node.is_elsewhere(host)
-                };
-                hosts.filter(|(host, node)| !is_known(node, host)).collect()
-            }
+            Addressing::Domain => self
+                .nodes()
+                .flat_map(|node| node.dialled.iter().map(move |host| (host.as_str(), node)))
+                .filter(|(host, node)| {
+                    !self.is_service_name(node, host) && !node.is_elsewhere(host)
+                })
+                .collect(),
         }
     }
 
     /// Whether a host of a node in this network cannot be resolved by a Service, by a hosts file,
     /// or outside the cluster.
     pub fn is_lost(&self, host: &str) -> bool {
-        let is_found = |node: &Node| {
-            node.dialled.iter().any(|dialled| dialled == host)
-                || node.is_elsewhere(host)
-                || self.is_service_name(node, host)
-        };
-        let is_alias = |node: &Node| {
-            let mut names = node.pod.host_aliases.iter().flat_map(|a| &a.hostnames);
-            names.any(|name| name == host)
-        };
         self.nodes()
             .any(|node| node.sans.iter().any(|name| name == host))
-            && !self.nodes().any(|node| is_found(node) || is_alias(node))
+            && !self.nodes().any(|node| self.makes_resolvable(node, host))
+    }
+
+    /// Whether a host is an address of the node, or is in the hosts file of its pod.
+    fn makes_resolvable(&self, node: &Node, host: &str) -> bool {
+        let aliases = &node.pod.host_aliases;
+        node.dialled.iter().any(|dialled| dialled == host)
+            || node.is_elsewhere(host)
+            || self.is_service_name(node, host)
+            || aliases
+                .iter()
+                .any(|alias| alias.hostnames.iter().any(|name| name == host))
     }
 
     /// Whether any channel has an organization with this MSP ID.
     pub fn has_member(&self, msp_id: &str) -> bool {
-        let mut members = self
-            .channels
-            .iter()
-            .flat_map(|channel| channel.config.orgs());
-        members.any(|(_, member)| member.msp_id == msp_id)
+        self.members().any(|member| member.msp_id == msp_id)
     }
 
     /// The full DNS name of a node's Service.
@@ -254,21 +257,19 @@ impl Network {
 
     /// Whether a channel's block contains the TLS certificate of this node as a consenter.
     pub fn is_consenter(&self, id: NodeId) -> bool {
-        let mut all = self
-            .channels
+        self.channels
             .iter()
-            .filter_map(|channel| channel.config.consensus());
-        all.any(|consensus| consensus.has_consenter(id))
+            .filter_map(|channel| channel.config.consensus())
+            .any(|consensus| consensus.has_consenter(id))
     }
 
     /// Whether a channel's block contains the signing certificate of this node, as with BFT.
     pub fn is_signing_consenter(&self, id: NodeId) -> bool {
-        let all = self
-            .channels
+        self.channels
             .iter()
-            .filter_map(|channel| channel.config.consensus());
-        all.flat_map(Consensus::identities)
-            .any(|of| *of == CertificateSource::NodeSigning(id))
+            .filter_map(|channel| channel.config.consensus())
+            .flat_map(Consensus::identities)
+            .any(|identity| *identity == CertificateSource::NodeSigning(id))
     }
 
     /// Makes the first peer of each org without anchor peers its anchor peer. Genesis blocks must
@@ -313,8 +314,9 @@ impl Network {
     /// The channels whose genesis block is generated here. With a transaction, orderers generate
     /// it.
     pub fn channels_with_block(&self) -> impl Iterator<Item = &Channel> {
-        let channels = self.channels.iter();
-        channels.filter(|channel| channel.begins_with != Beginning::Transaction)
+        self.channels
+            .iter()
+            .filter(|channel| channel.begins_with != Beginning::Transaction)
     }
 }
 
@@ -354,7 +356,7 @@ pub struct Namespace {
 
 impl Namespace {
     /// Whether it only contains chaincodes that run as Jobs.
-    fn has_jobs_alone(&self) -> bool {
+    fn has_only_jobs(&self) -> bool {
         self.limits.is_some()
     }
 }

@@ -44,42 +44,45 @@ impl Org {
 
     /// The volume claims of its StatefulSets, by name. Kubernetes does not allow changes to them.
     fn volumes(&self) -> BTreeMap<String, String> {
-        let claim = |name: &str, Storage { size, class }: &Storage| match class {
-            Some(class) => format!("{name} {size} {class}"),
-            None => format!("{name} {size}"),
-        };
-        let of_node = |node: &Node| {
+        let mut volumes = BTreeMap::new();
+        for node in &self.nodes {
             let claims: Vec<String> = node
                 .claims
                 .iter()
-                .map(|one| claim(one.name, &one.storage))
+                .map(|claim| describe_claim(claim.name, &claim.storage))
                 .collect();
-            (node.name.clone(), claims.join(", "))
-        };
-        let of_ca = self
-            .fabric_ca
-            .iter()
-            .map(|ca| (ca.name.clone(), claim("data", &ca.storage)));
-        self.nodes.iter().map(of_node).chain(of_ca).collect()
+            volumes.insert(node.name.clone(), claims.join(", "));
+        }
+        if let Some(ca) = &self.fabric_ca {
+            volumes.insert(ca.name.clone(), describe_claim("data", &ca.storage));
+        }
+        volumes
+    }
+}
+
+/// A volume claim as the lock file stores it.
+fn describe_claim(name: &str, Storage { size, class }: &Storage) -> String {
+    match class {
+        Some(class) => format!("{name} {size} {class}"),
+        None => format!("{name} {size}"),
     }
 }
 
 impl Network {
     /// How the network differs from what was rendered before.
     pub fn node_changes(&self, lock: &Lock) -> NodeChanges {
-        let runs = |org: &Org, node: &Node| {
+        let mut changes = NodeChanges::default();
+        for org in &self.orgs {
             let known = lock.deployed.get(&org.deployed_key());
-            known.is_some_and(|known| known.nodes.contains_key(&node.common_name))
-        };
-        let nodes = self
-            .orgs
-            .iter()
-            .flat_map(|org| org.nodes.iter().map(move |node| (org, node)));
-        let (known, new): (Vec<_>, Vec<_>) = nodes.partition(|(org, node)| runs(org, node));
-        NodeChanges {
-            kept: known.len(),
-            new: new.iter().map(|(_, node)| node.name.clone()).collect(),
+            for node in &org.nodes {
+                if known.is_some_and(|known| known.nodes.contains_key(&node.common_name)) {
+                    changes.kept += 1;
+                } else {
+                    changes.new.push(node.name.clone());
+                }
+            }
         }
+        changes
     }
 
     /// Whether a namespace belongs to this deployment: with `-n`, one project may have several
@@ -99,9 +102,8 @@ impl Network {
     /// The nodes of this deployment that were rendered before.
     fn previous_nodes<'l>(&self, lock: &'l Lock) -> Vec<PreviousNode<'l>> {
         let mut nodes = Vec::new();
-        for (key, org) in &lock.deployed {
-            let Some((namespace, org_name)) = key.split_once('/').filter(|_| self.has_key(key))
-            else {
+        for (key, org) in lock.deployed.iter().filter(|(key, _)| self.has_key(key)) {
+            let Some((namespace, org_name)) = key.split_once('/') else {
                 continue;
             };
             nodes.extend(
@@ -127,9 +129,9 @@ impl Network {
         };
         let known = lock.deployed.keys().filter_map(|key| key.split_once('/'));
         let namespaces: BTreeSet<&str> = known.map(|(namespace, _)| namespace).collect();
-        let other = namespaces.first().filter(|_| !namespaces.contains(common));
         let lacks_names = |problem: &Problem| matches!(problem.code, Code::FK0312 | Code::FK0313);
-        if let Some(other) = other
+        if let Some(other) = namespaces.first()
+            && !namespaces.contains(common)
             && problems.iter().any(lacks_names)
         {
             problems.retain(|problem| !lacks_names(problem));
@@ -140,11 +142,8 @@ impl Network {
                  omit `-n`; to deploy it a second time, in `{common}`, first add its new host \
                  names to the certificates: `fabkube crypto renew --missing-sans -n {common}`"
             );
-            problems.push(
-                Problem::new(Code::FK0906, message)
-                    .at(&lock::place())
-                    .help(help),
-            );
+            let problem = Problem::new(Code::FK0906, message).at(&lock::place());
+            problems.push(problem.help(help));
         }
     }
 
@@ -153,84 +152,7 @@ impl Network {
         let previous = self.previous_nodes(lock);
         let by_place = previous.iter().map(|node| (node.place(), node)).collect();
         for org in &self.orgs {
-            self.check_volumes_found(org, &by_place, problems);
-        }
-    }
-
-    /// A volume belongs to the namespace and the name of a node.
-    fn check_volumes_found(
-        &self,
-        org: &Org,
-        previous: &BTreeMap<NodePlace<'_>, &PreviousNode<'_>>,
-        problems: &mut Problems,
-    ) {
-        let dir = lock::key(&org.dir());
-        let (mut renamed, mut replaced) = (Vec::new(), Vec::new());
-        for node in &org.nodes {
-            let is_same = |other: &&PreviousNode<'_>| {
-                (&other.org.org, other.common_name) == (&dir, &node.common_name)
-            };
-            match previous.get(&place_of(node)) {
-                Some(other) if is_same(other) => {}
-                Some(_) => replaced.push(node.name.as_str()),
-                None => renamed.extend(
-                    previous
-                        .values()
-                        .copied()
-                        .find(is_same)
-                        .map(|other| (node, other)),
-                ),
-            }
-        }
-
-        if let Some((_, other)) = renamed.first() {
-            let names: Vec<&str> = renamed.iter().map(|(node, _)| node.name.as_str()).collect();
-            let message = format!(
-                "nodes of `{}` would get new names and empty volumes: `{}`",
-                org.short_name,
-                names.join("`, `")
-            );
-            let help = if other.namespace != org.namespace {
-                format!(
-                    "to keep the volumes, keep the namespace `{}` (`fabkube explain namespaces`)",
-                    other.namespace
-                )
-            } else if other.org_name == org.name {
-                "to keep the volumes, restore the old Hostnames in crypto-config.yaml".to_owned()
-            } else {
-                format!(
-                    "to keep the volumes, write the old name of the org in values.yaml: `orgs: \
-                     {{{}: {{name: {}}}}}`",
-                    org.domain, other.org_name
-                )
-            };
-            problems.push(
-                Problem::new(Code::FK0903, message)
-                    .at(&org.place)
-                    .help(help),
-            );
-        }
-        if !replaced.is_empty() {
-            let message = format!(
-                "nodes of `{}` would get the volumes of other nodes, which had these names \
-                 before: `{}`",
-                org.short_name,
-                replaced.join("`, `")
-            );
-            let help = format!(
-                "give the org another name in values.yaml (`orgs: {{{}: {{name: …}}}}`), or \
-                 change the Hostnames of the nodes; if you no longer need the old nodes and their \
-                 data, delete both before you apply: `kubectl -n {} delete statefulset,pvc -l \
-                 'app in ({})'`",
-                org.domain,
-                org.namespace,
-                replaced.join(",")
-            );
-            problems.push(
-                Problem::new(Code::FK0903, message)
-                    .at(&org.place)
-                    .help(help),
-            );
+            check_volume_owners(org, &by_place, problems);
         }
     }
 
@@ -253,22 +175,21 @@ impl Network {
                     names.join("`, `")
                 );
                 let had_couchdb = before.contains("couchdb ");
-                let help = match had_couchdb == claims.contains("couchdb ") {
-                    true => "to enlarge them, run `fabkube apply`; other changes need new \
-                             volumes, and it shows how to get them"
-                        .to_owned(),
-                    false => format!(
+                let help = if had_couchdb == claims.contains("couchdb ") {
+                    "to enlarge them, run `fabkube apply`; other changes need new volumes, and it \
+                     shows how to get them"
+                        .to_owned()
+                } else {
+                    format!(
                         "a peer that has blocks must keep its state database: `peer: \
                          {{stateDatabase: {}}}`",
                         if had_couchdb { "couchdb" } else { "leveldb" }
-                    ),
+                    )
                 };
-                problems.push(
-                    Problem::new(Code::FK0905, message)
-                        .at(&org.place)
-                        .at(&lock::place())
-                        .help(help),
-                );
+                let problem = Problem::new(Code::FK0905, message)
+                    .at(&org.place)
+                    .at(&lock::place());
+                problems.push(problem.help(help));
             }
         }
     }
@@ -299,4 +220,84 @@ impl Network {
             lock.deployed.insert(org.deployed_key(), known);
         }
     }
+}
+
+/// Reports nodes that would lose their volumes or get those of another node. Kubernetes finds a
+/// volume by the namespace and the name of its node.
+fn check_volume_owners(
+    org: &Org,
+    previous: &BTreeMap<NodePlace<'_>, &PreviousNode<'_>>,
+    problems: &mut Problems,
+) {
+    let dir = lock::key(&org.dir());
+    let mut renamed = Vec::new();
+    let mut replaced = Vec::new();
+    for node in &org.nodes {
+        let is_same = |other: &&PreviousNode<'_>| {
+            (&other.org.org, other.common_name) == (&dir, &node.common_name)
+        };
+        match previous.get(&place_of(node)) {
+            Some(other) if is_same(other) => {}
+            Some(_) => replaced.push(node.name.as_str()),
+            None => renamed.extend(
+                previous
+                    .values()
+                    .copied()
+                    .find(is_same)
+                    .map(|other| (node, other)),
+            ),
+        }
+    }
+    if let Some((_, previous)) = renamed.first() {
+        let names: Vec<&str> = renamed.iter().map(|(node, _)| node.name.as_str()).collect();
+        problems.push(renamed_nodes(org, &names, previous));
+    }
+    if !replaced.is_empty() {
+        problems.push(replaced_nodes(org, &replaced));
+    }
+}
+
+/// `other` is the first of these nodes as it was rendered before.
+fn renamed_nodes(org: &Org, names: &[&str], other: &PreviousNode<'_>) -> Problem {
+    let message = format!(
+        "nodes of `{}` would get new names and empty volumes: `{}`",
+        org.short_name,
+        names.join("`, `")
+    );
+    let help = if other.namespace != org.namespace {
+        format!(
+            "to keep the volumes, keep the namespace `{}` (`fabkube explain namespaces`)",
+            other.namespace
+        )
+    } else if other.org_name == org.name {
+        "to keep the volumes, restore the old Hostnames in crypto-config.yaml".to_owned()
+    } else {
+        format!(
+            "to keep the volumes, write the old name of the org in values.yaml: `orgs: {{{}: \
+             {{name: {}}}}}`",
+            org.domain, other.org_name
+        )
+    };
+    Problem::new(Code::FK0903, message)
+        .at(&org.place)
+        .help(help)
+}
+
+fn replaced_nodes(org: &Org, replaced: &[&str]) -> Problem {
+    let message = format!(
+        "nodes of `{}` would get the volumes of other nodes, which had these names before: `{}`",
+        org.short_name,
+        replaced.join("`, `")
+    );
+    let help = format!(
+        "give the org another name in values.yaml (`orgs: {{{}: {{name: …}}}}`), or change the \
+         Hostnames of the nodes; if you no longer need the old nodes and their data, delete both \
+         before you apply: `kubectl -n {} delete statefulset,pvc -l 'app in ({})'`",
+        org.domain,
+        org.namespace,
+        replaced.join(",")
+    );
+    Problem::new(Code::FK0903, message)
+        .at(&org.place)
+        .help(help)
 }

@@ -23,7 +23,7 @@ impl Overrides {
 
     /// The value as text.
     pub fn get(&self, key: &str) -> Option<&Spanned<String>> {
-        // Most nodes have none, and need not pay for the name.
+        // Most nodes have no overrides, so avoid allocating the variable's name.
         if self.is_empty() {
             return None;
         }

@@ -12,21 +12,21 @@ impl FromStr for Period {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = || String::from("expected a duration such as `12h`, `30d`, `2w` or `1y`");
-        let unit = text.chars().last().ok_or_else(wrong)?;
+        const INVALID: &str = "expected a duration such as `12h`, `30d`, `2w` or `1y`";
+        let unit = text.chars().last().ok_or(INVALID)?;
         let hours: u32 = match unit {
             'h' => 1,
             'd' => 24,
             'w' => 7 * 24,
             'y' => 365 * 24,
-            _ => return Err(wrong()),
+            _ => return Err(INVALID.to_owned()),
         };
-        let number: u32 = text[..text.len() - 1].parse().map_err(|_| wrong())?;
+        let number: u32 = text[..text.len() - 1].parse().map_err(|_| INVALID)?;
         // No certificate is valid for a thousand years.
         let hours = number
             .checked_mul(hours)
             .filter(|hours| *hours <= 1000 * 365 * 24)
-            .ok_or_else(wrong)?;
+            .ok_or(INVALID)?;
         Ok(Self(Duration::hours(hours.into())))
     }
 }

@@ -130,9 +130,9 @@ impl Network {
             port: PORT,
             service_monitor: operator.service_monitor.clone().map(Box::new),
             rule_labels: self.monitoring.rule.as_ref().map(|rule| {
-                let all = rule.labels.iter().chain(&operator.workload.labels);
-                all.map(|(key, value)| (key.clone(), value.clone()))
-                    .collect()
+                let mut labels = rule.labels.clone();
+                labels.extend(operator.workload.labels.clone());
+                labels
             }),
         };
         self.in_each_namespace(&Agent {
@@ -174,17 +174,15 @@ impl Network {
     }
 
     fn in_each_namespace(&self, agent: &Agent) -> Vec<Agent> {
-        let in_namespace = |namespace: &str| {
+        let mut agents = Vec::new();
+        for namespace in self.org_namespaces() {
             let mut agent = agent.clone();
             namespace.clone_into(&mut agent.workload.namespace);
             agent.admins = self.orgs_in(namespace).map(|org| org.id).collect();
             agent.grants = rights::of_engine(self, &agent);
-            agent
-        };
-        self.org_namespaces()
-            .into_iter()
-            .map(in_namespace)
-            .collect()
+            agents.push(agent);
+        }
+        agents
     }
 
     /// The CronJob, if backups have a schedule.

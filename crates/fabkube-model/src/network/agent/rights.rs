@@ -90,7 +90,8 @@ fn observe() -> Vec<Rule> {
 /// For the operator or a flow, in its own namespace. The Secrets of Fabric CAs are not among its
 /// rights.
 pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
-    let (name, namespace) = (&agent.account, &*agent.workload.namespace);
+    let name = &agent.account;
+    let namespace = &*agent.workload.namespace;
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let of_nodes = nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
     let notes = network.channels.iter().flat_map(|channel| {
@@ -106,7 +107,7 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
         Rule::new("", "pods", "delete").only(nodes().map(|node| format!("{}-0", node.name))),
         Rule::new("", "configmaps", "create patch")
             .only(notes.chain([names::history(&network.name)])),
-        // To start what a dead backup has stopped.
+        // Restarts the nodes that an interrupted backup has stopped.
         Rule::new("apps", "statefulsets/scale", "patch").only(stateful.cloned()),
     ]);
     match agent.kind {
@@ -128,7 +129,9 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
     others.retain(|other| *other != namespace);
     if !others.is_empty() {
         let mut rules = vec![config_maps()];
-        rules.extend(lease().into_iter().filter(|_| is_first));
+        if is_first {
+            rules.extend(lease());
+        }
         grants.push(Grant::new(
             &format!("{name}-partners"),
             namespace,
@@ -150,21 +153,25 @@ pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
         Store::Folder { .. } | Store::Claim { .. } => None,
     };
 
-    let grant = |namespace: &str| {
-        let own = credentials.iter().cloned().chain([name.to_owned()]);
-        let own = own.filter(|_| namespace == first);
+    let mut grants = Vec::new();
+    for namespace in namespaces {
+        let mut secrets: Vec<String> = roots(network.orgs_in(namespace)).collect();
+        if namespace == first {
+            secrets.extend(credentials.clone());
+            secrets.push(name.to_owned());
+        }
         let mut rules = observe();
         rules.extend([
-            Rule::new("", "secrets", "get").only(roots(network.orgs_in(namespace)).chain(own)),
+            Rule::new("", "secrets", "get").only(secrets),
             Rule::new("", "configmaps", "create patch").only([names::stop_marker(&network.name)]),
             Rule::new("", "pods", "get create delete"),
             Rule::new("", "pods/exec", "get create"),
             Rule::new("apps", "statefulsets", "get"),
             Rule::new("apps", "statefulsets/scale", "patch"),
         ]);
-        Grant::new(name, namespace, rules, &[first])
-    };
-    namespaces.into_iter().map(grant).collect()
+        grants.push(Grant::new(name, namespace, rules, &[first]));
+    }
+    grants
 }
 
 fn roots<'a>(orgs: impl Iterator<Item = &'a Org>) -> impl Iterator<Item = String> {

@@ -6,7 +6,8 @@ use crate::network::FabricVersion;
 /// Whether a logger prints messages of the level `debug`, by its own level or the default one
 /// (flogging's `loggerlevels.go`).
 pub fn prints_debug(spec: &str, logger: &str) -> bool {
-    let (mut level, mut own) = ("info", None);
+    let mut level = "info";
+    let mut own = None;
     for part in spec.split(':') {
         match part.split_once('=') {
             Some((names, word)) if names.split(',').any(|name| name == logger) => own = Some(word),

@@ -23,8 +23,10 @@ pub fn size(text: &str) -> Result<u32, String> {
         unit
     };
     // Only digits may precede a unit. Hexadecimal and `_` are YAML's, for plain numbers.
-    let is_plain = shift == 0 || digits.bytes().all(|digit| digit.is_ascii_digit());
-    let number = integer(digits).filter(|_| is_plain).ok_or_else(reason)?;
+    if shift > 0 && !digits.bytes().all(|digit| digit.is_ascii_digit()) {
+        return Err(reason());
+    }
+    let number = integer(digits).ok_or_else(reason)?;
     number
         .checked_shl(shift)
         .filter(|bytes| bytes >> shift == number)
@@ -101,27 +103,14 @@ pub fn duration(text: &str) -> Result<i64, String> {
 pub fn go_duration(nanoseconds: i64) -> String {
     let sign = if nanoseconds < 0 { "-" } else { "" };
     let total = nanoseconds.unsigned_abs();
-    let fraction = |value: u64, unit: u64, name: &str| {
-        let digits = format!(
-            "{:0width$}",
-            value % unit,
-            width = unit.to_string().len() - 1
-        );
-        let digits = if unit == 1 {
-            ""
-        } else {
-            digits.trim_end_matches('0')
-        };
-        let point = if digits.is_empty() { "" } else { "." };
-        format!("{}{point}{digits}{name}", value / unit)
-    };
     let text = match total {
         0 => "0s".to_owned(),
-        1..1_000 => fraction(total, 1, "ns"),
+        1..1_000 => format!("{total}ns"),
         1_000..1_000_000 => fraction(total, 1_000, "µs"),
         1_000_000..1_000_000_000 => fraction(total, 1_000_000, "ms"),
         _ => {
-            let (minutes, rest) = (total / 60_000_000_000, total % 60_000_000_000);
+            let minutes = total / 60_000_000_000;
+            let rest = total % 60_000_000_000;
             let seconds = fraction(rest, 1_000_000_000, "s");
             match (minutes / 60, minutes % 60) {
                 (0, 0) => seconds,
@@ -131,6 +120,15 @@ pub fn go_duration(nanoseconds: i64) -> String {
         }
     };
     format!("{sign}{text}")
+}
+
+/// `value / unit` as a decimal number without trailing zeros, followed by the unit's name.
+fn fraction(value: u64, unit: u64, name: &str) -> String {
+    let width = unit.ilog10() as usize;
+    let padded = format!("{:0width$}", value % unit);
+    let digits = padded.trim_end_matches('0');
+    let point = if digits.is_empty() { "" } else { "." };
+    format!("{}{point}{digits}{name}", value / unit)
 }
 
 #[cfg(test)]

@@ -70,16 +70,11 @@ impl FromStr for FabricVersion {
     /// `2.5.16`, or a release line such as `2.5`, which means its newest patch release; also
     /// `v2.5.16`, as in git tags.
     fn from_str(text: &str) -> Result<Self, String> {
-        let number = |part: &str| {
-            part.parse()
-                .ok()
-                .filter(|_| part.chars().all(|c| c.is_ascii_digit()))
-        };
         let parts: Option<Vec<u32>> = text
             .strip_prefix('v')
             .unwrap_or(text)
             .split('.')
-            .map(number)
+            .map(parse_digits)
             .collect();
         let (major, minor, patch) = match parts.as_deref() {
             Some(&[major, minor, patch]) => (major, minor, Some(patch)),
@@ -93,6 +88,14 @@ impl FromStr for FabricVersion {
             ..newest
         })
     }
+}
+
+/// Unlike `str::parse`, this refuses a leading `+`.
+fn parse_digits(text: &str) -> Option<u32> {
+    if text.starts_with('+') {
+        return None;
+    }
+    text.parse().ok()
 }
 
 impl FabricVersion {
@@ -176,10 +179,6 @@ impl Span {
 
     /// `2.2..2.5` includes both ends; `2.2..` and `..2.5` are open on one side.
     pub fn parse(text: &str) -> Option<Self> {
-        let line = |text: &str| {
-            let (major, minor) = text.split_once('.')?;
-            Some((major.parse().ok()?, minor.parse().ok()?))
-        };
         let (since, until) = text.split_once("..")?;
         let since = if since.is_empty() {
             (1, 0)
@@ -199,6 +198,12 @@ impl Span {
         let minor = (version.major, version.minor);
         self.since <= minor && self.until.is_none_or(|until| minor <= until)
     }
+}
+
+/// Parses a release line such as `2.5`.
+fn line(text: &str) -> Option<(u32, u32)> {
+    let (major, minor) = text.split_once('.')?;
+    Some((major.parse().ok()?, minor.parse().ok()?))
 }
 
 /// Every `OrdererType` and the releases whose configtxgen knows it (fabric

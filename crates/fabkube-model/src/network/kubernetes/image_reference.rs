@@ -40,9 +40,10 @@ pub fn release<'t>(repository: &str, tag: &'t str) -> Option<&'t str> {
         .unwrap_or(tag);
     let release = tag.strip_prefix('v').unwrap_or(tag).split('-').next()?;
     let parts: Vec<&str> = release.split('.').collect();
-    let is_number =
-        |part: &&str| !part.is_empty() && part.bytes().all(|digit| digit.is_ascii_digit());
-    let is_release = [2, 3].contains(&parts.len()) && parts.iter().all(is_number);
+    let is_release = [2, 3].contains(&parts.len())
+        && parts
+            .iter()
+            .all(|part| !part.is_empty() && part.bytes().all(|digit| digit.is_ascii_digit()));
     (FABRICS.contains(&name) && is_release).then_some(release)
 }
 

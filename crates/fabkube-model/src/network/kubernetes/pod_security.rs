@@ -60,53 +60,36 @@ pub struct Found {
 }
 
 impl Found {
-    fn privileged(&mut self, is_so: bool, what: &'static str) {
-        if is_so {
-            self.beyond_baseline.push(what);
-        }
-    }
-
-    fn baseline(&mut self, is_so: bool, what: &'static str) {
-        if is_so {
-            self.beyond_restricted.push(what);
-        }
-    }
-
     /// Checks a security context.
     fn context(&mut self, context: &Free) {
-        let text = |of: &str| context.get(of).get("type").text();
-        self.privileged(
-            text("seccompProfile") == Some("Unconfined"),
-            "an unconfined `seccompProfile`",
-        );
-        self.privileged(
-            context.get("windowsOptions").get("hostProcess") == &Free::Bool(true),
-            "`hostProcess: true`",
-        );
-        self.privileged(
-            text("appArmorProfile") == Some("Unconfined"),
-            "an unconfined `appArmorProfile`",
-        );
-        self.privileged(
-            !is_confined(context.get("seLinuxOptions")),
-            "custom `seLinuxOptions`",
-        );
-        self.baseline(
-            context.get("runAsNonRoot") == &Free::Bool(false),
-            "`runAsNonRoot: false`",
-        );
-        self.baseline(context.get("runAsUser") == &Free::Int(0), "`runAsUser: 0`");
+        if context.get("seccompProfile").get("type").text() == Some("Unconfined") {
+            self.beyond_baseline.push("an unconfined `seccompProfile`");
+        }
+        if context.get("windowsOptions").get("hostProcess") == &Free::Bool(true) {
+            self.beyond_baseline.push("`hostProcess: true`");
+        }
+        if context.get("appArmorProfile").get("type").text() == Some("Unconfined") {
+            self.beyond_baseline.push("an unconfined `appArmorProfile`");
+        }
+        if !is_confined(context.get("seLinuxOptions")) {
+            self.beyond_baseline.push("custom `seLinuxOptions`");
+        }
+        if context.get("runAsNonRoot") == &Free::Bool(false) {
+            self.beyond_restricted.push("`runAsNonRoot: false`");
+        }
+        if context.get("runAsUser") == &Free::Int(0) {
+            self.beyond_restricted.push("`runAsUser: 0`");
+        }
     }
 
     /// The strictest level that allows it.
     pub fn level(&self) -> PodSecurity {
-        match (
-            self.beyond_baseline.is_empty(),
-            self.beyond_restricted.is_empty(),
-        ) {
-            (false, _) => PodSecurity::Privileged,
-            (true, false) => PodSecurity::Baseline,
-            (true, true) => PodSecurity::Restricted,
+        if !self.beyond_baseline.is_empty() {
+            PodSecurity::Privileged
+        } else if !self.beyond_restricted.is_empty() {
+            PodSecurity::Baseline
+        } else {
+            PodSecurity::Restricted
         }
     }
 
@@ -137,38 +120,45 @@ pub fn of_container(container: &FreeMap) -> Found {
     let ports = container
         .get("ports")
         .map_or(&[][..], |ports| ports.items());
-    let mut found = Found::default();
-    found.privileged(
-        context.get("privileged") == &Free::Bool(true),
-        "`privileged: true`",
-    );
-    found.privileged(
-        added
-            .iter()
-            .any(|word| !BASELINE_CAPABILITIES.contains(word)),
-        "added capabilities",
-    );
     let has_host_port = ports
         .iter()
         .any(|port| !matches!(port.get("hostPort"), Free::Null | Free::Int(0)));
-    found.privileged(has_host_port, "a `hostPort`");
-    found.privileged(
-        !matches!(context.get("procMount").text(), None | Some("Default")),
-        "a custom `procMount`",
-    );
-    found.privileged(asks_a_host(container), "a `host` in its probes or hooks");
-    found.baseline(
-        context.get("allowPrivilegeEscalation") != &Free::Bool(false),
-        "no `allowPrivilegeEscalation: false`",
-    );
-    found.baseline(
-        !dropped.iter().any(|word| word.text() == Some("ALL")),
-        "no `capabilities: {drop: [ALL]}`",
-    );
-    found.baseline(
-        added.iter().any(|word| *word != "NET_BIND_SERVICE"),
-        "added capabilities",
-    );
+
+    let mut beyond_baseline = Vec::new();
+    if context.get("privileged") == &Free::Bool(true) {
+        beyond_baseline.push("`privileged: true`");
+    }
+    if added
+        .iter()
+        .any(|word| !BASELINE_CAPABILITIES.contains(word))
+    {
+        beyond_baseline.push("added capabilities");
+    }
+    if has_host_port {
+        beyond_baseline.push("a `hostPort`");
+    }
+    if !matches!(context.get("procMount").text(), None | Some("Default")) {
+        beyond_baseline.push("a custom `procMount`");
+    }
+    if calls_another_host(container) {
+        beyond_baseline.push("a `host` in its probes or hooks");
+    }
+
+    let mut beyond_restricted = Vec::new();
+    if context.get("allowPrivilegeEscalation") != &Free::Bool(false) {
+        beyond_restricted.push("no `allowPrivilegeEscalation: false`");
+    }
+    if !dropped.iter().any(|word| word.text() == Some("ALL")) {
+        beyond_restricted.push("no `capabilities: {drop: [ALL]}`");
+    }
+    if added.iter().any(|word| *word != "NET_BIND_SERVICE") {
+        beyond_restricted.push("added capabilities");
+    }
+
+    let mut found = Found {
+        beyond_baseline,
+        beyond_restricted,
+    };
     found.context(context);
     found
 }
@@ -181,7 +171,7 @@ fn is_confined(options: &Free) -> bool {
 }
 
 /// Whether a probe or hook calls another host instead of the container.
-fn asks_a_host(container: &FreeMap) -> bool {
+fn calls_another_host(container: &FreeMap) -> bool {
     let probes = ["livenessProbe", "readinessProbe", "startupProbe"]
         .into_iter()
         .filter_map(|key| container.get(key));
@@ -201,7 +191,11 @@ pub fn of_apparmor(profile: &str) -> Found {
     let is_baseline =
         profile.is_empty() || profile == "runtime/default" || profile.starts_with("localhost/");
     let mut found = Found::default();
-    found.privileged(!is_baseline, "a value that turns AppArmor off");
+    if !is_baseline {
+        found
+            .beyond_baseline
+            .push("a value that turns AppArmor off");
+    }
     found
 }
 
@@ -212,11 +206,14 @@ pub fn of_volume(volume: &FreeMap) -> Found {
         .iter()
         .filter(|(key, value)| key.value != "name" && value.value != Free::Null)
     {
-        found.privileged(source.value == "hostPath", "a `hostPath`");
-        found.baseline(
-            !RESTRICTED_VOLUMES.contains(&source.as_str()),
-            "a type that `restricted` does not allow",
-        );
+        if source.value == "hostPath" {
+            found.beyond_baseline.push("a `hostPath`");
+        }
+        if !RESTRICTED_VOLUMES.contains(&source.as_str()) {
+            found
+                .beyond_restricted
+                .push("a type that `restricted` does not allow");
+        }
     }
     found
 }

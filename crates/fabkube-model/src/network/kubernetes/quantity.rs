@@ -26,11 +26,10 @@ pub fn quantity(text: &str) -> Option<f64> {
         .unwrap_or((text, 1.0));
     // Rust also accepts `inf` and `nan`. Kubernetes allows no exponent together with a suffix.
     let has_suffix = number.len() < text.len();
-    let plain = number.starts_with(|c: char| c.is_ascii_digit() || c == '.')
-        && !(has_suffix && number.contains(['e', 'E']));
-    number
-        .parse::<f64>()
-        .ok()
-        .filter(|_| plain)
-        .map(|number| number * scale)
+    if !number.starts_with(|c: char| c.is_ascii_digit() || c == '.')
+        || (has_suffix && number.contains(['e', 'E']))
+    {
+        return None;
+    }
+    Some(number.parse::<f64>().ok()? * scale)
 }

@@ -6,8 +6,8 @@ use super::steps::{Action, Step, with_peers};
 use super::{elsewhere, endorsers};
 use crate::diag::{Code, Problem, Problems};
 use crate::network::{
-    Chaincode, ChaincodeChannel, ChaincodeServer, Channel, Endorsement, Lifecycle, MemberOrg,
-    Network, Node, Org, OrgId, addresses, names,
+    Chaincode, ChaincodeChannel, Channel, Endorsement, Lifecycle, MemberOrg, Network, Node, Org,
+    OrgId, addresses, names,
 };
 
 fn label(chaincode: &Chaincode) -> String {
@@ -45,29 +45,22 @@ pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) 
         .then(|| collections_of(network));
     check_commits(network, &defined, problems);
     let mut steps = Vec::new();
-    let peers = network.orgs.iter().filter(|org| org.has_peers());
-    for org in peers {
-        let mine = packages.iter().filter(|one| one.org == org.id);
-        let mine: Vec<&Packaged> = mine.collect();
-        let installs = mine
+    for org in network.orgs.iter().filter(|org| org.has_peers()) {
+        let packages: Vec<&Packaged> = packages
             .iter()
-            .flat_map(|one| org.nodes.iter().map(move |node| install(one, node)));
-        let definitions = defined.iter().filter_map(|one| match lifecycle {
-            Lifecycle::Definition => {
-                let package = mine.iter().find(|package| package.is_of(one.chaincode));
-                definition(
-                    network,
-                    one,
-                    org,
-                    package.map(|package| package.id.as_str()),
-                )
-            }
-            Lifecycle::Instantiation => instantiation(network, one, org),
-        });
-        let (installs, definitions) = (
-            installs.collect::<Vec<_>>(),
-            definitions.collect::<Vec<_>>(),
-        );
+            .filter(|package| package.org == org.id)
+            .collect();
+        let installs: Vec<String> = packages
+            .iter()
+            .flat_map(|package| org.nodes.iter().map(move |node| install(package, node)))
+            .collect();
+        let definitions: Vec<String> = defined
+            .iter()
+            .filter_map(|defined| match lifecycle {
+                Lifecycle::Definition => definition(network, defined, org, &packages),
+                Lifecycle::Instantiation => instantiation(network, defined, org),
+            })
+            .collect();
         if installs.is_empty() && definitions.is_empty() {
             continue;
         }
@@ -83,7 +76,7 @@ pub fn steps(network: &Network, packages: &[Packaged], problems: &mut Problems) 
         let mut step = Step::new(network, org, action, &org.nodes[0].image)
             .with_env(own)
             .with_nodes(network, org);
-        let files = mine.iter().map(|one| files_of(network, one));
+        let files = packages.iter().map(|package| files_of(network, package));
         step.files.extend(files.chain(collections.clone()));
         steps.push(step);
     }
@@ -121,20 +114,16 @@ fn install(packaged: &Packaged, node: &Node) -> String {
 
 /// The addresses of an org's chaincode servers, one line per server.
 fn servers(network: &Network, org: &Org) -> String {
-    let line = |server: &ChaincodeServer| {
+    let mut lines = Vec::new();
+    for server in org.chaincodes.iter().filter(|server| server.replicas > 0) {
         let host =
             addresses::service_fqdn(&server.name, &server.namespace, &network.cluster_domain);
-        format!(
+        lines.push(format!(
             "{} {} {host}:{}",
             server.chaincode, server.version, server.port
-        )
-    };
-    org.chaincodes
-        .iter()
-        .filter(|server| server.replicas > 0)
-        .map(line)
-        .collect::<Vec<_>>()
-        .join("\n")
+        ));
+    }
+    lines.join("\n")
 }
 
 /// A line of fields separated by `|`; the last one, the policy, may contain spaces. `None` if the
@@ -144,10 +133,11 @@ fn definition(
     network: &Network,
     Defined { chaincode, of }: &Defined<'_>,
     org: &Org,
-    package: Option<&str>,
+    packages: &[&Packaged],
 ) -> Option<String> {
-    let channel = network.channel(&of.name);
-    let channel = channel.filter(|channel| channel.takes_definitions())?;
+    let channel = network
+        .channel(&of.name)
+        .filter(|channel| channel.takes_definitions())?;
     let application = channel.config.application.as_ref()?;
     let approving: Vec<&Org> = with_peers(network, &channel.members).collect();
     if !approving.iter().any(|member| member.id == org.id) {
@@ -170,6 +160,7 @@ fn definition(
         Some(Endorsement::Signature(policy)) => ("--signature-policy", policy.to_string()),
         Some(Endorsement::Channel(path)) => ("--channel-config-policy", path.clone()),
     };
+    let package = packages.iter().find(|package| package.is_of(chaincode));
     let fields = [
         of.name.clone(),
         chaincode.name.clone(),
@@ -183,7 +174,7 @@ fn definition(
         chaincode.plugins.endorsement.clone().unwrap_or_default(),
         chaincode.plugins.validation.clone().unwrap_or_default(),
         given_collections(chaincode),
-        package.unwrap_or_default().to_owned(),
+        package.map_or_else(String::new, |package| package.id.clone()),
         endorsers,
         kind.to_owned(),
         policy,
@@ -196,10 +187,9 @@ fn can_commit(channel: &Channel, approving: &[&Org]) -> bool {
     let Some(application) = &channel.config.application else {
         return true;
     };
-    let is_ours = |member: &MemberOrg| {
+    application.is_endorsed(&application.commit_endorsement(), &|member: &MemberOrg| {
         elsewhere::is_reached(member) || approving.iter().any(|org| member.org() == Some(org.id))
-    };
-    application.is_endorsed(&application.commit_endorsement(), &is_ours)
+    })
 }
 
 /// Warns about definitions that the peers here cannot commit without others: the steps wait until
@@ -212,20 +202,18 @@ fn check_commits(network: &Network, defined: &[Defined<'_>], problems: &mut Prob
         let Some(channel) = network.channel(&of.name) else {
             continue;
         };
-        if !can_commit(
-            channel,
-            &with_peers(network, &channel.members).collect::<Vec<_>>(),
-        ) {
-            let (name, channel) = (&chaincode.name, &channel.name);
+        let approving: Vec<&Org> = with_peers(network, &channel.members).collect();
+        if !can_commit(channel, &approving) {
+            let name = &chaincode.name;
+            let channel = &channel.name;
             let message = format!(
                 "the Jobs cannot commit the chaincode `{name}` alone: peers of other \
                  organizations in `{channel}` must endorse the commit"
             );
+            let help = "when these organizations have approved the chaincode, commit it with \
+                        `fabkube apply`";
             let problem = Problem::new(Code::FK0825, message).at(&chaincode.place);
-            problems.push(problem.help(
-                "when these organizations have approved the chaincode, commit it with `fabkube \
-                 apply`",
-            ));
+            problems.push(problem.help(help));
         }
     }
 }
@@ -240,29 +228,21 @@ pub struct Defined<'n> {
 /// The definitions of the chosen chaincodes that are installed here. Each channel gets only the
 /// last version in the list.
 pub fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defined<'n>> {
-    let installed = chosen
-        .iter()
-        .filter(|chaincode| !chaincode.installs.is_empty());
-    let all = installed.flat_map(|chaincode| {
-        chaincode
-            .channels
-            .iter()
-            .map(move |of| Defined { chaincode, of })
-    });
-    let all: Vec<Defined<'_>> = all
-        .filter(|one| channel.is_none_or(|name| one.of.name == name))
-        .collect();
-    let is_same = |a: &Defined<'_>, b: &Defined<'_>| {
-        (&a.chaincode.name, &a.of.name) == (&b.chaincode.name, &b.of.name)
-    };
-    let is_last = |(index, one): &(usize, &Defined<'n>)| {
-        !all[index + 1..].iter().any(|later| is_same(later, one))
-    };
-    all.iter()
-        .enumerate()
-        .filter(is_last)
-        .map(|(_, one)| *one)
-        .collect()
+    let mut defined: Vec<Defined<'n>> = Vec::new();
+    for &chaincode in chosen {
+        if chaincode.installs.is_empty() {
+            continue;
+        }
+        for of in &chaincode.channels {
+            if channel.is_none_or(|name| of.name == name) {
+                defined.retain(|earlier| {
+                    earlier.chaincode.name != chaincode.name || earlier.of.name != of.name
+                });
+                defined.push(Defined { chaincode, of });
+            }
+        }
+    }
+    defined
 }
 
 /// The arguments of `Init` in the format of `peer`, without `|`, which separates fields.

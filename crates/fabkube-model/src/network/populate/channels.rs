@@ -8,15 +8,19 @@ use crate::network::{
 
 /// The steps that create and join channels.
 pub fn steps(network: &Network) -> Vec<Step> {
-    let channels = network.channels.iter();
-    let channels: Vec<_> = channels
+    let channels: Vec<_> = network
+        .channels
+        .iter()
         .filter(|channel| channel.begins_with != Beginning::SystemBlock)
         .collect();
-    let step = |org: &Org| match org.kind {
-        OrgKind::Orderer => of_orderers(network, org, &channels),
-        OrgKind::Peer => of_peers(network, org, &channels),
-    };
-    network.orgs.iter().filter_map(step).collect()
+    network
+        .orgs
+        .iter()
+        .filter_map(|org| match org.kind {
+            OrgKind::Orderer => of_orderers(network, org, &channels),
+            OrgKind::Peer => of_peers(network, org, &channels),
+        })
+        .collect()
 }
 
 /// The ConfigMap with a channel's genesis block or transaction. Channels whose names differ only in
@@ -28,12 +32,11 @@ pub fn files_of(network: &Network, channel: &Channel) -> String {
 /// Orderers join channels with a genesis block. Those of a system channel create the other channels
 /// automatically.
 fn of_orderers(network: &Network, org: &Org, channels: &[&Channel]) -> Option<Step> {
-    let ordering = |channel: &Channel| {
-        channel.begins_with == Beginning::Block && channel.config.is_ordered_by(org.id)
-    };
     let joined: Vec<&&Channel> = channels
         .iter()
-        .filter(|channel| ordering(channel))
+        .filter(|channel| {
+            channel.begins_with == Beginning::Block && channel.config.is_ordered_by(org.id)
+        })
         .collect();
     let joins = joined
         .iter()
@@ -63,25 +66,24 @@ fn of_peers(network: &Network, org: &Org, channels: &[&Channel]) -> Option<Step>
     if joined.is_empty() {
         return None;
     }
-    let joins = joined.iter().flat_map(|channel| {
-        org.nodes
-            .iter()
-            .map(move |node| format!("{} {}", channel.name, node.address))
-    });
-    let created = joined
-        .iter()
-        .filter(|channel| channel.begins_with == Beginning::Transaction);
-    let created = created.map(|channel| {
-        // One org creates the channel, and the others wait.
-        let is_first = with_peers(network, &channel.members)
-            .next()
-            .is_some_and(|first| first.id == org.id);
-        let role = if is_first { "makes" } else { "waits" };
-        format!("{} {role} {}", channel.name, anchors(channel, org))
-    });
+    let mut joins = Vec::new();
+    let mut created = Vec::new();
+    for channel in &joined {
+        for node in &org.nodes {
+            joins.push(format!("{} {}", channel.name, node.address));
+        }
+        if channel.begins_with == Beginning::Transaction {
+            // One org creates the channel, and the others wait.
+            let is_first = with_peers(network, &channel.members)
+                .next()
+                .is_some_and(|first| first.id == org.id);
+            let role = if is_first { "makes" } else { "waits" };
+            created.push(format!("{} {role} {}", channel.name, anchors(channel, org)));
+        }
+    }
     let own = vec![
-        ("JOINS", joins.collect::<Vec<_>>().join("\n")),
-        ("CREATED", created.collect::<Vec<_>>().join("\n")),
+        ("JOINS", joins.join("\n")),
+        ("CREATED", created.join("\n")),
         ("ORDERERS", orderers(network)),
         ("CONSENTERS", consenters(network, &joined)),
     ];
@@ -113,34 +115,31 @@ fn admin(node: &Node) -> Option<String> {
 
 /// The URLs that show whether a channel is in use: the public metrics of each org's first node.
 fn metrics(network: &Network) -> String {
-    let nodes = network.orgs.iter().filter_map(Org::bootstrap);
-    let urls = nodes
-        .filter(|node| node.operations.is_public())
-        .filter_map(|node| {
-            let port = ServicePort::to(Listener::Operations, &node.service_ports)?;
-            Some(format!(
-                "http://{}:{port}/metrics",
-                network.service_fqdn(node)
-            ))
-        });
-    urls.collect::<Vec<_>>().join(" ")
+    let mut urls = Vec::new();
+    for node in network.orgs.iter().filter_map(Org::bootstrap) {
+        if node.operations.is_public()
+            && let Some(port) = ServicePort::to(Listener::Operations, &node.service_ports)
+        {
+            let host = network.service_fqdn(node);
+            urls.push(format!("http://{host}:{port}/metrics"));
+        }
+    }
+    urls.join(" ")
 }
 
 /// A line for each of the project's consenters that joins a channel: `channel host:port root`.
 fn consenters(network: &Network, channels: &[&&Channel]) -> String {
-    let channels = channels
-        .iter()
-        .filter(|channel| channel.begins_with == Beginning::Block);
-    let lines = channels.flat_map(|channel| {
-        let all = channel
-            .config
-            .consenters()
-            .into_iter()
-            .filter_map(|consenter| consenter.node());
-        all.map(move |id| {
+    let mut lines = Vec::new();
+    for channel in channels {
+        if channel.begins_with != Beginning::Block {
+            continue;
+        }
+        for consenter in channel.config.consenters() {
+            let Some(id) = consenter.node() else { continue };
+            let address = &network.node(id).address;
             let root = OrgRoot::of(network.org(id.org())).file;
-            format!("{} {} {root}", channel.name, network.node(id).address)
-        })
-    });
-    lines.collect::<Vec<_>>().join("\n")
+            lines.push(format!("{} {address} {root}", channel.name));
+        }
+    }
+    lines.join("\n")
 }

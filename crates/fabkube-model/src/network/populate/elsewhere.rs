@@ -50,24 +50,25 @@ pub(super) fn orderers(network: &Network) -> Vec<String> {
 
 /// External peers, in the format of [`super::steps::peers`]. Only anchor peers are known.
 pub(super) fn peers(network: &Network) -> Vec<String> {
-    let orgs = orgs(network, OrgKind::Peer)
-        .into_iter()
-        .filter(|(member, _)| is_reached(member));
-    let line = |(member, _): (&MemberOrg, &Path)| {
+    let mut lines = Vec::new();
+    for (member, _) in orgs(network, OrgKind::Peer) {
+        if !is_reached(member) {
+            continue;
+        }
         let anchors: Vec<String> = member
             .anchor_peers
             .iter()
             .map(|anchor| anchor.address.deployed().to_string())
             .collect();
-        format!(
+        lines.push(format!(
             "{} {} {} {}",
             name(member),
             member.msp_id,
             root_file(member),
             anchors.join(" ")
-        )
-    };
-    orgs.map(line).collect()
+        ));
+    }
+    lines
 }
 
 /// Its name for steps, which no org of this network can have.

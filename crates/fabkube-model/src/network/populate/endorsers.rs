@@ -19,29 +19,26 @@ fn others_needed(network: &Network, of: &ChaincodeChannel) -> Vec<String> {
     let application = network
         .channel(&of.name)
         .and_then(|channel| channel.config.application.as_ref());
-    let policy = application.and_then(|application| {
-        Some((
-            application,
-            application.endorsement(of.endorsement.as_ref())?,
-        ))
-    });
-    let Some((application, policy)) = policy else {
+    let Some(application) = application else {
+        return Vec::new();
+    };
+    let Some(policy) = application.endorsement(of.endorsement.as_ref()) else {
         return Vec::new();
     };
     let named = policy.msp_ids();
-    let may_help = |member: &&MemberOrg| named.is_empty() || named.contains(member.msp_id.as_str());
-    let mut left = application
-        .orgs
-        .iter()
-        .filter(|member| elsewhere::is_reached(member))
-        .filter(may_help);
     let mut asked: Vec<&MemberOrg> = Vec::new();
-    let is_ours = |member: &MemberOrg| member.org().is_some_and(|org| of.orgs.contains(&org));
-    while !application.is_endorsed(policy, &|member| {
-        is_ours(member) || asked.iter().any(|other| other.msp_id == member.msp_id)
-    }) {
-        let Some(other) = left.next() else { break };
-        asked.push(other);
+    for candidate in &application.orgs {
+        let is_endorsed = application.is_endorsed(policy, &|member| {
+            member.org().is_some_and(|org| of.orgs.contains(&org))
+                || asked.iter().any(|other| other.msp_id == member.msp_id)
+        });
+        if is_endorsed {
+            break;
+        }
+        let counts = named.is_empty() || named.contains(candidate.msp_id.as_str());
+        if counts && elsewhere::is_reached(candidate) {
+            asked.push(candidate);
+        }
     }
     asked.into_iter().map(elsewhere::name).collect()
 }

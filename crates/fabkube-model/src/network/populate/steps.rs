@@ -3,9 +3,7 @@
 
 use super::elsewhere;
 use crate::diag::{Code, Problem, Problems};
-use crate::network::{
-    CliPaths, EnvVar, Image, Labels, Network, Node, Org, OrgId, OrgRoot, Role, names,
-};
+use crate::network::{CliPaths, EnvVar, Image, Labels, Network, Org, OrgId, OrgRoot, Role, names};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +15,7 @@ const LONGEST_VARIABLE: usize = 128 * 1024 - 1;
 const FILES: &str = "/flow";
 
 /// How many seconds a step waits for anything that it needs: enough time to pull images.
-const PATIENCE: u32 = 600;
+const TIMEOUT_SECONDS: u32 = 600;
 
 /// The work of one org.
 #[derive(Clone, Debug, Serialize)]
@@ -66,7 +64,7 @@ impl Step {
     /// A step that acts as the administrator of an org.
     pub fn new(network: &Network, org: &Org, action: Action, image: &Image) -> Self {
         let mut env = vec![EnvVar::plain("HOME", "/tmp"), EnvVar::plain("FILES", FILES)];
-        env.push(EnvVar::plain("TIMEOUT", PATIENCE.to_string()));
+        env.push(EnvVar::plain("TIMEOUT", TIMEOUT_SECONDS.to_string()));
         env.extend(CliPaths::STANDARD.identity(&org.msp_id, network.tls));
         let what = match action {
             Action::JoinOrderers => "orderers",
@@ -96,21 +94,22 @@ impl Step {
 
     /// Reports a variable that is too long.
     pub fn check(&self, problems: &mut Problems) {
-        let is_too_long = |variable: &EnvVar| {
+        let is_too_long = self.env.iter().any(|variable| {
             let value = variable.value.as_deref().unwrap_or_default();
             variable.name.len() + value.len() >= LONGEST_VARIABLE
-        };
-        if self.env.iter().any(is_too_long) {
+        });
+        if is_too_long {
             let message = format!("the Job `{}` has too much to do", self.name);
-            problems.push(Problem::new(Code::FK0507, message).help("use `fabkube apply` instead"));
+            let help = "use `fabkube apply` instead";
+            problems.push(Problem::new(Code::FK0507, message).help(help));
         }
     }
 
     /// Adds variables to the step.
     pub fn with_env(mut self, own: Vec<(&str, String)>) -> Self {
-        let own = own.into_iter();
-        self.env
-            .extend(own.map(|(name, value)| EnvVar::plain(name, value)));
+        for (name, value) in own {
+            self.env.push(EnvVar::plain(name, value));
+        }
         self
     }
 
@@ -136,19 +135,13 @@ pub fn orderers_roots(network: &Network) -> String {
 /// Every orderer, external ones last, with the file of its TLS root certificate. Each of them
 /// accepts a transaction.
 pub fn orderers(network: &Network) -> String {
-    let orderers = network.nodes().filter(|node| node.role == Role::Orderer);
-    let line = |node: &Node| {
-        format!(
-            "{} {}",
-            node.address,
-            OrgRoot::of(network.org(node.id.org())).file
-        )
-    };
-    orderers
-        .map(line)
-        .chain(elsewhere::orderers(network))
-        .collect::<Vec<_>>()
-        .join("\n")
+    let mut lines = Vec::new();
+    for node in network.nodes().filter(|node| node.role == Role::Orderer) {
+        let root = OrgRoot::of(network.org(node.id.org())).file;
+        lines.push(format!("{} {root}", node.address));
+    }
+    lines.extend(elsewhere::orderers(network));
+    lines.join("\n")
 }
 
 /// The ConfigMap with the TLS root certificates of peer orgs.
@@ -158,24 +151,18 @@ pub fn peers_roots(network: &Network) -> String {
 
 /// One line per org, `org MSP-ID root host:port…`. Any peer of an org can endorse for it.
 fn peers(network: &Network) -> String {
-    let line = |org: &Org| {
+    let mut lines = Vec::new();
+    for org in network.orgs.iter().filter(|org| org.has_peers()) {
         let peers: Vec<&str> = org.nodes.iter().map(|node| node.address.as_str()).collect();
-        format!(
-            "{} {} {} {}",
-            org.name,
-            org.msp_id,
-            OrgRoot::of(org).file,
-            peers.join(" ")
-        )
-    };
-    let orgs = network.orgs.iter().filter(|org| org.has_peers());
-    orgs.map(line)
-        .chain(elsewhere::peers(network))
-        .collect::<Vec<_>>()
-        .join("\n")
+        let addresses = peers.join(" ");
+        let root = OrgRoot::of(org).file;
+        lines.push(format!("{} {} {root} {addresses}", org.name, org.msp_id));
+    }
+    lines.extend(elsewhere::peers(network));
+    lines.join("\n")
 }
 
-/// The orgs among these that have peers. The first one does what only one has to do.
+/// The orgs among these that have peers. The first one performs the steps that must run only once.
 pub(super) fn with_peers<'n>(
     network: &'n Network,
     orgs: &'n [OrgId],

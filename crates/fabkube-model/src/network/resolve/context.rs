@@ -1,7 +1,7 @@
 //! The input of every step of `resolve`: the user's files, the lock file, facts about the whole
 //! network, and the problems.
 
-use crate::diag::{Code, Problem, Problems, Severity, Stop};
+use crate::diag::{Code, Place, Problem, Problems, Severity, Stop};
 use crate::input::Inputs;
 use crate::input::values::{Values, is_default};
 use crate::lock::Lock;
@@ -13,7 +13,7 @@ use crate::yaml::Spanned;
 use std::cell::RefCell;
 use time::Duration;
 
-/// See the module.
+/// What every step of `resolve` reads, and where it reports problems.
 pub struct Context<'a> {
     pub inputs: &'a Inputs,
     pub lock: &'a Lock,
@@ -44,12 +44,10 @@ impl<'a> Context<'a> {
     ) -> Self {
         let name = &inputs.values.settings.network.name;
         if let Err(reason) = names::check_label(name, names::LABEL_LIMIT) {
-            let message = format!("invalid network name `{}`: {reason}", name.value);
-            problems.push(
-                Problem::new(Code::FK0211, message)
-                    .at(&name.place)
-                    .help("use lower-case letters, digits and `-`; begin with a letter"),
-            );
+            let message = format!("invalid network name `{name}`: {reason}");
+            let help = "use lower-case letters, digits and `-`; begin with a letter";
+            let problem = Problem::new(Code::FK0211, message).at(&name.place);
+            problems.push(problem.help(help));
         }
         let wanted = WantedChannels::new(inputs, lock);
         Self {
@@ -76,6 +74,17 @@ impl<'a> Context<'a> {
     /// Adds a problem to those of this run.
     pub fn report(&self, problem: Problem) {
         self.problems.borrow_mut().push(problem);
+    }
+
+    /// Adds the usual kind of problem, which has one place and a help text.
+    pub fn report_at(
+        &self,
+        code: Code,
+        place: &Place,
+        message: impl Into<String>,
+        help: impl Into<String>,
+    ) {
+        self.report(Problem::new(code, message).at(place).help(help));
     }
 
     /// Adds a problem that several things can have: see [`Problems::push_listed`].
@@ -136,15 +145,10 @@ pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
             .split('.')
             .any(|label| names::check_label(label, names::LABEL_LIMIT).is_err())
     {
-        let problem = Problem::new(
-            Code::FK0211,
-            format!("invalid cluster domain `{}`", domain.value),
-        );
-        problems.push(
-            problem
-                .at(&domain.place)
-                .help("write the DNS domain of the cluster: `cluster.local` in most clusters"),
-        );
+        let message = format!("invalid cluster domain `{domain}`");
+        let help = "write the DNS domain of the cluster: `cluster.local` in most clusters";
+        let problem = Problem::new(Code::FK0211, message).at(&domain.place);
+        problems.push(problem.help(help));
     }
     domain.trim_end_matches('.').to_owned()
 }
@@ -179,8 +183,10 @@ fn addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressi
         Some(_) if is_default(given) && actual_domains => Addressing::Domain,
         Some(addressing) => addressing,
         None => {
-            let problem = Problem::new(Code::FK0212, format!("unknown addressing `{given}`"));
-            problems.push(problem.at(&given.place).help("write `service` or `domain`"));
+            let message = format!("unknown addressing `{given}`");
+            let help = "write `service` or `domain`";
+            let problem = Problem::new(Code::FK0212, message).at(&given.place);
+            problems.push(problem.help(help));
             Addressing::Service
         }
     }
@@ -191,9 +197,10 @@ fn certificate_lifetime(values: &Values, problems: &mut Problems) -> Duration {
     match given.parse() {
         Ok(Period(lifetime)) if lifetime.is_positive() => lifetime,
         _ => {
-            let message = format!("invalid lifetime `{}`", given.value);
+            let message = format!("invalid lifetime `{given}`");
+            let help = "write a number with `h`, `d`, `w` or `y`, such as `90d`";
             let problem = Problem::new(Code::FK0224, message).at(&given.place);
-            problems.push(problem.help("write a number with `h`, `d`, `w` or `y`, such as `90d`"));
+            problems.push(problem.help(help));
             Duration::ZERO
         }
     }

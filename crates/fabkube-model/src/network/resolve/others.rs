@@ -1,7 +1,7 @@
 //! Addresses of external nodes, from the files of other parties. The lock file stores them, and
 //! `reach::external_nodes` uses them.
 
-use crate::lock::{Lock, ToldNode};
+use crate::lock::Lock;
 use crate::network::addresses::{self, port};
 use crate::network::{HostPort, OrgKind, Role};
 use std::collections::BTreeSet;
@@ -12,9 +12,16 @@ use std::path::Path;
 pub struct OtherNodes {
     /// Role and domain of each organization that declared its nodes, even if it has none.
     orgs: Vec<(Role, String)>,
-    nodes: Vec<(Role, String, HostPort)>,
+    nodes: Vec<OtherNode>,
     /// Channels that have a genesis block.
     begun: BTreeSet<String>,
+}
+
+#[derive(Clone, Debug)]
+struct OtherNode {
+    role: Role,
+    common_name: String,
+    address: HostPort,
 }
 
 impl OtherNodes {
@@ -36,10 +43,15 @@ impl OtherNodes {
                 .unwrap_or_default()
                 .to_string_lossy();
             others.orgs.push((role, addresses::plain(&domain)));
-            let node = |(name, node): (&String, &ToldNode)| {
-                Some((role, addresses::plain(name), node.address.parse().ok()?))
-            };
-            others.nodes.extend(nodes.iter().filter_map(node));
+            for (name, node) in nodes {
+                if let Ok(address) = node.address.parse() {
+                    others.nodes.push(OtherNode {
+                        role,
+                        common_name: addresses::plain(name),
+                        address,
+                    });
+                }
+            }
         }
         others
     }
@@ -50,14 +62,17 @@ impl OtherNodes {
     /// could be an undeclared node.
     pub fn address(&self, written: &HostPort, role: Role) -> Option<&HostPort> {
         let host = addresses::plain(&written.host);
-        let by_name = self.nodes.iter().find(|(_, name, _)| *name == host);
-        let is_usual = written.port == port::grpc(role);
+        if let Some(node) = self.nodes.iter().find(|node| node.common_name == host) {
+            return Some(&node.address);
+        }
         let mut at_host = self
             .nodes
             .iter()
-            .filter(|(of, _, at)| is_usual && *of == role && addresses::plain(&at.host) == host);
-        let by_host = || at_host.next().filter(|_| at_host.next().is_none());
-        by_name.or_else(by_host).map(|(_, _, address)| address)
+            .filter(|node| node.role == role && addresses::plain(&node.address.host) == host);
+        match (at_host.next(), at_host.next()) {
+            (Some(only), None) if written.port == port::grpc(role) => Some(&only.address),
+            _ => None,
+        }
     }
 
     /// Whether a channel has a genesis block, which fixes its addresses.
@@ -67,26 +82,28 @@ impl OtherNodes {
 
     /// The domain of the organization that a host belongs to by name, if the organization has not
     /// declared this node.
-    pub fn silent(&self, host: &str, role: Role) -> Option<&str> {
+    pub fn org_of_undeclared(&self, host: &str, role: Role) -> Option<&str> {
         let host = addresses::plain(host);
         let is_declared = self
             .nodes
             .iter()
-            .any(|(_, name, at)| *name == host || addresses::plain(&at.host) == host);
+            .any(|node| node.common_name == host || addresses::plain(&node.address.host) == host);
+        if is_declared {
+            return None;
+        }
         // Only one label may precede the domain: a subdomain may belong to another organization.
-        let is_of = |domain: &str| host.split_once('.').is_some_and(|(_, rest)| rest == domain);
-        let org = self
-            .orgs
+        let (_, parent) = host.split_once('.')?;
+        self.orgs
             .iter()
-            .find(|(of, domain)| *of == role && is_of(domain))
-            .filter(|_| !is_declared);
-        org.map(|(_, domain)| domain.as_str())
+            .find(|(org_role, domain)| *org_role == role && domain == parent)
+            .map(|(_, domain)| domain.as_str())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::lock::ToldNode;
 
     #[test]
     fn external_nodes_are_matched_by_name_or_unique_host() {
@@ -131,7 +148,7 @@ mod tests {
             ("peer0.far.test", Role::Peer, None),
             ("peer0.nofar.test", Role::Peer, None),
         ] {
-            assert_eq!(others.silent(host, role), org, "{host}");
+            assert_eq!(others.org_of_undeclared(host, role), org, "{host}");
         }
     }
 }

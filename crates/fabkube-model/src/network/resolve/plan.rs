@@ -11,7 +11,7 @@ use super::{chaincodes, channels, kafka};
 use crate::network::resolve::purpose::Purpose;
 use crate::network::{Channel, Kafka};
 
-/// See the module. It is never changed after [`Plan::new`].
+/// The decisions that pods are built from. It is never changed after [`Plan::new`].
 pub struct Plan<'a> {
     pub roster: Roster<'a>,
     pub ordering: Ordering,

@@ -125,19 +125,9 @@ impl Rule {
 
     /// The MSP IDs that it names, each once.
     pub fn msp_ids(&self) -> BTreeSet<&str> {
-        let mut found = BTreeSet::new();
-        self.collect_msp_ids(&mut found);
-        found
-    }
-
-    fn collect_msp_ids<'a>(&'a self, found: &mut BTreeSet<&'a str>) {
         match self {
-            Rule::SignedBy(principal) => {
-                found.insert(&principal.msp_id);
-            }
-            Rule::OutOf { n: _, rules } => {
-                rules.iter().for_each(|rule| rule.collect_msp_ids(found))
-            }
+            Rule::SignedBy(principal) => BTreeSet::from([principal.msp_id.as_str()]),
+            Rule::OutOf { rules, .. } => rules.iter().flat_map(Rule::msp_ids).collect(),
         }
     }
 }

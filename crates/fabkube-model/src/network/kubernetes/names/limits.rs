@@ -40,10 +40,7 @@ fn check_dns_label_of(name: &str, limit: usize) -> Result<(), String> {
         "it begins with `-`".to_owned()
     } else if name.ends_with('-') {
         "it ends with `-`".to_owned()
-    } else if name
-        .chars()
-        .any(|c| !(c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-'))
-    {
+    } else if !name.chars().all(|c| is_lower_alphanumeric(c) || c == '-') {
         "it may contain only lower-case letters, digits and `-`".to_owned()
     } else {
         return Ok(());
@@ -51,18 +48,22 @@ fn check_dns_label_of(name: &str, limit: usize) -> Result<(), String> {
     Err(reason)
 }
 
+pub(super) fn is_lower_alphanumeric(c: char) -> bool {
+    c.is_ascii_lowercase() || c.is_ascii_digit()
+}
+
 /// Checks the name of an object of most kinds (RFC 1123 subdomain).
 pub fn check_subdomain(name: &str) -> Result<(), String> {
-    let inside = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c);
-    let edge = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let reason = if name.len() > 253 {
         "it has more than 253 characters"
-    } else if !name.chars().all(inside) {
-        "it may contain only lower-case letters, digits, `-` and `.`"
     } else if !name
-        .split('.')
-        .all(|part| part.starts_with(edge) && part.ends_with(edge))
+        .chars()
+        .all(|c| is_lower_alphanumeric(c) || "-.".contains(c))
     {
+        "it may contain only lower-case letters, digits, `-` and `.`"
+    } else if !name.split('.').all(|part| {
+        part.starts_with(is_lower_alphanumeric) && part.ends_with(is_lower_alphanumeric)
+    }) {
         "each part between dots must begin and end with a letter or a digit"
     } else {
         return Ok(());

@@ -8,20 +8,14 @@ pub use limits::{
 };
 
 use crate::network::{FabricCaSecrets, Labels, NodeSecrets, OrgSecrets, PodSecurity, Role};
+use limits::is_lower_alphanumeric;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
 
 /// A text as a Kubernetes name: in lower case, with `-` for every character outside `[a-z0-9-]`.
 pub fn slug(text: &str) -> String {
-    let lower = text.chars().flat_map(char::to_lowercase);
-    lower
-        .map(|c| {
-            if c.is_ascii_lowercase() || c.is_ascii_digit() {
-                c
-            } else {
-                '-'
-            }
-        })
+    text.chars()
+        .flat_map(char::to_lowercase)
+        .map(|c| if is_lower_alphanumeric(c) { c } else { '-' })
         .collect()
 }
 
@@ -300,16 +294,13 @@ pub fn job(network: &str, what: &str, mark: &str) -> String {
 
 /// The labels of everything that belongs to the network.
 pub fn labels(network: &str, name: &str, component: &str, org: Option<&str>) -> Labels {
-    let mut labels = BTreeMap::from(
-        [
-            ("app.kubernetes.io/name", name),
-            ("app.kubernetes.io/instance", network),
-            ("app.kubernetes.io/component", component),
-            ("app.kubernetes.io/part-of", network),
-            ("app.kubernetes.io/managed-by", "fabkube"),
-        ]
-        .map(|(key, value)| (key.to_owned(), value.to_owned())),
-    );
+    let mut labels = selector([
+        ("app.kubernetes.io/name", name),
+        ("app.kubernetes.io/instance", network),
+        ("app.kubernetes.io/component", component),
+        ("app.kubernetes.io/part-of", network),
+        ("app.kubernetes.io/managed-by", "fabkube"),
+    ]);
     if let Some(org) = org {
         labels.insert("org".to_owned(), org.to_owned());
     }

@@ -14,51 +14,25 @@ impl Reading<'_> {
         installing: Option<&[OrgId]>,
     ) -> Option<ChaincodeChannel> {
         let ChaincodeChannelEntry { name, orgs, policy } = &entry.value;
-        let is_it = |other: &&Spanned<ChaincodeChannelEntry>| {
-            other.name.value == name.value && other.place != entry.place
-        };
         if let Some(other) = self
             .channel_entries
             .iter()
             .take_while(|other| other.place != entry.place)
-            .find(is_it)
+            .find(|other| other.name.value == name.value)
         {
             let message = format!(
                 "the chaincode `{}` lists the channel `{}` twice",
                 self.entry.name.value, name.value
             );
+            let help = "remove one of them: a channel has only one definition of a chaincode";
             let problem = Problem::new(Code::FK0802, message)
                 .at(&name.place)
                 .at(&other.name.place);
-            self.cx.report(
-                problem
-                    .help("remove one of them: a channel has only one definition of a chaincode"),
-            );
+            self.cx.report(problem.help(help));
             return None;
         }
         let Some(channel) = self.channel_of(name) else {
-            let known: Vec<&str> = self
-                .channels
-                .iter()
-                .map(|channel| channel.name.as_str())
-                .collect();
-            let chaincode = &self.entry.name.value;
-            let (message, place) = if name.is_empty() {
-                let message = format!("a channel of the chaincode `{chaincode}` has no `name`");
-                (message, &entry.place)
-            } else {
-                let message = format!(
-                    "the chaincode `{chaincode}` lists the unknown channel `{}`",
-                    name.value
-                );
-                (message, &name.place)
-            };
-            let problem = Problem::new(Code::FK0804, message).at(place);
-            self.cx.report(problem.help(names_or(
-                "use the name of a channel in network.yaml:",
-                &known,
-                "add it to `network.channels` in network.yaml",
-            )));
+            self.report_unknown_channel(entry);
             return None;
         };
         let defining = match orgs {
@@ -76,23 +50,46 @@ impl Reading<'_> {
         };
         let endorsement = given_text(policy)
             .and_then(|policy| endorsement::endorsement(self.cx, policy, channel));
-        if let (Lifecycle::Instantiation, Some(Endorsement::Channel(path)), Some(policy)) =
-            (self.lifecycle(), &endorsement, policy)
+        if self.lifecycle() == Lifecycle::Instantiation
+            && let Some(Endorsement::Channel(path)) = &endorsement
+            && let Some(policy) = policy
         {
             let message = format!(
                 "Fabric {} does not support channel policies for chaincodes: `{path}`",
                 self.cx.version
             );
-            let problem = Problem::new(Code::FK0815, message).at(&policy.place);
-            self.cx.report(
-                problem.help("write a signature rule: `OR('Org1MSP.peer', 'Org2MSP.peer')`"),
-            );
+            let help = "write a signature rule: `OR('Org1MSP.peer', 'Org2MSP.peer')`";
+            self.cx
+                .report_at(Code::FK0815, &policy.place, message, help);
         }
         Some(ChaincodeChannel {
             name: name.value.clone(),
             orgs: defining,
             endorsement,
         })
+    }
+
+    fn report_unknown_channel(&self, entry: &Spanned<ChaincodeChannelEntry>) {
+        let name = &entry.name;
+        let known: Vec<&str> = self
+            .channels
+            .iter()
+            .map(|channel| channel.name.as_str())
+            .collect();
+        let chaincode = &self.entry.name.value;
+        let (message, place) = if name.is_empty() {
+            let message = format!("a channel of the chaincode `{chaincode}` has no `name`");
+            (message, &entry.place)
+        } else {
+            let message = format!("the chaincode `{chaincode}` lists the unknown channel `{name}`");
+            (message, &name.place)
+        };
+        let help = names_or(
+            "use the name of a channel in network.yaml:",
+            &known,
+            "add it to `network.channels` in network.yaml",
+        );
+        self.cx.report_at(Code::FK0804, place, message, help);
     }
 
     /// Warns of channels that cannot use the chaincode.
@@ -113,12 +110,12 @@ impl Reading<'_> {
                      Application section lacks the capability `V2_0`",
                     channel.name
                 );
-                let problem = Problem::new(Code::FK0824, message)
-                    .at(&entry.place)
-                    .at(&channel.place);
                 let help = "once all peers run Fabric 2, write `Capabilities: {V2_0: true}` under \
                             `Application` in the channel's profile; if the channel is running, \
                             update it with `fabkube apply`";
+                let problem = Problem::new(Code::FK0824, message)
+                    .at(&entry.place)
+                    .at(&channel.place);
                 self.cx.report(problem.help(help));
             }
             // An invalid policy was already reported.
@@ -164,8 +161,7 @@ impl Reading<'_> {
             } else {
                 continue;
             };
-            self.cx
-                .report(Problem::new(Code::FK0803, message).at(place).help(help));
+            self.cx.report_at(Code::FK0803, place, message, help);
         }
     }
 

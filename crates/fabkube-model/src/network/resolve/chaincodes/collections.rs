@@ -22,21 +22,15 @@ pub fn collections(
         let name = &entry.name;
         let place = place_or(name, &entry.place);
         if let Err(reason) = check_name(name) {
-            let problem = Problem::new(
-                Code::FK0811,
-                format!("invalid collection name `{}`: {reason}", name.value),
-            )
-            .at(place);
-            cx.report(problem.help("use letters, digits, `-` and `_`, and do not start with `_`"));
+            let message = format!("invalid collection name `{name}`: {reason}");
+            let help = "use letters, digits, `-` and `_`, and do not start with `_`";
+            cx.report_at(Code::FK0811, place, message, help);
         }
         if let Some((_, other)) = known.iter().find(|(other, _)| *other == name.value) {
-            let problem = Problem::new(
-                Code::FK0811,
-                format!("duplicate collection `{}`", name.value),
-            )
-            .at(place)
-            .at(other);
-            cx.report(problem.help("remove one of them"));
+            let message = format!("duplicate collection `{name}`");
+            let help = "remove one of them";
+            let problem = Problem::new(Code::FK0811, message).at(place).at(other);
+            cx.report(problem.help(help));
             continue;
         }
         known.push((&name.value, place));
@@ -54,63 +48,28 @@ fn collection(
         name,
         policy,
         required_peer_count,
-        max_peer_count,
+        max_peer_count: _,
         block_to_live,
         member_only_read,
         member_only_write,
         endorsement_policy,
     } = &entry.value;
-    let count =
-        |given: &Option<Spanned<i64>>, default| given.as_ref().map_or(default, |count| count.value);
-    let (required, most) = (count(required_peer_count, 0), count(max_peer_count, 1));
-    if required < 0 || most < required || most > i64::from(i32::MAX) {
-        let message = format!(
-            "invalid peer counts of the collection `{}`: `requiredPeerCount` is {required} and \
-             `maxPeerCount` is {most}",
-            name.value
-        );
-        let places = [required_peer_count, max_peer_count]
-            .into_iter()
-            .flatten()
-            .map(|count| count.place.clone());
-        let problem = Problem::new(Code::FK0811, message).at_all(places);
-        cx.report(problem.help(
-            "`requiredPeerCount` (default 0) must be at least 0 and at most `maxPeerCount` \
-             (default 1)",
-        ));
-    }
-    if !given(policy) {
-        let message = format!("the collection `{}` has no `policy`", name.value);
-        let problem = Problem::new(Code::FK0811, message).at(&entry.place);
-        cx.report(problem.help(
-            "list the members of the collection: `\"policy\": \"OR('Org1MSP.member', \
-             'Org2MSP.member')\"`",
-        ));
-        return None;
-    }
-    let rule = endorsement::signature(cx, policy, members)?;
-    if let Policy::Signature(rule) = &rule
-        && !is_any_of(rule)
-    {
-        let message = format!(
-            "the `policy` of the collection `{}` can only list members with `OR(…)`",
-            name.value
-        );
-        let problem = Problem::new(Code::FK0811, message).at(&policy.place);
-        cx.report(problem.help(
-            "write a rule such as `OR('Org1MSP.member', 'Org2MSP.member')`; if several orgs must \
-             endorse, set `endorsementPolicy`",
-        ));
-    }
+    let (required, most) = peer_counts(cx, entry);
+    let rule = member_policy(cx, entry, members)?;
     let block_to_live = block_to_live.as_ref().map_or(0, |blocks| blocks.value);
+    let member_only_read = member_only_read.as_ref().map(|only| only.value);
+    let member_only_write = member_only_write.as_ref().is_some_and(|only| only.value);
     let mut definition = vec![
         ("name", Value::from(name.value.as_str())),
         ("policy", Value::from(policy.value.as_str())),
         ("requiredPeerCount", Value::from(required)),
         ("maxPeerCount", Value::from(most)),
         ("blockToLive", Value::from(block_to_live)),
-        ("memberOnlyRead", Value::from(is_on(member_only_read))),
-        ("memberOnlyWrite", Value::from(is_on(member_only_write))),
+        (
+            "memberOnlyRead",
+            Value::from(member_only_read == Some(true)),
+        ),
+        ("memberOnlyWrite", Value::from(member_only_write)),
     ];
     let endorsement = endorsement_policy
         .as_ref()
@@ -129,13 +88,67 @@ fn collection(
         definition: Value::Mapping(definition),
         policy: rule,
         required_peers: Spanned::new(usize::try_from(required).unwrap_or(0), required_at.clone()),
-        member_only_read: member_only_read.as_ref().map(|only| only.value),
-        member_only_write: is_on(member_only_write),
+        member_only_read,
+        member_only_write,
         max_peers: most.try_into().unwrap_or(0),
         block_to_live,
         endorsement,
         place: entry.place.clone(),
     })
+}
+
+/// `requiredPeerCount` and `maxPeerCount`, or their defaults.
+fn peer_counts(cx: &Context<'_>, entry: &CollectionEntry) -> (i64, i64) {
+    let CollectionEntry {
+        name,
+        required_peer_count,
+        max_peer_count,
+        ..
+    } = entry;
+    let required = required_peer_count.as_ref().map_or(0, |count| count.value);
+    let most = max_peer_count.as_ref().map_or(1, |count| count.value);
+    if required < 0 || most < required || most > i64::from(i32::MAX) {
+        let message = format!(
+            "invalid peer counts of the collection `{name}`: `requiredPeerCount` is {required} and \
+             `maxPeerCount` is {most}"
+        );
+        let places = [required_peer_count, max_peer_count]
+            .into_iter()
+            .flatten()
+            .map(|count| count.place.clone());
+        let help = "`requiredPeerCount` (default 0) must be at least 0 and at most `maxPeerCount` \
+                    (default 1)";
+        let problem = Problem::new(Code::FK0811, message).at_all(places);
+        cx.report(problem.help(help));
+    }
+    (required, most)
+}
+
+/// The policy that lists the members of a collection.
+fn member_policy(
+    cx: &Context<'_>,
+    entry: &Spanned<CollectionEntry>,
+    members: &[&str],
+) -> Option<Policy> {
+    let CollectionEntry { name, policy, .. } = &entry.value;
+    if !given(policy) {
+        let message = format!("the collection `{name}` has no `policy`");
+        let help = "list the members of the collection: `\"policy\": \"OR('Org1MSP.member', \
+                    'Org2MSP.member')\"`";
+        cx.report_at(Code::FK0811, &entry.place, message, help);
+        return None;
+    }
+    let rule = endorsement::signature(cx, policy, members)?;
+    if let Policy::Signature(rule) = &rule
+        && !is_any_of(rule)
+    {
+        let message =
+            format!("the `policy` of the collection `{name}` can only list members with `OR(…)`");
+        let help = "write a rule such as `OR('Org1MSP.member', 'Org2MSP.member')`; if several orgs \
+                    must endorse, set `endorsementPolicy`";
+        cx.report_at(Code::FK0811, &policy.place, message, help);
+    }
+    Some(rule)
 }
 
 /// The policy, and its entry for Fabric's collections file.
@@ -160,22 +173,17 @@ fn endorsement_of(
         ),
         (None, None) => return None,
         (Some(one), Some(other)) => {
-            let problem = Problem::new(Code::FK0811, "a collection has two endorsement policies");
-            cx.report(
-                problem
-                    .at(&one.place)
-                    .at(&other.place)
-                    .help("keep either `signaturePolicy` or `channelConfigPolicy`"),
-            );
+            let message = "a collection has two endorsement policies";
+            let help = "keep either `signaturePolicy` or `channelConfigPolicy`";
+            let problem = Problem::new(Code::FK0811, message)
+                .at(&one.place)
+                .at(&other.place);
+            cx.report(problem.help(help));
             return None;
         }
     };
     let written: Mapping = [(key.into(), text.as_str().into())].into_iter().collect();
     Some((policy, written.into()))
-}
-
-fn is_on(setting: &Option<Spanned<bool>>) -> bool {
-    setting.as_ref().is_some_and(|on| on.value)
 }
 
 /// Whether one signature of any principal in the rule is enough.

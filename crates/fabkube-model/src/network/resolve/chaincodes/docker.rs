@@ -1,7 +1,7 @@
 //! The Docker that builds and runs chaincodes: one beside each peer, one for all peers of an org,
 //! or the one of the peers' machines.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::Sharing;
 use crate::input::given;
 use crate::input::values::{DindSettings, DockerSocketSettings, NodeSettings};
@@ -79,22 +79,15 @@ pub fn server(
 pub fn of_machine(cx: &Context<'_>, own: &DockerSocketSettings) -> Docker {
     let DockerSocketSettings { path, group } = own;
     if !path.starts_with('/') || path.split('/').any(|part| part == "..") {
-        let problem = Problem::new(
-            Code::FK0217,
-            format!("invalid socket path `{}`", path.value),
-        );
-        cx.report(
-            problem
-                .at(&path.place)
-                .help("write an absolute path; the usual one is `/var/run/docker.sock`"),
-        );
+        let message = format!("invalid socket path `{path}`");
+        let help = "write an absolute path; the usual one is `/var/run/docker.sock`";
+        cx.report_at(Code::FK0217, &path.place, message, help);
     }
     let number = u32::try_from(group.value).unwrap_or_else(|_| {
-        let problem = Problem::new(Code::FK0217, format!("invalid group ID `{}`", group.value));
-        cx.report(problem.at(&group.place).help(
-            "write the number that `stat -c %g /var/run/docker.sock` prints on a machine of the \
-             cluster",
-        ));
+        let message = format!("invalid group ID `{group}`");
+        let help = "write the number that `stat -c %g /var/run/docker.sock` prints on a machine of \
+                    the cluster";
+        cx.report_at(Code::FK0217, &group.place, message, help);
         0
     });
     let machine = MachineDocker {

@@ -1,6 +1,6 @@
 //! Endorsement policies: a signature rule, or a policy of the channel.
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::network::resolve::context::Context;
 use crate::network::{ChaincodeChannel, Channel, Endorsement, MemberOrg, Policy, gate};
 use crate::yaml::Spanned;
@@ -29,15 +29,10 @@ pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> 
     let policy = match Policy::parse("Signature", text) {
         Ok(policy) => policy,
         Err(reason) => {
-            let problem = Problem::new(
-                Code::FK0805,
-                format!("invalid policy `{}`: {reason}", text.value),
-            )
-            .at(&text.place);
-            cx.report(problem.help(
-                "write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or the path of a \
-                 channel policy such as `/Channel/Application/Endorsement`",
-            ));
+            let message = format!("invalid policy `{text}`: {reason}");
+            let help = "write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or the path of \
+                        a channel policy such as `/Channel/Application/Endorsement`";
+            cx.report_at(Code::FK0805, &text.place, message, help);
             return None;
         }
     };
@@ -49,11 +44,8 @@ pub fn signature(cx: &Context<'_>, text: &Spanned<String>, members: &[&str]) -> 
         .collect();
     if !strangers.is_empty() {
         let message = format!("unknown MSP ID in a policy: `{}`", strangers.join("`, `"));
-        let problem = Problem::new(Code::FK0809, message).at(&text.place);
-        cx.report(problem.help(format!(
-            "the MSP IDs of the channel are `{}`",
-            members.join("`, `")
-        )));
+        let help = format!("the MSP IDs of the channel are `{}`", members.join("`, `"));
+        cx.report_at(Code::FK0809, &text.place, message, help);
     }
     Some(policy)
 }
@@ -98,7 +90,7 @@ pub fn check_reach(
          `policy: \"{}\"`",
         gate(1, &rule)
     );
-    cx.report(Problem::new(Code::FK0823, message).at(place).help(help));
+    cx.report_at(Code::FK0823, place, message, help);
 }
 
 /// Reports a path to a policy that the channel does not have. Skips channels whose organizations
@@ -108,8 +100,6 @@ fn channel_policy(cx: &Context<'_>, text: &Spanned<String>, channel: &Channel) {
     let Some(application) = &config.application else {
         return;
     };
-    let has =
-        |policies: &[(String, Policy)], name: &str| policies.iter().any(|(known, _)| known == name);
     let exists = match text.split('/').collect::<Vec<_>>().as_slice() {
         ["", "Channel", name] => has(&config.policies, name),
         ["", "Channel", "Application", name] => has(&application.policies, name),
@@ -130,10 +120,14 @@ fn channel_policy(cx: &Context<'_>, text: &Spanned<String>, channel: &Channel) {
             "the channel `{}` has no policy `{}`",
             channel.name, text.value
         );
-        let problem = Problem::new(Code::FK0805, message).at(&text.place);
-        cx.report(problem.help(format!(
+        let help = format!(
             "the policies in `/Channel/Application/` are `{}`",
             known.join("`, `")
-        )));
+        );
+        cx.report_at(Code::FK0805, &text.place, message, help);
     }
+}
+
+fn has(policies: &[(String, Policy)], name: &str) -> bool {
+    policies.iter().any(|(known, _)| known == name)
 }

@@ -2,7 +2,7 @@
 //! or from sources that they build. `servers` builds the servers.
 
 use super::{Reading, revision};
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::choices::{RuntimeKind, Sharing};
 use crate::input::given_text;
 use crate::input::sources::Folder;
@@ -86,21 +86,19 @@ impl Reading<'_> {
                     org.short_name,
                     runtime.kind().as_str()
                 );
-                let help = match (kind, self.cx.version.features().ccaas_builder) {
-                    (RuntimeKind::Ccaas, false) => "remove `runtime` here: peers support services \
-                                                    from Fabric 2.4.1 on"
-                        .to_owned(),
-                    _ => format!(
+                let help = if kind == RuntimeKind::Ccaas
+                    && !self.cx.version.features().ccaas_builder
+                {
+                    "remove `runtime` here: peers support services from Fabric 2.4.1 on".to_owned()
+                } else {
+                    format!(
                         "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: \
                          {wanted}}}}}}}` in values.yaml",
                         org.domain
-                    ),
+                    )
                 };
-                self.cx.report(
-                    Problem::new(Code::FK0812, message)
-                        .at(&wanted.place)
-                        .help(help),
-                );
+                self.cx
+                    .report_at(Code::FK0812, &wanted.place, message, help);
                 None
             }
         }
@@ -127,24 +125,21 @@ impl Reading<'_> {
         Content::Service {
             address: format!("{host}:{}", port::CHAINCODE),
             tls,
-            indexes: self.path().filter(|_| self.needs_indexes()),
+            indexes: self.indexes(),
         }
     }
 
-    /// With an image, `path` has no other purpose. Sources may have indexes.
-    fn needs_indexes(&self) -> bool {
-        let all = self
-            .cx
-            .inputs
-            .network
-            .as_ref()
-            .map(|network| &network.sources);
-        let path = given_text(&self.entry.path).filter(|_| given_text(&self.entry.image).is_none());
-        match all.zip(path).and_then(|(all, path)| all.get(&path.value)) {
-            Some(Ok(sources)) => sources.has_indexes,
-            Some(Err(_)) => false,
-            None => true,
+    /// The folder with the indexes of a service. Beside an `image`, `path` is only for indexes;
+    /// without one, it has the sources, which may lack indexes.
+    fn indexes(&self) -> Option<Folder> {
+        let path = given_text(&self.entry.path)?;
+        if given_text(&self.entry.image).is_none()
+            && let Some(sources) = self.cx.inputs.network.as_ref()?.sources.get(&path.value)
+            && !sources.as_ref().is_ok_and(|sources| sources.has_indexes)
+        {
+            return None;
         }
+        self.path()
     }
 
     /// The chaincode's `path`, if it is set: the folder with its indexes or its sources.
@@ -159,33 +154,25 @@ impl Reading<'_> {
     /// The package for fabric-builder-k8s: an image with its digest, and a label that Kubernetes
     /// accepts (fabric-builder-k8s `internal/builder/build.go`).
     fn job(&self, name: &str, version: &str) -> Option<(String, Content)> {
-        let refuse = |reason: String, place: &Place, help: &str| {
+        const BY_DIGEST: &str = "write `image: registry.example.com/basic:1.0@sha256:…`; `docker \
+                                 buildx imagetools inspect IMAGE` prints the digest";
+        let refuse = |reason: &str, place: &Place, help: &str| {
             let message =
                 format!("the chaincode `{name}` cannot run with `runtime: k8s`: {reason}");
-            self.cx
-                .report(Problem::new(Code::FK0817, message).at(place).help(help));
+            self.cx.report_at(Code::FK0817, place, message, help);
         };
         let label = names::job_label(name, version);
         if let Err(reason) = names::check_label(&label, names::LABEL_LIMIT) {
             let reason = format!("the label of its package would be `{label}`, but {reason}");
-            refuse(
-                reason,
-                &self.entry.name.place,
-                "use another name or version, or write `runtime: ccaas` for this chaincode",
-            );
+            let help = "use another name or version, or write `runtime: ccaas` for this chaincode";
+            refuse(&reason, &self.entry.name.place, help);
         }
-        const BY_DIGEST: &str = "write `image: registry.example.com/basic:1.0@sha256:…`; `docker \
-                                 buildx imagetools inspect IMAGE` prints the digest";
         let Some(image) = given_text(&self.entry.image) else {
-            refuse("it has no image".to_owned(), &self.entry.place, BY_DIGEST);
+            refuse("it has no image", &self.entry.place, BY_DIGEST);
             return None;
         };
         if !image.contains('@') {
-            refuse(
-                "its image has no digest".to_owned(),
-                &image.place,
-                BY_DIGEST,
-            );
+            refuse("its image has no digest", &image.place, BY_DIGEST);
             return None;
         }
         let Image { reference, .. } = settings::named_image(self.cx, image);

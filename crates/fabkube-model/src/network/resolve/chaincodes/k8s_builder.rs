@@ -1,14 +1,14 @@
 //! The builder that runs chaincodes as Kubernetes Jobs (fabric-builder-k8s): whether an org's peers
 //! support it, and where the Jobs run.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::values::{ChaincodeSettings, is_default};
 use crate::input::{given, place_or};
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::resolve::roster::placement::is_of_cluster;
+use crate::network::resolve::roster::placement::is_system_namespace;
 use crate::network::{K8sBuilder, Org, Tls, names};
 
 /// The builder of an org's peers.
@@ -16,13 +16,7 @@ pub fn k8s_builder(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) ->
     check_peers(cx, own);
     let name = names::chaincodes_of_k8s(&org.name);
     let mut image = own.k8s.image.clone();
-    let shared = cx
-        .inputs
-        .values
-        .settings
-        .image
-        .registry
-        .trim_end_matches('/');
+    let shared = settings::registry(cx);
     // Docker Hub does not have the builder, but a mirror does.
     if image.registry.is_empty() && ["", "docker.io"].contains(&shared) {
         "ghcr.io".clone_into(&mut image.registry.value);
@@ -51,21 +45,13 @@ fn check_peers(cx: &Context<'_>, own: &ChaincodeSettings) {
              to an image with statically linked programs",
             versions::DEFAULT
         );
-        cx.report(
-            Problem::new(Code::FK0287, message)
-                .at(&own.runtime.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0287, &own.runtime.place, message, help);
     }
     if cx.tls == Tls::Off {
         let message = "`chaincode.runtime: k8s` needs TLS, which is disabled in this network";
         let help = "write `tlsEnabled: true` in network.yaml, or run chaincodes as services: \
                     `chaincode: {runtime: ccaas}`";
-        cx.report(
-            Problem::new(Code::FK0287, message)
-                .at(&own.runtime.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0287, &own.runtime.place, message, help);
     }
 }
 
@@ -79,20 +65,14 @@ fn namespace(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> Strin
     };
     let place = place_or(wanted, &own.runtime.place);
     if let Err(reason) = names::check_namespace(&name) {
-        let problem = Problem::new(
-            Code::FK0211,
-            format!("invalid namespace `{name}` for chaincodes: {reason}"),
-        )
-        .at(place);
-        cx.report(problem.help("set another one: `chaincode: {k8s: {namespace: chaincodes}}`"));
+        let message = format!("invalid namespace `{name}` for chaincodes: {reason}");
+        let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
+        cx.report_at(Code::FK0211, place, message, help);
     }
-    if is_of_cluster(&name) {
+    if is_system_namespace(&name) {
         let message = format!("chaincodes would run in `{name}`, a system namespace of Kubernetes");
-        cx.report(
-            Problem::new(Code::FK0211, message)
-                .at(place)
-                .help("set another one: `chaincode: {k8s: {namespace: chaincodes}}`"),
-        );
+        let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
+        cx.report_at(Code::FK0211, place, message, help);
     }
     name
 }
@@ -117,6 +97,6 @@ pub fn check_namespaces(cx: &Context<'_>, orgs: &[Org]) {
             org.short_name, builder.namespace, other.short_name
         );
         let help = "remove `chaincode.k8s.namespace`, or set it to another namespace";
-        cx.report(Problem::new(Code::FK0818, message).at(place).help(help));
+        cx.report_at(Code::FK0818, place, message, help);
     }
 }

@@ -12,10 +12,9 @@ mod names;
 pub mod runtime;
 mod servers;
 
-use crate::diag::{Code, Problem, names_or};
+use crate::diag::{Code, names_or};
 use crate::input::given_text;
 use crate::input::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
-use crate::lock;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::purpose::Purpose;
 use crate::network::resolve::roster::drafts::OrgDraft;
@@ -84,8 +83,10 @@ fn channel_entries(
     entry: &Spanned<ChaincodeEntry>,
     channels: &[Channel],
 ) -> Vec<Spanned<ChaincodeChannelEntry>> {
-    let is_application = |channel: &&Channel| channel.begins_with != Beginning::SystemBlock;
-    let candidates: Vec<_> = channels.iter().filter(is_application).collect();
+    let candidates: Vec<_> = channels
+        .iter()
+        .filter(|channel| channel.begins_with != Beginning::SystemBlock)
+        .collect();
     match (&entry.channels, &candidates[..]) {
         (Some(listed), _) => listed.clone(),
         (None, [only]) => {
@@ -101,8 +102,7 @@ fn channel_entries(
 
 /// The revision of an org's servers for one version of a chaincode, from the lock file.
 fn revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> &'a str {
-    let folder = lock::key(&org.kind.dir(&org.domain));
-    let found = cx.lock.server(&org.namespace, &folder, name, version);
+    let found = cx.lock.server(&org.namespace, &org.folder(), name, version);
     found.map_or("", |(_, known)| &known.revision)
 }
 
@@ -119,71 +119,28 @@ struct Reading<'a> {
 
 impl Reading<'_> {
     fn chaincode(&self, known: &[Chaincode]) -> Option<Chaincode> {
-        let ChaincodeEntry {
-            name,
-            version,
-            language: _,
-            orgs,
-            channels: _,
-            sequence,
-            init_required,
-            init_arguments,
-            image,
-            runtime: _,
-            path: _,
-            test_keys: _,
-            collections,
-            endorsement_plugin,
-            validation_plugin,
-            extra_env: _,
-            resources: _,
-            replicas: _,
-        } = &self.entry.value;
-        let default = Spanned {
-            value: DEFAULT_VERSION.to_owned(),
-            place: self.entry.place.clone(),
-        };
-        let version = given_text(version).unwrap_or(&default);
+        let entry = self.entry;
+        let name = &entry.name;
+        let default = Spanned::new(DEFAULT_VERSION.to_owned(), entry.place.clone());
+        let version = given_text(&entry.version).unwrap_or(&default);
         if !self.has_valid_name(name, version) || self.is_duplicate(name, version, known) {
             return None;
         }
-        if let Some(sequence) = sequence.as_ref().filter(|sequence| sequence.value == 0) {
-            let problem = Problem::new(
-                Code::FK0801,
-                "`sequence` of a chaincode must be at least 1, but it is 0",
-            )
-            .at(&sequence.place);
-            self.cx.report(
-                problem.help("remove `sequence`: the default is the next number in each channel"),
-            );
-        }
-        let listed = orgs.as_ref().map(|listed| self.listed(listed));
+        let sequence = self.sequence();
+
+        let listed = entry.orgs.as_ref().map(|listed| self.listed(listed));
         let mut channels: Vec<ChaincodeChannel> = self
             .channel_entries
             .iter()
             .filter_map(|channel| self.channel(channel, listed.as_deref()))
             .collect();
-        let of_channels = || {
-            let in_a_channel = |org: &&OrgDraft| {
-                channels
-                    .iter()
-                    .any(|channel| channel.orgs.contains(&org.id))
-            };
-            self.orgs
-                .iter()
-                .filter(in_a_channel)
-                .map(|org| org.id)
-                .collect()
-        };
-        let installing: Vec<OrgId> = listed.unwrap_or_else(of_channels);
+        let installing = listed.unwrap_or_else(|| self.orgs_of(&channels));
         if installing.is_empty() && self.cx.purpose != Purpose::Packages {
-            let problem = Problem::new(
-                Code::FK0814,
-                format!("no org installs the chaincode `{}`", name.value),
-            );
+            let message = format!("no org installs the chaincode `{name}`");
             let help = "add a channel or an org with peers to the chaincode: `channels: \
                         [mychannel]` or `orgs: [Org1]`";
-            self.cx.report(problem.at(&self.entry.place).help(help));
+            self.cx
+                .report_at(Code::FK0814, &self.entry.place, message, help);
         }
         let members: Vec<&str> = self.msp_ids(&channels);
         let installs: Vec<Install> = installing
@@ -195,47 +152,66 @@ impl Reading<'_> {
                 .retain(|org| installs.iter().any(|install| install.org == *org));
         }
         self.check_channels(&channels);
-        let is_built = |install: &Install| matches!(install.content, Content::Source { .. });
-        if let (Some(image), false, true) =
-            (image, installs.is_empty(), installs.iter().all(is_built))
-        {
-            let message = format!(
-                "`image` of the chaincode `{}` has no effect: the peers of its orgs build it from \
-                 source",
-                name.value
-            );
-            let problem = Problem::new(Code::FK0105, message).at(&image.place);
-            self.cx.report(problem.help(
-                "remove `image`; or run the chaincode as a service, with `chaincode: {runtime: \
-                 ccaas}` in values.yaml (Fabric 2.4.1 or later)",
-            ));
-        }
+        self.check_image_is_used(&installs);
+
         Some(Chaincode {
             name: name.value.clone(),
             version: version.value.clone(),
-            sequence: sequence.as_ref().map(|sequence| sequence.value),
+            sequence,
             lifecycle: self.lifecycle(),
-            init_required: init_required
-                .as_ref()
-                .is_some_and(|required| required.value),
-            init_arguments: init_arguments.as_ref().map_or_else(
-                || vec![DEFAULT_ARGUMENT.to_owned()],
-                |arguments| {
-                    arguments
-                        .iter()
-                        .map(|argument| argument.value.clone())
-                        .collect()
-                },
-            ),
-            collections: collections::collections(self.cx, collections, &members),
+            init_required: entry.init_required.as_ref().is_some_and(|flag| flag.value),
+            init_arguments: match &entry.init_arguments {
+                Some(arguments) => arguments.iter().map(ToString::to_string).collect(),
+                None => vec![DEFAULT_ARGUMENT.to_owned()],
+            },
+            collections: collections::collections(self.cx, &entry.collections, &members),
             channels,
             plugins: ChaincodePlugins {
-                endorsement: given_text(endorsement_plugin).map(|name| self.plugin(name)),
-                validation: given_text(validation_plugin).map(|name| self.plugin(name)),
+                endorsement: given_text(&entry.endorsement_plugin).map(|name| self.plugin(name)),
+                validation: given_text(&entry.validation_plugin).map(|name| self.plugin(name)),
             },
             installs,
             place: name.place.clone(),
         })
+    }
+
+    fn sequence(&self) -> Option<u64> {
+        let sequence = self.entry.sequence.as_ref()?;
+        if sequence.value == 0 {
+            let message = "`sequence` of a chaincode must be at least 1, but it is 0";
+            let help = "remove `sequence`: the default is the next number in each channel";
+            self.cx
+                .report_at(Code::FK0801, &sequence.place, message, help);
+        }
+        Some(sequence.value)
+    }
+
+    /// The orgs that run the chaincode in any of these channels, in the order of all orgs.
+    fn orgs_of(&self, channels: &[ChaincodeChannel]) -> Vec<OrgId> {
+        self.orgs
+            .iter()
+            .map(|org| org.id)
+            .filter(|id| channels.iter().any(|channel| channel.orgs.contains(id)))
+            .collect()
+    }
+
+    fn check_image_is_used(&self, installs: &[Install]) {
+        let ChaincodeEntry { name, image, .. } = &self.entry.value;
+        let all_are_built = installs
+            .iter()
+            .all(|install| matches!(install.content, Content::Source { .. }));
+        if let Some(image) = image
+            && all_are_built
+            && !installs.is_empty()
+        {
+            let message = format!(
+                "`image` of the chaincode `{name}` has no effect: the peers of its orgs build it \
+                 from source"
+            );
+            let help = "remove `image`; or run the chaincode as a service, with `chaincode: \
+                        {runtime: ccaas}` in values.yaml (Fabric 2.4.1 or later)";
+            self.cx.report_at(Code::FK0105, &image.place, message, help);
+        }
     }
 
     fn lifecycle(&self) -> Lifecycle {
@@ -248,25 +224,26 @@ impl Reading<'_> {
 
     /// The peer orgs of this network in a list, each once.
     fn listed(&self, names: &[Spanned<String>]) -> Vec<OrgId> {
-        let peers = || self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
+        let peers = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
         let mut found = Vec::new();
         for name in names {
-            match peers().find(|org| org.is_called(name)) {
+            match peers.clone().find(|org| org.is_called(name)) {
                 Some(org) if found.contains(&org.id) => {}
                 Some(org) => found.push(org.id),
                 None => {
-                    let known: Vec<&str> = peers().map(|org| org.short_name.as_str()).collect();
+                    let known: Vec<&str> =
+                        peers.clone().map(|org| org.short_name.as_str()).collect();
                     let message = format!(
                         "the chaincode `{}` lists the unknown peer org `{}`",
                         self.entry.name.value, name.value
                     );
-                    let problem = Problem::new(Code::FK0803, message).at(&name.place);
-                    self.cx.report(problem.help(names_or(
+                    let help = names_or(
                         "the peer orgs are",
                         &known,
                         "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, \
                          another message says why it is ignored",
-                    )));
+                    );
+                    self.cx.report_at(Code::FK0803, &name.place, message, help);
                 }
             }
         }

@@ -29,12 +29,8 @@ impl Reading<'_> {
         for (what, text, checked, help) in &checks {
             if let Err(reason) = checked {
                 let place = place_or(text, &self.entry.place);
-                let problem = Problem::new(
-                    Code::FK0801,
-                    format!("invalid chaincode {what} `{text}`: {reason}"),
-                )
-                .at(place);
-                self.cx.report(problem.help(*help));
+                let message = format!("invalid chaincode {what} `{text}`: {reason}");
+                self.cx.report_at(Code::FK0801, place, message, *help);
             }
         }
         checks.iter().all(|(_, _, checked, _)| checked.is_ok())
@@ -49,21 +45,17 @@ impl Reading<'_> {
             let message = format!("invalid plugin name `{}`", name.escape_debug());
             let help =
                 "use letters, digits, `-`, `_` and `.`, here and in `peer.handlers` of core.yaml";
-            self.cx.report(
-                Problem::new(Code::FK0801, message)
-                    .at(&name.place)
-                    .help(help),
-            );
+            self.cx.report_at(Code::FK0801, &name.place, message, help);
         }
         name.value.clone()
     }
 
     /// Reports another entry with the same name and version, or with the same name in Kubernetes.
     pub(super) fn is_duplicate(&self, name: &str, version: &str, known: &[Chaincode]) -> bool {
-        let slug = |name: &str, version: &str| names::chaincode_server("", name, version);
+        let server = names::chaincode_server("", name, version);
         let Some(other) = known
             .iter()
-            .find(|other| slug(&other.name, &other.version) == slug(name, version))
+            .find(|other| names::chaincode_server("", &other.name, &other.version) == server)
         else {
             return false;
         };
@@ -83,12 +75,10 @@ impl Reading<'_> {
                  instead of `.`, `_` and `+`",
             )
         };
-        self.cx.report(
-            Problem::new(Code::FK0802, message)
-                .at(&self.entry.place)
-                .at(&other.place)
-                .help(help),
-        );
+        let problem = Problem::new(Code::FK0802, message)
+            .at(&self.entry.place)
+            .at(&other.place);
+        self.cx.report(problem.help(help));
         true
     }
 }

@@ -7,7 +7,7 @@ use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ChaincodeRuntime, DockerHost, OrgId, OrgKind, PodSecurity};
+use crate::network::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
 
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
 pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
@@ -34,17 +34,15 @@ pub fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
             ),
         ),
     };
-    let problem = if cx.inputs.values.settings.openshift.enabled {
+    let mut problem = if cx.inputs.values.settings.openshift.enabled {
         let message = "peers run chaincodes with Docker, which OpenShift refuses";
         Problem::new(Code::FK0826, message)
     } else {
         Problem::new(code, message)
     };
-    let problem = if wanted.is_set() {
-        problem.at(&wanted.place)
-    } else {
-        problem
-    };
+    if wanted.is_set() {
+        problem = problem.at(&wanted.place);
+    }
     cx.report(problem.help(if cx.version.features().ccaas_builder {
         format!(
             "remove `chaincode.runtime`: {peers} support chaincodes as services, without Docker"
@@ -66,11 +64,10 @@ pub struct Runtimes(Vec<Option<ChaincodeRuntime>>);
 impl Runtimes {
     /// The runtimes that values.yaml sets for these orgs.
     pub fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
-        let of_org = |org: &OrgDraft| {
-            let has_peers = org.kind == OrgKind::Peer && !org.nodes.is_empty();
-            has_peers.then(|| runtime(cx, org))
-        };
-        Self(orgs.iter().map(of_org).collect())
+        let runtimes = orgs
+            .iter()
+            .map(|org| org.has_peers().then(|| runtime(cx, org)));
+        Self(runtimes.collect())
     }
 
     pub fn of(&self, org: OrgId) -> Option<&ChaincodeRuntime> {
@@ -109,11 +106,7 @@ fn runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
                  {}}}`",
                 versions::DEFAULT
             );
-            cx.report(
-                Problem::new(Code::FK0287, message)
-                    .at(&wanted.place)
-                    .help(help),
-            );
+            cx.report_at(Code::FK0287, &wanted.place, message, help);
             ChaincodeRuntime::None
         }
         RuntimeKind::Ccaas => ChaincodeRuntime::Ccaas,

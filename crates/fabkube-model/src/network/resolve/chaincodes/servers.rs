@@ -92,8 +92,8 @@ impl Reading<'_> {
             );
             let help = "write `path: FOLDER` to build it from source, or `image: \
                         registry.example.com/basic:1.0`";
-            let problem = Problem::new(Code::FK0814, message).at(&self.entry.place);
-            self.cx.report(problem.help(help));
+            self.cx
+                .report_at(Code::FK0814, &self.entry.place, message, help);
             return None;
         };
         let error = match self.cx.inputs.network.as_ref()?.sources.get(&path.value)? {
@@ -156,8 +156,7 @@ impl Reading<'_> {
                 entry.name
             );
             let help = format!("remove `{key}`: it only applies to `runtime: ccaas`");
-            self.cx
-                .report(Problem::new(Code::FK0105, message).at(place).help(help));
+            self.cx.report_at(Code::FK0105, place, message, help);
         }
     }
 }
@@ -199,38 +198,36 @@ impl Servers<'_> {
             .map(|whose| names::chaincode_server(whose, name, version))
             .map(|name| names::with_revision(name, revision))
             .filter(|name| self.check_name(name, org, &own))
-            .map(|name| self.server(name, revision, org, &own, &of_pod))
+            .map(|name| self.server(&name, revision, org, &own, &of_pod))
             .collect()
     }
 
     fn server(
         &self,
-        name: String,
+        name: &str,
         revision: &str,
         org: &OrgDraft,
         own: &ChaincodeSettings,
         of_pod: &NodeSettings,
     ) -> ChaincodeServer {
-        let tls = own.tls.enabled.then(|| self.tls(&name, org));
+        let tls = own.tls.enabled.then(|| self.tls(name, org));
         let env = self.env(org, own, tls.as_ref());
         let (image, build) = self.image(own);
         let labels = names::chaincode_labels(&self.cx.network, Some(&org.name));
         let base = pod::Base {
             siblings: Some(pod::Siblings {
-                selector: names::node_selector(&name),
+                selector: names::node_selector(name),
                 reach: Reach::Namespace,
             }),
             ..pod::Base::new(labels, image)
         };
-        let mut workload = pod::workload(self.cx, &name, &org.namespace, of_pod, base);
+        let mut workload = pod::workload(self.cx, name, &org.namespace, of_pod, base);
         let annotations =
             BTreeMap::from(KEEP.map(|(key, value)| (key.to_owned(), value.to_owned())));
         let of_account = &mut workload.template.pod.service_account_annotations;
-        *of_account = annotations
-            .clone()
-            .into_iter()
-            .chain(of_account.clone())
-            .collect();
+        for (key, value) in annotations.clone() {
+            of_account.entry(key).or_insert(value);
+        }
         ChaincodeServer {
             workload,
             annotations,
@@ -273,15 +270,12 @@ impl Servers<'_> {
             // The tag changes with the sources.
             pull_policy: PullPolicy::IfNotPresent,
         };
-        let is_pushed = !given.is_empty();
-        (
-            image,
-            Some(Build {
-                sources,
-                platform,
-                is_pushed,
-            }),
-        )
+        let build = Build {
+            sources,
+            platform,
+            is_pushed: !given.is_empty(),
+        };
+        (image, Some(build))
     }
 
     /// All variables of a server except the package ID, which is added with the package.
@@ -348,8 +342,8 @@ impl Servers<'_> {
         let message = format!("invalid name `{name}` for a chaincode server: {reason}");
         let help = "shorten the name or version of the chaincode, or the name of the org: `orgs: \
                     {<Domain>: {name: …}}` in values.yaml";
-        let problem = Problem::new(Code::FK0813, message).at(&self.chaincode.place);
-        self.cx.report(problem.help(help));
+        self.cx
+            .report_at(Code::FK0813, &self.chaincode.place, message, help);
         false
     }
 }
@@ -363,12 +357,9 @@ fn common_name(name: &str, domain: &str) -> String {
 
 fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {
     u32::try_from(setting.value).unwrap_or_else(|_| {
-        let message = format!("invalid number of replicas `{}`", setting.value);
-        cx.report(
-            Problem::new(Code::FK0212, message)
-                .at(&setting.place)
-                .help("write a number such as `replicas: 2`; 0 runs no pods"),
-        );
+        let message = format!("invalid number of replicas `{setting}`");
+        let help = "write a number such as `replicas: 2`; 0 runs no pods";
+        cx.report_at(Code::FK0212, &setting.place, message, help);
         0
     })
 }
@@ -385,22 +376,23 @@ fn connection_env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
         EnvVar::plain("CHAINCODE_TLS_DISABLED", (!is_on).to_string()),
         EnvVar::plain("CORE_PEER_TLS_ENABLED", is_on.to_string()),
     ];
-    let pair = ["KEY", "CERT"].into_iter().zip(["tls.key", "tls.crt"]);
-    let variables = |(what, file): (&str, &str)| {
+    if !is_on {
+        return env;
+    }
+    for (what, file) in [("KEY", "tls.key"), ("CERT", "tls.crt")] {
         let path = format!("{TLS}/{file}");
-        [
+        let names = [
             format!("CHAINCODE_TLS_{what}"),
             format!("CORE_TLS_CLIENT_{what}_FILE"),
             // Java's library does not start without this one, although it only needs it as a
             // client.
             format!("CORE_TLS_CLIENT_{what}_PATH"),
             format!("CORE_CHAINCODE_TLS_{what}_FILE"),
-        ]
-        .map(|name| EnvVar::plain(&name, path.clone()))
-    };
-    env.extend(pair.filter(|_| is_on).flat_map(variables));
+        ];
+        env.extend(names.map(|name| EnvVar::plain(&name, &path)));
+    }
     // Java's library requires this variable. With a value, Go's contract API would require a client
     // certificate (`loadTLSProperties`), which peers do not send.
-    env.extend(is_on.then(|| EnvVar::plain("CORE_PEER_TLS_ROOTCERT_FILE", "")));
+    env.push(EnvVar::plain("CORE_PEER_TLS_ROOTCERT_FILE", ""));
     env
 }

@@ -19,17 +19,12 @@ impl Reader<'_> {
             .as_ref()
             .filter(|mapping| !mapping.is_empty())
         else {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0251,
-                    "`OrdererType: BFT` needs a `ConsenterMapping`, which is missing or empty",
-                )
-                .at(&section.place)
-                .help(
-                    "list every orderer there, with ID, Host, Port, MSPID, Identity, \
-                     ClientTLSCert and ServerTLSCert",
-                ),
-            );
+            let message =
+                "`OrdererType: BFT` needs a `ConsenterMapping`, which is missing or empty";
+            let help = "list every orderer there, with ID, Host, Port, MSPID, Identity, \
+                        ClientTLSCert and ServerTLSCert";
+            self.cx
+                .report_at(Code::FK0251, &section.place, message, help);
             return None;
         };
         let mut consenters: Vec<BftConsenter> = Vec::new();
@@ -38,15 +33,12 @@ impl Reader<'_> {
                 continue;
             };
             if let Some(known) = consenters.iter().find(|known| known.id == consenter.id) {
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0252,
-                        format!("two consenters have the ID {}", consenter.id),
-                    )
+                let message = format!("two consenters have the ID {}", consenter.id);
+                let help = "give each consenter its own ID";
+                let problem = Problem::new(Code::FK0252, message)
                     .at(&entry.id.place)
-                    .at(&known.consenter.place)
-                    .help("give each consenter its own ID"),
-                );
+                    .at(&known.consenter.place);
+                self.cx.report(problem.help(help));
             }
             let others = consenters.iter().map(|known| &known.consenter);
             check_duplicate(self.cx, &consenter.consenter, others);
@@ -87,12 +79,9 @@ impl Reader<'_> {
         ];
         let number = u32::try_from(id.value);
         if number.is_err() {
-            let message = format!("invalid consenter ID `{}`", id.value);
-            self.cx.report(
-                Problem::new(Code::FK0253, message)
-                    .at(&id.place)
-                    .help("number the consenters 1, 2, 3 and so on"),
-            );
+            let message = format!("invalid consenter ID `{id}`");
+            let help = "number the consenters 1, 2, 3 and so on";
+            self.cx.report_at(Code::FK0253, &id.place, message, help);
         }
         let source = if given(identity) {
             self.identity(identity)
@@ -204,19 +193,15 @@ fn written(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
         leader_rotation: leader_rotation(cx, &given.leader_rotation),
         decisions_per_leader: number(cx, &given.decisions_per_leader),
     };
-    let (place, missing) = (&given.place, section.missing);
+    let place = &given.place;
+    let missing = section.missing;
     if !missing.is_empty() {
-        cx.report(
-            Problem::new(
-                Code::FK0265,
-                "the `SmartBFT` section is incomplete: orderers refuse it",
-            )
-            .at(place)
-            .help(format!(
-                "remove the whole section to use the defaults, or add {}",
-                missing.join(", ")
-            )),
+        let message = "the `SmartBFT` section is incomplete: orderers refuse it";
+        let help = format!(
+            "remove the whole section to use the defaults, or add {}",
+            missing.join(", ")
         );
+        cx.report_at(Code::FK0265, place, message, help);
     }
     check_order(cx, &options, place);
     options
@@ -250,18 +235,15 @@ fn check_order(cx: &Context<'_>, options: &BftOptions, place: &Place) {
             && short > long
         {
             let message = format!("{first} ({shorter}) is longer than {second} ({longer})");
-            cx.report(Problem::new(Code::FK0261, message).at(place).help(format!(
-                "lower {first} or raise {second}: orderers refuse this configuration"
-            )));
+            let help =
+                format!("lower {first} or raise {second}: orderers refuse this configuration");
+            cx.report_at(Code::FK0261, place, message, help);
         }
     }
     if options.leader_rotation == LeaderRotation::On && options.decisions_per_leader == 0 {
         let message = "LeaderRotation is on, but DecisionsPerLeader is 0";
-        cx.report(
-            Problem::new(Code::FK0261, message)
-                .at(place)
-                .help("write a positive number such as `DecisionsPerLeader: 3`: orderers refuse 0"),
-        );
+        let help = "write a positive number such as `DecisionsPerLeader: 3`: orderers refuse 0";
+        cx.report_at(Code::FK0261, place, message, help);
     }
 }
 
@@ -274,12 +256,9 @@ fn leader_rotation(cx: &Context<'_>, text: &Option<Spanned<String>>) -> LeaderRo
         Some(1) => LeaderRotation::Off,
         Some(2) => LeaderRotation::On,
         _ => {
-            let message = format!("invalid LeaderRotation `{}`", text.value);
-            cx.report(
-                Problem::new(Code::FK0258, message)
-                    .at(&text.place)
-                    .help("write 1 for off or 2 for on"),
-            );
+            let message = format!("invalid LeaderRotation `{text}`");
+            let help = "write 1 for off or 2 for on";
+            cx.report_at(Code::FK0258, &text.place, message, help);
             LeaderRotation::Unspecified
         }
     }

@@ -9,7 +9,11 @@ use std::collections::BTreeSet;
 
 /// Consenters always use TLS, so in a network without TLS they need a separate port. A consenter
 /// whose port is also used by clients gets another one.
-pub fn part(cx: &Context<'_>, exposures: &Exposures, mut channels: Vec<Channel>) -> Vec<Channel> {
+pub fn separate_ports(
+    cx: &Context<'_>,
+    exposures: &Exposures,
+    mut channels: Vec<Channel>,
+) -> Vec<Channel> {
     if cx.tls == Tls::On {
         return channels;
     }

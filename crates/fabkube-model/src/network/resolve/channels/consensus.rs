@@ -5,12 +5,13 @@
 use super::Reader;
 use super::consenters::check_duplicate;
 use super::orderer::{duration, size};
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::configtx::{self, EtcdRaftOptions};
 use crate::input::{given, given_text};
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::purpose::Purpose;
+use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{Consensus, Consenter, RaftOptions};
 use crate::yaml::Spanned;
 
@@ -26,19 +27,13 @@ impl Reader<'_> {
             Some(releases) if releases.has(version) => {}
             Some(_) => {
                 let message = format!("Fabric {version} does not support `OrdererType: {kind}`");
-                self.cx.report(
-                    Problem::new(Code::FK0250, message)
-                        .at(place)
-                        .help(self.asked.remedy()),
-                );
+                let help = self.asked.remedy();
+                self.cx.report_at(Code::FK0250, place, message, help);
             }
             None => {
                 let known = "write `etcdraft`, `BFT`, `kafka` or `solo`, exactly in this spelling";
-                self.cx.report(
-                    Problem::new(Code::FK0250, format!("unknown OrdererType `{kind}`"))
-                        .at(place)
-                        .help(known),
-                );
+                let message = format!("unknown OrdererType `{kind}`");
+                self.cx.report_at(Code::FK0250, place, message, known);
             }
         }
         match kind {
@@ -59,29 +54,28 @@ impl Reader<'_> {
             .and_then(|kafka| self.given_list(&kafka.brokers))
         {
             Some(brokers) => self.own_brokers(brokers),
-            None => {
-                let defaults = self.configtxgen().kafka_brokers.iter();
-                defaults
-                    .map(|broker| Spanned::new((*broker).to_owned(), section.place.clone()))
-                    .collect()
-            }
+            None => self
+                .configtxgen()
+                .kafka_brokers
+                .iter()
+                .map(|broker| Spanned::new((*broker).to_owned(), section.place.clone()))
+                .collect(),
         }
     }
 
     /// Brokers in the Domain of an org usually come from a docker-compose network. fabkube runs
     /// Kafka in their place.
     fn own_brokers(&self, brokers: &[Spanned<String>]) -> Vec<Spanned<String>> {
-        let org_of = |broker: &Spanned<String>| {
-            let host = broker.split(':').next().unwrap_or_default();
-            let (_, domain) = host
-                .split_once('.')
-                .filter(|(_, domain)| domain.contains('.'))?;
-            self.orgs.iter().find(|org| *org.domain == *domain)
-        };
         let is_kept = self.cx.purpose == Purpose::ChannelsAsWritten
             || !self.cx.inputs.values.settings.kafka.create;
-        let orgs: Option<Vec<_>> = brokers.iter().map(org_of).collect();
-        let orgs = orgs.filter(|_| !is_kept).unwrap_or_default();
+        if is_kept {
+            return brokers.to_vec();
+        }
+        let orgs = brokers
+            .iter()
+            .map(|broker| self.org_of_broker(broker))
+            .collect::<Option<Vec<_>>>()
+            .unwrap_or_default();
         let (Some(first), Some(org)) = (brokers.first(), orgs.first()) else {
             return brokers.to_vec();
         };
@@ -90,11 +84,19 @@ impl Reader<'_> {
             "`{first}` is in the Domain of an org of this network, so fabkube runs Kafka, as \
              `{service}`"
         );
-        self.cx
-            .report(Problem::new(Code::FK0248, message).at(&first.place).help(
-                "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml",
-            ));
+        let help =
+            "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
+        self.cx.report_at(Code::FK0248, &first.place, message, help);
         vec![Spanned::new(service, first.place.clone())]
+    }
+
+    /// The org whose Domain follows the first label of a broker's host.
+    fn org_of_broker(&self, broker: &str) -> Option<&OrgDraft> {
+        let host = broker.split(':').next().unwrap_or_default();
+        let (_, domain) = host
+            .split_once('.')
+            .filter(|(_, domain)| domain.contains('.'))?;
+        self.orgs.iter().find(|org| *org.domain == *domain)
     }
 
     fn raft(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
@@ -103,15 +105,11 @@ impl Reader<'_> {
             .as_ref()
             .filter(|raft| !raft.consenters.is_empty())
         else {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0251,
-                    "`OrdererType: etcdraft` needs `EtcdRaft.Consenters`, which is missing or \
-                     empty",
-                )
-                .at(&section.place)
-                .help("list every orderer there, with Host, Port, ClientTLSCert and ServerTLSCert"),
-            );
+            let message = "`OrdererType: etcdraft` needs `EtcdRaft.Consenters`, which is missing \
+                           or empty";
+            let help = "list every orderer there, with Host, Port, ClientTLSCert and ServerTLSCert";
+            self.cx
+                .report_at(Code::FK0251, &section.place, message, help);
             return None;
         };
         let mut consenters: Vec<Consenter> = Vec::new();
@@ -153,17 +151,12 @@ fn raft_options(
             .election_tick
             .as_ref()
             .map_or(place, |text| &text.place);
-        cx.report(
-            Problem::new(
-                Code::FK0261,
-                format!(
-                    "ElectionTick ({}) must be higher than HeartbeatTick ({})",
-                    options.election_tick, options.heartbeat_tick
-                ),
-            )
-            .at(place)
-            .help("set ElectionTick to ten times HeartbeatTick, as Raft recommends"),
+        let message = format!(
+            "ElectionTick ({}) must be higher than HeartbeatTick ({})",
+            options.election_tick, options.heartbeat_tick
         );
+        let help = "set ElectionTick to ten times HeartbeatTick, as Raft recommends";
+        cx.report_at(Code::FK0261, place, message, help);
     }
     options
 }

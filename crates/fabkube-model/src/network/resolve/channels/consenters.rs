@@ -25,38 +25,13 @@ impl Reader<'_> {
             client_tls_cert,
             server_tls_cert,
         } = &entry.value;
-        let usual = [
-            ("Host", given(host)),
-            ("Port", port.value != 0),
-            ("ClientTLSCert", given(client_tls_cert)),
-            ("ServerTLSCert", given(server_tls_cert)),
-        ];
-        let missing: Vec<&str> = usual
-            .iter()
-            .chain(more)
-            .filter(|(_, given)| !given)
-            .map(|(key, _)| *key)
-            .collect();
-        if !missing.is_empty() {
-            let needed: Vec<&str> = usual.iter().chain(more).map(|(key, _)| *key).collect();
-            self.cx.report(
-                Problem::new(Code::FK0253, format!("a consenter lacks {}", and(&missing)))
-                    .at(&entry.place)
-                    .help(format!("every consenter needs {}", and(&needed))),
-            );
+        if !self.has_required_keys(entry, more) {
             return None;
         }
         let Ok(number) = u16::try_from(port.value) else {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0224,
-                    format!(
-                        "invalid port `{}`: use a number from 1 to 65535",
-                        port.value
-                    ),
-                )
-                .at(&port.place),
-            );
+            let message = format!("invalid port `{port}`: use a number from 1 to 65535");
+            self.cx
+                .report(Problem::new(Code::FK0224, message).at(&port.place));
             return None;
         };
         if !self.check_host(host, Role::Orderer, &host.place) {
@@ -70,26 +45,19 @@ impl Reader<'_> {
         } else {
             self.tls_certificate(client_tls_cert)
         };
-        let (server, client) = (server?, client?);
+        let server = server?;
+        let client = client?;
         let written = HostPort {
             host: host.value.clone(),
             port: number,
         };
-        let address = match &server {
-            CertificateSource::NodeTls(node) => {
-                self.check_host_of_certificate(&written, *node, &host.place);
-                self.check_other_certificate(
-                    "ClientTLSCert",
-                    &client,
-                    *node,
-                    &client_tls_cert.place,
-                );
-                self.resolved(written, Some(*node))
-            }
-            _ => {
-                self.check_certificate_of_host(&written, server_tls_cert)?;
-                self.address(written, Role::Orderer, &host.place)
-            }
+        let address = if let CertificateSource::NodeTls(node) = &server {
+            self.check_host_of_certificate(&written, *node, &host.place);
+            self.check_other_certificate("ClientTLSCert", &client, *node, &client_tls_cert.place);
+            self.resolved(written, Some(*node))
+        } else {
+            self.check_certificate_of_host(&written, server_tls_cert)?;
+            self.address(written, Role::Orderer, &host.place)
         };
         Some(Consenter {
             address,
@@ -99,24 +67,45 @@ impl Reader<'_> {
         })
     }
 
+    fn has_required_keys(
+        &self,
+        entry: &Spanned<configtx::Consenter>,
+        more: &[(&'static str, bool)],
+    ) -> bool {
+        let usual = [
+            ("Host", given(&entry.host)),
+            ("Port", entry.port.value != 0),
+            ("ClientTLSCert", given(&entry.client_tls_cert)),
+            ("ServerTLSCert", given(&entry.server_tls_cert)),
+        ];
+        let missing: Vec<&str> = usual
+            .iter()
+            .chain(more)
+            .filter(|(_, given)| !given)
+            .map(|(key, _)| *key)
+            .collect();
+        if !missing.is_empty() {
+            let needed: Vec<&str> = usual.iter().chain(more).map(|(key, _)| *key).collect();
+            let message = format!("a consenter lacks {}", and(&missing));
+            let help = format!("every consenter needs {}", and(&needed));
+            self.cx.report_at(Code::FK0253, &entry.place, message, help);
+        }
+        missing.is_empty()
+    }
+
     /// The certificate decides which node a consenter is. A host that clearly means another node is
     /// a mistake, and Raft would fail.
     fn check_host_of_certificate(&self, written: &HostPort, node: NodeId, place: &Place) {
         match self.hosts.meaning_of_host(&written.host, Role::Orderer) {
             Meaning::Node(other) | Meaning::OtherNamespace(other) if other != node => {
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0254,
-                        format!(
-                            "the consenter `{written}` has the certificate of `{}`, but its host \
-                             belongs to `{}`",
-                            self.common_name(node),
-                            self.common_name(other)
-                        ),
-                    )
-                    .at(place)
-                    .help("Host and ServerTLSCert must belong to the same node"),
-                )
+                let message = format!(
+                    "the consenter `{written}` has the certificate of `{}`, but its host belongs \
+                     to `{}`",
+                    self.common_name(node),
+                    self.common_name(other)
+                );
+                let help = "Host and ServerTLSCert must belong to the same node";
+                self.cx.report_at(Code::FK0254, place, message, help);
             }
             _ => {}
         }
@@ -129,10 +118,9 @@ impl Reader<'_> {
             return Some(());
         };
         let name = self.common_name(node);
-        let message = format!("`{}` is not the TLS certificate of `{name}`", path.value);
-        let problem = Problem::new(Code::FK0255, message).at(&path.place);
-        self.cx
-            .report(problem.help(self.right_path(node, "ServerTLSCert")));
+        let message = format!("`{path}` is not the TLS certificate of `{name}`");
+        let help = self.right_path(node, "ServerTLSCert");
+        self.cx.report_at(Code::FK0255, &path.place, message, help);
         None
     }
 
@@ -161,19 +149,18 @@ impl Reader<'_> {
                 if self.in_store(&path.to_string_lossy()).is_some() {
                     let name = self.common_name(node);
                     let message = format!("this {key} is not the one of `{name}`");
-                    let problem = Problem::new(Code::FK0255, message).at(place);
-                    self.cx.report(problem.help(self.right_path(node, key)));
+                    let help = self.right_path(node, key);
+                    self.cx.report_at(Code::FK0255, place, message, help);
                 }
                 return;
             }
         };
         if other != node {
-            let (its, others) = (self.common_name(node), self.common_name(other));
+            let its = self.common_name(node);
+            let others = self.common_name(other);
             let message = format!("the consenter `{its}` has the {key} of `{others}`");
-            let problem = Problem::new(Code::FK0254, message).at(place);
-            self.cx.report(problem.help(format!(
-                "{key} and ServerTLSCert must belong to the same node"
-            )));
+            let help = format!("{key} and ServerTLSCert must belong to the same node");
+            self.cx.report_at(Code::FK0254, place, message, help);
         }
     }
 
@@ -187,7 +174,7 @@ impl Reader<'_> {
         let common_name = rest
             .strip_prefix("orderers/")?
             .strip_suffix("/tls/server.crt")?;
-        self.orderer_of(org, common_name)
+        org.orderer(common_name)
     }
 
     /// The node whose signing certificate has this path. A folder `signcerts` holds one
@@ -200,15 +187,8 @@ impl Reader<'_> {
         if file.contains('/') {
             None
         } else {
-            self.orderer_of(org, common_name)
+            org.orderer(common_name)
         }
-    }
-
-    fn orderer_of(&self, org: &super::OrgDraft, common_name: &str) -> Option<NodeId> {
-        let mut orderers = org.nodes.iter().filter(|node| node.role == Role::Orderer);
-        orderers
-            .find(|node| node.common_name == common_name)
-            .map(|node| node.id)
     }
 
     /// The source of a TLS certificate in configtx.yaml.
@@ -230,7 +210,7 @@ impl Reader<'_> {
     fn certificate_elsewhere(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         let is_reported = self.in_store(path).is_some_and(|InStore { rest, .. }| {
             let name = rest.split('/').nth(1);
-            (rest.starts_with("orderers/") && self.known == Known::Some)
+            (rest.starts_with("orderers/") && self.known == Known::Partial)
                 || name.is_some_and(|name| self.is_orderer_among_peers(name))
         });
         (!is_reported).then(|| CertificateSource::File(self.path(path)))
@@ -251,21 +231,14 @@ impl Reader<'_> {
                 continue;
             }
             let org = &self.orgs[node.org().index()];
-            self.cx.report(
-                Problem::new(
-                    Code::FK0256,
-                    format!(
-                        "the consenter `{}` belongs to `{}`, which is not an ordering org of the \
-                         channel",
-                        consenter.address.written, org.domain
-                    ),
-                )
-                .at(&consenter.place)
-                .help(
-                    "add this org to `Orderer.Organizations`, or remove the consenter: orderers \
-                     accept only consenters of these orgs",
-                ),
+            let message = format!(
+                "the consenter `{}` belongs to `{}`, which is not an ordering org of the channel",
+                consenter.address.written, org.domain
             );
+            let help = "add this org to `Orderer.Organizations`, or remove the consenter: orderers \
+                        accept only consenters of these orgs";
+            self.cx
+                .report_at(Code::FK0256, &consenter.place, message, help);
         }
     }
 }
@@ -276,20 +249,17 @@ pub fn check_duplicate<'a>(
     consenter: &Consenter,
     mut known: impl Iterator<Item = &'a Consenter>,
 ) {
-    let same = |known: &&Consenter| {
+    let duplicate = known.find(|known| {
         known.server_tls_cert == consenter.server_tls_cert
             || known.address.inside == consenter.address.inside
-    };
-    if let Some(known) = known.find(same) {
-        cx.report(
-            Problem::new(
-                Code::FK0252,
-                format!("duplicate consenter `{}`", consenter.address.written),
-            )
+    });
+    if let Some(known) = duplicate {
+        let message = format!("duplicate consenter `{}`", consenter.address.written);
+        let help = "each consenter needs its own address and its own certificate";
+        let problem = Problem::new(Code::FK0252, message)
             .at(&consenter.place)
-            .at(&known.place)
-            .help("each consenter needs its own address and its own certificate"),
-        );
+            .at(&known.place);
+        cx.report(problem.help(help));
     }
 }
 

@@ -11,9 +11,9 @@ use crate::network::resolve::wanted::Wanted;
 use crate::network::{HostPort, Role, addresses};
 use crate::yaml::Spanned;
 
-/// A host counts as a misspelt name if at most `SLIPS` letters are wrong, and at most one in
+/// A host counts as a misspelt name if at most `TYPOS` letters are wrong, and at most one in
 /// `LETTERS`.
-const SLIPS: usize = 2;
+const TYPOS: usize = 2;
 const LETTERS: usize = 4;
 
 impl Reader<'_> {
@@ -26,7 +26,7 @@ impl Reader<'_> {
         place: &Place,
     ) -> bool {
         if self.cx.purpose == Purpose::ChannelsAsWritten
-            || self.known == Known::Some
+            || self.known == Known::Partial
             || !matches!(
                 self.hosts.meaning_of_host(host, role),
                 Meaning::External | Meaning::Unknown
@@ -37,17 +37,14 @@ impl Reader<'_> {
         let Some(name) = self.nodes_of(orgs, role).and_then(|nodes| {
             let names = nodes.iter().flat_map(|node| &node.cryptogen_sans);
             names
-                .filter(|name| is_slip(host, name))
+                .filter(|name| is_typo(host, name))
                 .min_by_key(|name| crate::diag::distance(host, name))
         }) else {
             return false;
         };
         let message = format!("unknown {} `{host}`", role.as_str());
-        self.cx.report(
-            Problem::new(Code::FK0222, message)
-                .at(place)
-                .help(format!("did you mean `{name}`?")),
-        );
+        let help = format!("did you mean `{name}`?");
+        self.cx.report_at(Code::FK0222, place, message, help);
         true
     }
 
@@ -55,20 +52,9 @@ impl Reader<'_> {
     /// organization uses that folder.
     pub fn is_misspelt_dir(&self, organization: &Organization) -> bool {
         let dir = &organization.msp_dir;
-        if self.known == Known::Some || self.in_store(dir).is_some_and(|found| found.is_msp()) {
+        if self.known == Known::Partial || self.in_store(dir).is_some_and(|found| found.is_msp()) {
             return false;
         }
-        let configtx = self.cx.inputs.configtx.as_ref();
-        let organizations = || {
-            configtx
-                .into_iter()
-                .flat_map(|file| file.content.organizations())
-        };
-        let has_folder = |org: &&OrgDraft| {
-            let mut found = organizations().filter_map(|other| self.in_store(&other.msp_dir));
-            found.any(|found| found.is_msp() && found.org.id == org.id)
-        };
-        let end = |org: &OrgDraft| format!("{}/msp", org.kind.dir(&org.domain).to_string_lossy());
         let written = dir.replace('\\', "/");
         let parts: Vec<&str> = written.trim_end_matches('/').rsplitn(4, '/').collect();
         let [msp, domain, section, above @ ..] = parts.as_slice() else {
@@ -78,21 +64,29 @@ impl Reader<'_> {
         let meant = self
             .orgs
             .iter()
-            .filter(|org| !has_folder(org))
-            .map(end)
-            .find(|end| is_slip(&written_end, end));
+            .filter(|org| !self.is_in_configtx(org))
+            .map(|org| format!("{}/msp", org.kind.dir(&org.domain).to_string_lossy()))
+            .find(|end| is_typo(&written_end, end));
         let Some(meant) = meant else { return false };
-        let above: String = above.iter().map(|above| format!("{above}/")).collect();
+        let above = above
+            .first()
+            .map_or_else(String::new, |above| format!("{above}/"));
         let message = format!(
             "`MSPDir` of `{}` does not belong to any org in crypto-config.yaml: `{}`",
             organization.name.value, dir.value
         );
-        self.cx.report(
-            Problem::new(Code::FK0408, message)
-                .at(&dir.place)
-                .help(format!("did you mean `{above}{meant}`?")),
-        );
+        let help = format!("did you mean `{above}{meant}`?");
+        self.cx.report_at(Code::FK0408, &dir.place, message, help);
         true
+    }
+
+    /// Whether an organization in configtx.yaml has the MSP folder of this org.
+    fn is_in_configtx(&self, org: &OrgDraft) -> bool {
+        let files = self.cx.inputs.configtx.iter();
+        files
+            .flat_map(|file| file.content.organizations())
+            .filter_map(|other| self.in_store(&other.msp_dir))
+            .any(|found| found.is_msp() && found.org.id == org.id)
     }
 
     /// Reports an orderer that is listed under `PeerOrgs`, if no org has orderers.
@@ -111,11 +105,7 @@ impl Reader<'_> {
         );
         let help = "move it to an org under `OrdererOrgs`; in configtx.yaml, the paths to its \
                     certificates must contain `ordererOrganizations`, not `peerOrganizations`";
-        self.cx.report(
-            Problem::new(Code::FK0222, message)
-                .at(&node.place)
-                .help(help),
-        );
+        self.cx.report_at(Code::FK0222, &node.place, message, help);
         true
     }
 
@@ -144,7 +134,7 @@ impl Reader<'_> {
                 severity: Severity::Warning,
                 ..Problem::new(Code::FK0255, message)
                     .at(&client.place)
-                    .help(format!("write `ClientTLSCert: {}`", server.value))
+                    .help(format!("write `ClientTLSCert: {server}`"))
             });
         }
         is_ca
@@ -158,7 +148,7 @@ impl Reader<'_> {
             return;
         };
         let is_solo = self.cx.purpose.is_deployment() && channel.orderer_type() == Some("solo");
-        if self.cx.purpose == Purpose::ChannelsAsWritten || self.known == Known::Some {
+        if self.cx.purpose == Purpose::ChannelsAsWritten || self.known == Known::Partial {
             return;
         }
         let of_orgs = section
@@ -177,7 +167,7 @@ impl Reader<'_> {
             let Some(nodes) = self.nodes_of(&section.organizations, Role::Orderer) else {
                 continue;
             };
-            if let ([first, _, ..], true) = (nodes.as_slice(), is_solo) {
+            if is_solo && let [first, _, ..] = nodes.as_slice() {
                 // Whichever is meant, `checks` reports that Solo cannot have several orderers.
                 found.push((address, first.id));
                 continue;
@@ -188,11 +178,8 @@ impl Reader<'_> {
             let name = &node.common_name;
             let message =
                 format!("`{address}` is treated as `{name}`, the only orderer that matches");
-            self.cx.report(
-                Problem::new(Code::FK0225, message)
-                    .at(&text.place)
-                    .help(format!("write `{name}:{}`", address.port)),
-            );
+            let help = format!("write `{name}:{}`", address.port);
+            self.cx.report_at(Code::FK0225, &text.place, message, help);
             found.push((address, node.id));
         }
         for (address, node) in found {
@@ -207,24 +194,22 @@ fn only_one<'n>(nodes: &[&'n NodeDraft], host: &str) -> Option<&'n NodeDraft> {
     if let [only] = nodes {
         return Some(only);
     }
-    let is_meant = |node: &&&NodeDraft| {
+    let mut meant = nodes.iter().filter(|node| {
         host.split(['-', '_'])
             .any(|word| word.eq_ignore_ascii_case(&node.hostname))
-    };
-    let mut meant = nodes.iter().filter(is_meant);
-    meant.next().filter(|_| meant.next().is_none()).copied()
+    });
+    match (meant.next(), meant.next()) {
+        (Some(only), None) => Some(only),
+        _ => None,
+    }
 }
 
 /// Whether a host is a misspelt name. Names with different numbers belong to different nodes.
-fn is_slip(host: &str, name: &str) -> bool {
-    let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
-    let host = addresses::plain(host);
-    let letters = (
-        without_numbers(&host),
-        without_numbers(&addresses::plain(name)),
-    );
-    let most = SLIPS.min(letters.1.len() / LETTERS);
-    letters.0 != letters.1 && crate::diag::distance(&letters.0, &letters.1) <= most
+fn is_typo(host: &str, name: &str) -> bool {
+    let [host, name] =
+        [host, name].map(|text| addresses::plain(text).replace(|c: char| c.is_ascii_digit(), ""));
+    let most = TYPOS.min(name.len() / LETTERS);
+    host != name && crate::diag::distance(&host, &name) <= most
 }
 
 #[cfg(test)]
@@ -235,15 +220,15 @@ mod tests {
     fn typo_changes_few_letters_and_no_digits() {
         let name = "peer0.org1.example.com";
         for slip in ["peer0.org1.exmaple.com", "peer1.org1.exampel.com"] {
-            assert!(is_slip(slip, name), "{slip}");
+            assert!(is_typo(slip, name), "{slip}");
         }
-        assert!(is_slip("peeer0", "peer0") && !is_slip("bear0", "peer0"));
+        assert!(is_typo("peeer0", "peer0") && !is_typo("bear0", "peer0"));
         for other in [
             "peer1.org1.example.com",
             "peer0.acme.com",
             "PEER0.org1.example.com",
         ] {
-            assert!(!is_slip(other, name), "{other}");
+            assert!(!is_typo(other, name), "{other}");
         }
     }
 }

@@ -1,18 +1,18 @@
 //! The names in a channel's configuration tree.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::network::resolve::context::Context;
 use crate::yaml::Spanned;
 
 /// Checks the name of a group, value or policy (fabric `common/configtx/validator.go`). configtxgen
 /// accepts all names, orderers do not.
 pub fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
-    let legal = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
-    if key.is_empty() || key.len() > 249 || !key.chars().all(legal) {
-        cx.report(
-            Problem::new(Code::FK0239, format!("invalid {what} name `{}`", key.value))
-                .at(&key.place)
-                .help("use at most 249 letters, digits, `.` and `-`: orderers refuse other names"),
-        );
+    let has_valid_chars = key
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || c == '.' || c == '-');
+    if key.is_empty() || key.len() > 249 || !has_valid_chars {
+        let message = format!("invalid {what} name `{key}`");
+        let help = "use at most 249 letters, digits, `.` and `-`: orderers refuse other names";
+        cx.report_at(Code::FK0239, &key.place, message, help);
     }
 }

@@ -2,7 +2,7 @@
 //! all profiles before any profile is read. `hosts` knows the names of nodes.
 
 use super::{Purpose, Reader, TakenFor};
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::configtx::Profile;
 use crate::network::resolve::reach::hosts::Meaning;
 use crate::network::{HostPort, NodeId, Role};
@@ -10,13 +10,17 @@ use crate::network::{HostPort, NodeId, Role};
 impl Reader<'_> {
     /// Learns consenters' addresses from the paths of their certificates.
     pub fn learn_consenters(&mut self, profile: &Profile) {
-        let orderers = || profile.orderer.iter();
-        let raft = orderers()
-            .filter_map(|orderer| orderer.etcd_raft.as_ref())
+        let Some(orderer) = &profile.orderer else {
+            return;
+        };
+        let raft = orderer
+            .etcd_raft
+            .iter()
             .flat_map(|raft| &raft.consenters)
             .map(|entry| (&entry.host, &entry.port, &entry.server_tls_cert));
-        let bft = orderers()
-            .filter_map(|orderer| orderer.consenter_mapping.as_ref())
+        let bft = orderer
+            .consenter_mapping
+            .iter()
             .flat_map(|mapping| &mapping.value)
             .map(|entry| (&entry.host, &entry.port, &entry.server_tls_cert));
         for (host, port, certificate) in raft.chain(bft) {
@@ -77,17 +81,12 @@ impl Reader<'_> {
                 else {
                     continue;
                 };
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0225,
-                        format!(
-                            "the loopback address `{address}` matches no consenter, so it is \
-                             treated as `{name}`, the next orderer of its org"
-                        ),
-                    )
-                    .at(&text.place)
-                    .help(format!("write `{name}:{}`", address.port)),
+                let message = format!(
+                    "the loopback address `{address}` matches no consenter, so it is treated as \
+                     `{name}`, the next orderer of its org"
                 );
+                let help = format!("write `{name}:{}`", address.port);
+                self.cx.report_at(Code::FK0225, &text.place, message, help);
                 self.hosts.learn_consenter(address, *node);
             }
         }
@@ -100,39 +99,35 @@ impl Reader<'_> {
         if self.cx.purpose == Purpose::ChannelsAsWritten {
             return;
         }
-        if let Some(section) = &profile.orderer {
-            let orgs = || section.organizations.iter();
-            let all_are_ours = orgs().all(|org| self.in_store(&org.msp_dir).is_some());
-            let channel_wide = section
-                .addresses
-                .iter()
-                .flatten()
-                .filter(|_| all_are_ours)
-                .map(|text| (text, None));
-            let of_orgs = orgs().flat_map(|org| {
-                org.orderer_endpoints
-                    .iter()
-                    .map(move |text| (text, Some(org)))
-            });
-            let mut found: Vec<(HostPort, NodeId, &Place)> = Vec::new();
-            for (text, org) in channel_wide.chain(of_orgs) {
-                let Ok(address) = text.parse::<HostPort>() else {
-                    continue;
-                };
-                let Meaning::OtherNamespace(node) = self.hosts.meaning(&address, Role::Orderer)
-                else {
-                    continue;
-                };
-                if org.is_none_or(|org| self.is_of(org, node))
-                    && found.iter().all(|(known, ..)| *known != address)
-                {
-                    found.push((address, node, &text.place));
-                }
+        let Some(section) = &profile.orderer else {
+            return;
+        };
+        let orgs = &section.organizations;
+        let mut endpoints = Vec::new();
+        if orgs.iter().all(|org| self.in_store(&org.msp_dir).is_some()) {
+            endpoints.extend(section.addresses.iter().flatten().map(|text| (text, None)));
+        }
+        for org in orgs {
+            endpoints.extend(org.orderer_endpoints.iter().map(|text| (text, Some(org))));
+        }
+
+        let mut found: Vec<(HostPort, NodeId, &Place)> = Vec::new();
+        for (text, org) in endpoints {
+            let Ok(address) = text.parse::<HostPort>() else {
+                continue;
+            };
+            let Meaning::OtherNamespace(node) = self.hosts.meaning(&address, Role::Orderer) else {
+                continue;
+            };
+            if org.is_none_or(|org| self.is_of(org, node))
+                && found.iter().all(|(known, ..)| *known != address)
+            {
+                found.push((address, node, &text.place));
             }
-            for (address, node, place) in found {
-                self.warn_of_other_namespace(&address.host, node, TakenFor::Ours, place);
-                self.hosts.learn_consenter(address, node);
-            }
+        }
+        for (address, node, place) in found {
+            self.warn_of_other_namespace(&address.host, node, TakenFor::Ours, place);
+            self.hosts.learn_consenter(address, node);
         }
     }
 }

@@ -4,26 +4,16 @@ use super::consenters::and;
 use super::policies::Group;
 use super::{Purpose, Reader, TakenFor, keys};
 use crate::diag::{Code, Place, Problem};
-use crate::input::configtx::Organization;
+use crate::input::configtx::{self, Organization};
 use crate::input::{given, given_text, place_or};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::hosts::Meaning;
-use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
+use crate::network::resolve::roster::drafts::NodeDraft;
 use crate::network::{
-    AnchorPeer, Beginning, ChannelConfig, HostPort, MemberOrg, MspSource, NodeId, OrgId, OrgKind,
-    Policy, PrincipalRole, Role,
+    AnchorPeer, Beginning, ChannelConfig, HostPort, MemberOrg, MspSource, NodeId, OrgKind, Policy,
+    PrincipalRole, Role,
 };
 use crate::yaml::Spanned;
-
-impl MemberOrg {
-    /// The org of this network, if it is one.
-    pub fn org(&self) -> Option<OrgId> {
-        match &self.msp {
-            MspSource::Org(id) => Some(*id),
-            MspSource::Folder(_) | MspSource::Idemix(_) => None,
-        }
-    }
-}
 
 /// The section of a profile that lists orgs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,13 +33,13 @@ impl Reader<'_> {
             let Some(member) = self.member(org, section) else {
                 continue;
             };
-            let is_same = |known: &&MemberOrg| {
+            let duplicate = members.iter().find(|known| {
                 known.name == member.name
                     || (known.msp_id == member.msp_id
                         && known.foreign.is_none()
                         && member.foreign.is_none())
-            };
-            if let Some(known) = members.iter().find(is_same) {
+            });
+            if let Some(known) = duplicate {
                 let (message, help) = if known.name == member.name {
                     (
                         format!("duplicate organization `{}` in one section", member.name),
@@ -66,12 +56,10 @@ impl Reader<'_> {
                         "give each organization its own ID",
                     )
                 };
-                self.cx.report(
-                    Problem::new(Code::FK0270, message)
-                        .at(&member.place)
-                        .at(&known.place)
-                        .help(help),
-                );
+                let problem = Problem::new(Code::FK0270, message)
+                    .at(&member.place)
+                    .at(&known.place);
+                self.cx.report(problem.help(help));
                 continue;
             }
             members.push(member);
@@ -93,15 +81,9 @@ impl Reader<'_> {
             .filter_map(|(key, given)| (!given).then_some(key))
             .collect();
         if !missing.is_empty() {
-            let problem = Problem::new(
-                Code::FK0271,
-                format!("an organization lacks {}", and(&missing)),
-            );
-            self.cx.report(
-                problem
-                    .at(place)
-                    .help("every organization needs Name, ID and MSPDir"),
-            );
+            let message = format!("an organization lacks {}", and(&missing));
+            let help = "every organization needs Name, ID and MSPDir";
+            self.cx.report_at(Code::FK0271, place, message, help);
             return None;
         }
         keys::check_key(self.cx, &org.name, "organization");
@@ -111,7 +93,8 @@ impl Reader<'_> {
         } else {
             self.policies_of(org, place)
         };
-        let (mut orderer_endpoints, mut anchor_peers) = (Vec::new(), Vec::new());
+        let mut orderer_endpoints = Vec::new();
+        let mut anchor_peers = Vec::new();
         match section {
             Section::Orderer => {
                 for text in &org.orderer_endpoints {
@@ -143,15 +126,11 @@ impl Reader<'_> {
         } else {
             PrincipalRole::Member
         };
-        self.policies(
-            &org.policies,
-            &whose,
-            Group::Org {
-                msp_id: &org.id,
-                admin,
-            },
-            place,
-        )
+        let group = Group::Org {
+            msp_id: &org.id,
+            admin,
+        };
+        self.policies(&org.policies, &whose, group, place)
     }
 
     /// Where `SkipAsForeign` is set, if it is. It leaves out the org's definition: an update keeps
@@ -169,10 +148,9 @@ impl Reader<'_> {
                 Some(MspSource::Idemix(self.path(&org.msp_dir)))
             }
             Some(kind) if kind.value != "bccsp" => {
-                let problem =
-                    Problem::new(Code::FK0272, format!("unknown MSPType `{}`", kind.value));
-                self.cx
-                    .report(problem.at(&kind.place).help("write `bccsp` or `idemix`"));
+                let message = format!("unknown MSPType `{kind}`");
+                let help = "write `bccsp` or `idemix`";
+                self.cx.report_at(Code::FK0272, &kind.place, message, help);
                 None
             }
             _ if self.is_misspelt_dir(org) => None,
@@ -187,15 +165,16 @@ impl Reader<'_> {
     /// of its orderers: the peers' certificates come from other CAs.
     pub fn has_peers_of_other_cas(&self, application: &[MemberOrg]) -> bool {
         let before = self.cx.mark();
-        let draft = |member: &MemberOrg| member.org().map(|id| &self.orgs[id.index()]);
         for member in application {
-            let Some(ordering) = draft(member).filter(|org| org.kind == OrgKind::Orderer) else {
+            let draft = member.org().map(|id| &self.orgs[id.index()]);
+            let Some(ordering) = draft.filter(|org| org.kind == OrgKind::Orderer) else {
                 continue;
             };
-            let is_of_company = |org: &&OrgDraft| {
-                org.kind == OrgKind::Peer && org.domain == ordering.domain && !org.nodes.is_empty()
-            };
-            let Some(peers) = self.orgs.iter().find(is_of_company) else {
+            let Some(peers) = self
+                .orgs
+                .iter()
+                .find(|org| org.has_peers() && org.domain == ordering.domain)
+            else {
                 continue;
             };
             if application
@@ -215,11 +194,8 @@ impl Reader<'_> {
                  crypto-config/{}/msp`",
                 dir.display()
             );
-            self.cx.report(
-                Problem::new(Code::FK0238, message)
-                    .at(&member.place)
-                    .help(help),
-            );
+            self.cx
+                .report_at(Code::FK0238, &member.place, message, help);
         }
         !self.cx.errors_since(before).is_empty()
     }
@@ -227,45 +203,13 @@ impl Reader<'_> {
     fn anchor_peers(&self, org: &Spanned<Organization>) -> Vec<AnchorPeer> {
         let mut anchors: Vec<AnchorPeer> = Vec::new();
         for entry in &org.anchor_peers {
-            let place = if given(&entry.host) {
-                &entry.host.place
-            } else {
-                &entry.place
-            };
-            let port = u16::try_from(entry.port.value)
-                .ok()
-                .filter(|port| *port > 0);
-            let (true, Some(port)) = (given(&entry.host), port) else {
-                let problem = Problem::new(
-                    Code::FK0274,
-                    format!(
-                        "an anchor peer of `{}` has no host or no valid port",
-                        org.name.value
-                    ),
-                );
-                let host = self
-                    .first_peer(org)
-                    .map_or("peer0.org1.example.com", |peer| &peer.common_name);
-                self.cx.report(
-                    problem
-                        .at(place)
-                        .help(format!("write `- {{Host: {host}, Port: 7051}}`")),
-                );
+            let place = place_or(&entry.host, &entry.place);
+            let Some(written) = self.anchor_address(org, entry, place) else {
                 continue;
-            };
-            if !self.check_host(&entry.host, Role::Peer, place)
-                || self.is_misspelt(&entry.host, Role::Peer, std::slice::from_ref(org), place)
-            {
-                continue;
-            }
-            let written = HostPort {
-                host: entry.host.value.clone(),
-                port,
             };
             let meaning = self.hosts.meaning(&written, Role::Peer);
             let guess = match meaning {
-                // The network was first tried on one machine. The org has a peer that must be
-                // meant.
+                // The files were written for a single machine, so a peer of this org is meant.
                 Meaning::Loopback => self.first_peer(org),
                 // Usually the name of another deployment's Service. Names of PIVT's Services say
                 // which node they mean.
@@ -301,6 +245,37 @@ impl Reader<'_> {
         anchors
     }
 
+    /// The address of an anchor peer as written; `None` if a problem was reported.
+    fn anchor_address(
+        &self,
+        org: &Spanned<Organization>,
+        entry: &configtx::AnchorPeer,
+        place: &Place,
+    ) -> Option<HostPort> {
+        let port = u16::try_from(entry.port.value).unwrap_or(0);
+        if !given(&entry.host) || port == 0 {
+            let host = self
+                .first_peer(org)
+                .map_or("peer0.org1.example.com", |peer| &peer.common_name);
+            let message = format!(
+                "an anchor peer of `{}` has no host or no valid port",
+                org.name.value
+            );
+            let help = format!("write `- {{Host: {host}, Port: 7051}}`");
+            self.cx.report_at(Code::FK0274, place, message, help);
+            return None;
+        }
+        if !self.check_host(&entry.host, Role::Peer, place)
+            || self.is_misspelt(&entry.host, Role::Peer, std::slice::from_ref(org), place)
+        {
+            return None;
+        }
+        Some(HostPort {
+            host: entry.host.value.clone(),
+            port,
+        })
+    }
+
     /// Whether a node belongs to this organization.
     pub fn is_of(&self, org: &Organization, node: NodeId) -> bool {
         self.in_store(&org.msp_dir)
@@ -311,16 +286,16 @@ impl Reader<'_> {
     fn next_peer(&self, org: &Organization, anchors: &[AnchorPeer]) -> Option<&NodeDraft> {
         let first = self.first_peer(org)?;
         let peers = &self.orgs[first.id.org().index()].nodes;
-        let is_free = |peer: &&NodeDraft| {
-            let mut known = anchors.iter().map(|anchor| anchor.address.node);
-            !known.any(|node| node == Some(peer.id))
-        };
-        std::iter::once(first).chain(peers).find(is_free)
+        std::iter::once(first).chain(peers).find(|peer| {
+            anchors
+                .iter()
+                .all(|anchor| anchor.address.node != Some(peer.id))
+        })
     }
 
     fn first_peer(&self, org: &Organization) -> Option<&NodeDraft> {
         let found = self.in_store(&org.msp_dir)?;
-        (found.org.kind == OrgKind::Peer).then(|| found.org.bootstrap())?
+        found.org.bootstrap().filter(|node| node.role == Role::Peer)
     }
 }
 
@@ -337,18 +312,15 @@ pub fn check_same_msps(cx: &Context<'_>, config: &ChannelConfig) {
             .iter()
             .find(|other| other.msp_id == member.msp_id && other.msp != member.msp);
         if let Some(other) = other {
-            cx.report(
-                Problem::new(
-                    Code::FK0276,
-                    format!(
-                        "the MSP ID `{}` belongs to two different MSPs in one channel",
-                        member.msp_id
-                    ),
-                )
-                .at(&member.place)
-                .at(&other.place)
-                .help("give one of the two orgs another ID: otherwise orderers refuse the channel"),
+            let message = format!(
+                "the MSP ID `{}` belongs to two different MSPs in one channel",
+                member.msp_id
             );
+            let help = "give one of the two orgs another ID: otherwise orderers refuse the channel";
+            let problem = Problem::new(Code::FK0276, message)
+                .at(&member.place)
+                .at(&other.place);
+            cx.report(problem.help(help));
         }
     }
 }

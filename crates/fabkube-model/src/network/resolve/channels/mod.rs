@@ -65,24 +65,20 @@ pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Ve
                 "configtx.yaml was not found, but the channel `{}` needs a profile from it",
                 entry.name.value
             );
-            let problem = Problem::new(Code::FK0233, message).at(&entry.name.place);
-            cx.report(problem.help(WHERE));
+            cx.report_at(Code::FK0233, &entry.name.place, message, WHERE);
         }
         return Vec::new();
     };
     let wanted = &cx.wanted.list;
-    cx.wanted
-        .problems
-        .iter()
-        .for_each(|problem| cx.report(problem.clone()));
+    for problem in cx.wanted.problems.iter() {
+        cx.report(problem.clone());
+    }
     let asked = Asked::new(&configtx.content, wanted, cx.purpose);
     let mut reader = Reader::new(cx, roster, exposures, configtx, asked);
     reader.check_keys_of_version(&configtx.content);
-    configtx
-        .content
-        .profiles
-        .iter()
-        .for_each(|(_, profile)| reader.learn_ordering(profile));
+    for (_, profile) in configtx.content.profiles.iter() {
+        reader.learn_ordering(profile);
+    }
     // Consenters of all profiles come first: the address of a consenter means its node in every
     // profile.
     for channel in wanted {
@@ -98,7 +94,7 @@ pub fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Ve
         reader.has_begun = cx.others.has_begun(&channel.name);
         channels.extend(reader.channel(channel));
     }
-    clusters::part(cx, exposures, channels)
+    clusters::separate_ports(cx, exposures, channels)
 }
 
 /// One organization of configtx.yaml, without a channel.
@@ -110,11 +106,9 @@ pub fn organization(
     profile: Option<&str>,
 ) -> Option<LoneOrg> {
     let Some(configtx) = &cx.inputs.configtx else {
-        let problem = Problem::new(
-            Code::FK0233,
-            format!("the organization `{wanted}` needs configtx.yaml, which was not found"),
-        );
-        cx.report(problem.help(WHERE));
+        let message =
+            format!("the organization `{wanted}` needs configtx.yaml, which was not found");
+        cx.report(Problem::new(Code::FK0233, message).help(WHERE));
         return None;
     };
     let asked = Asked::new(&configtx.content, &[], cx.purpose);
@@ -152,7 +146,8 @@ impl<'a> Reader<'a> {
         asked: Asked,
     ) -> Self {
         let outside = exposure::hosts(cx, &roster.orgs);
-        let (hosts, dir) = (Hosts::new(cx, &roster.orgs, &outside), configtx.dir.clone());
+        let hosts = Hosts::new(cx, &roster.orgs, &outside);
+        let dir = configtx.dir.clone();
         Self {
             orgs: &roster.orgs,
             known: roster.known,
@@ -178,9 +173,8 @@ impl Reader<'_> {
             let message = format!(
                 "configtxgen of Fabric {version} does not know `{key}` and refuses the file"
             );
-            let problem = Problem::new(Code::FK0280, message).at(place);
-            self.cx
-                .report(problem.help(format!("remove it; or {}", self.asked.remedy())));
+            let help = format!("remove it; or {}", self.asked.remedy());
+            self.cx.report_at(Code::FK0280, place, message, help);
         }
     }
 
@@ -262,72 +256,63 @@ impl Reader<'_> {
                 None
             }
             Meaning::Loopback => {
-                let (why, help) = match role {
-                    Role::Orderer => (
-                        "no consenter has this address",
-                        "replace the loopback host with the common name of the orderer, such as \
-                         `orderer0.example.com`",
-                    ),
-                    Role::Peer => (
-                        "its org has no peer in crypto-config.yaml",
-                        "write the host that other orgs use for this peer; if its org is in \
-                         crypto-config.yaml, also correct the `MSPDir` of the org",
-                    ),
-                };
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0220,
-                        format!("no node found for the loopback address `{written}`: {why}"),
-                    )
-                    .at(place)
-                    .help(help),
-                );
+                self.report_loopback(&written, role, place);
                 None
             }
             Meaning::Ambiguous(nodes) => {
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0221,
-                        format!(
-                            "the host `{}` is ambiguous: it can mean `{}`",
-                            written.host,
-                            nodes.join("`, `")
-                        ),
-                    )
-                    .at(place)
-                    .help("write one of these names"),
+                let message = format!(
+                    "the host `{}` is ambiguous: it can mean `{}`",
+                    written.host,
+                    nodes.join("`, `")
                 );
+                let help = "write one of these names";
+                self.cx.report_at(Code::FK0221, place, message, help);
                 None
             }
             // It may be one of the nodes that were left out.
-            Meaning::Unknown if self.known == Known::Some => None,
+            Meaning::Unknown if self.known == Known::Partial => None,
             Meaning::Unknown
                 if role == Role::Orderer && self.is_orderer_among_peers(&written.host) =>
             {
                 None
             }
             Meaning::Unknown => {
-                let known = self.hosts.names_like(&written.host, role);
-                let help = match known.as_slice() {
-                    [] => format!("crypto-config.yaml has no {}s", role.as_str()),
-                    known => format!(
-                        "the {}s in crypto-config.yaml are `{}`",
-                        role.as_str(),
-                        known.join("`, `")
-                    ),
-                };
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0222,
-                        format!("unknown {} `{}`", role.as_str(), written.host),
-                    )
-                    .at(place)
-                    .help(help),
-                );
+                self.report_unknown_host(&written, role, place);
                 None
             }
         };
         self.resolved(written, node)
+    }
+
+    fn report_loopback(&self, written: &HostPort, role: Role, place: &Place) {
+        let (why, help) = match role {
+            Role::Orderer => (
+                "no consenter has this address",
+                "replace the loopback host with the common name of the orderer, such as \
+                 `orderer0.example.com`",
+            ),
+            Role::Peer => (
+                "its org has no peer in crypto-config.yaml",
+                "write the host that other orgs use for this peer; if its org is in \
+                 crypto-config.yaml, also correct the `MSPDir` of the org",
+            ),
+        };
+        let message = format!("no node found for the loopback address `{written}`: {why}");
+        self.cx.report_at(Code::FK0220, place, message, help);
+    }
+
+    fn report_unknown_host(&self, written: &HostPort, role: Role, place: &Place) {
+        let known = self.hosts.names_like(&written.host, role);
+        let help = match known.as_slice() {
+            [] => format!("crypto-config.yaml has no {}s", role.as_str()),
+            known => format!(
+                "the {}s in crypto-config.yaml are `{}`",
+                role.as_str(),
+                known.join("`, `")
+            ),
+        };
+        let message = format!("unknown {} `{}`", role.as_str(), written.host);
+        self.cx.report_at(Code::FK0222, place, message, help);
     }
 
     /// Whether a host without its port is valid: the name of a node, or any DNS name or IP address.
@@ -337,11 +322,8 @@ impl Reader<'_> {
         }
         let checked = addresses::check_host(host);
         if let Err(reason) = &checked {
-            self.cx.report(
-                Problem::new(Code::FK0224, reason)
-                    .at(place)
-                    .help("if it contains a port, write the port separately, as `Port`"),
-            );
+            let help = "if it contains a port, write the port separately, as `Port`";
+            self.cx.report_at(Code::FK0224, place, reason, help);
         }
         checked.is_ok()
     }
@@ -367,17 +349,17 @@ impl Reader<'_> {
     /// can resolve it. A name without a dot can only be a Service, which is only known in its
     /// own namespace.
     fn keeps(&self, host: &str, draft: &NodeDraft) -> bool {
-        let is_address = host.parse::<std::net::IpAddr>().is_ok();
-        // The cluster's DNS answers that this Service does not exist.
-        let is_wrong = || {
-            matches!(
-                self.hosts.meaning_of_host(host, draft.role),
-                Meaning::OtherNamespace(_)
-            )
-        };
-        let is_known = || self.orgs.iter().all(|org| org.namespace == draft.namespace);
-        let can_be_resolved = (host == draft.name && is_known())
-            || (host.contains('.') && !is_address && !is_wrong());
-        self.cx.addressing == Addressing::Domain && can_be_resolved
+        if self.cx.addressing != Addressing::Domain {
+            return false;
+        }
+        if host == draft.name && self.orgs.iter().all(|org| org.namespace == draft.namespace) {
+            return true;
+        }
+        if !host.contains('.') || host.parse::<std::net::IpAddr>().is_ok() {
+            return false;
+        }
+        // The cluster's DNS does not resolve the name of a Service with the wrong namespace.
+        let meaning = self.hosts.meaning_of_host(host, draft.role);
+        !matches!(meaning, Meaning::OtherNamespace(_))
     }
 }

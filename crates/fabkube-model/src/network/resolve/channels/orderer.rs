@@ -9,9 +9,7 @@ use crate::input::{configtx, given_text};
 use crate::network::fabric::units;
 use crate::network::fabric::versions::{EmptyLists, Level};
 use crate::network::resolve::context::Context;
-use crate::network::{
-    Address, BatchSize, Capabilities, Consensus, HostPort, MemberOrg, OrdererConfig, Role,
-};
+use crate::network::{Address, BatchSize, Capabilities, Consensus, HostPort, OrdererConfig, Role};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
@@ -48,12 +46,12 @@ impl Reader<'_> {
         match self.given_list(&section.addresses) {
             Some(addresses) => addresses.to_vec(),
             None if self.cx.purpose != Purpose::ChannelsAsWritten => Vec::new(),
-            None => {
-                let defaults = self.configtxgen().addresses.iter();
-                defaults
-                    .map(|address| Spanned::new((*address).to_owned(), section.place.clone()))
-                    .collect()
-            }
+            None => self
+                .configtxgen()
+                .addresses
+                .iter()
+                .map(|address| Spanned::new((*address).to_owned(), section.place.clone()))
+                .collect(),
         }
     }
 
@@ -83,11 +81,8 @@ impl Reader<'_> {
             }
             Ok(address) => Some(self.address(address, Role::Orderer, &text.place)),
             Err(reason) => {
-                self.cx.report(
-                    Problem::new(Code::FK0224, reason)
-                        .at(&text.place)
-                        .help("write an address such as `orderer0.example.com:7050`"),
-                );
+                let help = "write an address such as `orderer0.example.com:7050`";
+                self.cx.report_at(Code::FK0224, &text.place, reason, help);
                 None
             }
         }
@@ -112,67 +107,56 @@ impl Reader<'_> {
             .iter()
             .flatten()
             .any(|name| !["V1_1", "V1_3"].contains(&name.as_str()));
-        if let (Some(endpoint), false) = (first, allowed) {
-            let problem = Problem::new(
-                Code::FK0263,
-                "`OrdererEndpoints` need the channel capability `V1_4_2` or later",
-            )
-            .at(&endpoint.place);
-            self.cx.report(self.with_severity(problem.help(
-                "add `Capabilities: {V2_0: true}` to the channel's profile, or list the addresses \
-                 as `Addresses` in the Orderer section",
-            )));
+        if !allowed && let Some(endpoint) = first {
+            let message = "`OrdererEndpoints` need the channel capability `V1_4_2` or later";
+            let help = "add `Capabilities: {V2_0: true}` to the channel's profile, or list the \
+                        addresses as `Addresses` in the Orderer section";
+            let problem = Problem::new(Code::FK0263, message).at(&endpoint.place);
+            self.cx.report(self.with_severity(problem.help(help)));
         }
         let is_v3 = channel.iter().flatten().any(|name| name == "V3_0");
         if self.channel_wide_addresses(section).is_empty()
             && first.is_none()
             && (!is_v3 || config.orgs.is_empty())
         {
-            let problem = Problem::new(Code::FK0257, "the channel has no orderer addresses")
-                .at(&section.place);
-            self.cx.report(self.with_severity(problem.help(
-                "add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: \
-                 [HOST:PORT]` to the Orderer section",
-            )));
+            let message = "the channel has no orderer addresses";
+            let help = "add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: \
+                        [HOST:PORT]` to the Orderer section";
+            let problem = Problem::new(Code::FK0257, message).at(&section.place);
+            self.cx.report(self.with_severity(problem.help(help)));
         }
-        if let (true, Some(address)) = (is_v3, section.addresses.iter().flatten().next()) {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0264,
-                    "a channel with the capability `V3_0` cannot have `Addresses`",
-                )
-                .at(&address.place)
-                .help("move them to the `OrdererEndpoints` of the ordering orgs"),
-            );
+        if is_v3 {
+            self.check_v3_endpoints(section, config);
+        } else if let Consensus::Bft { .. } = config.consensus
+            && let Some(kind) = &section.orderer_type
+        {
+            let message = "BFT needs the channel capability `V3_0`";
+            let help = "add `Capabilities: {V3_0: true}` to the channel's profile";
+            self.cx.report_at(Code::FK0264, &kind.place, message, help);
         }
-        let lacks_endpoints =
-            |org: &&MemberOrg| is_v3 && org.foreign.is_none() && org.orderer_endpoints.is_empty();
-        for org in config.orgs.iter().filter(lacks_endpoints) {
+    }
+
+    /// With the capability `V3_0`, each ordering org has endpoints, and the channel has none.
+    fn check_v3_endpoints(&self, section: &configtx::Orderer, config: &OrdererConfig) {
+        if let Some(address) = section.addresses.iter().flatten().next() {
+            let message = "a channel with the capability `V3_0` cannot have `Addresses`";
+            let help = "move them to the `OrdererEndpoints` of the ordering orgs";
+            self.cx
+                .report_at(Code::FK0264, &address.place, message, help);
+        }
+        for org in &config.orgs {
+            if org.foreign.is_some() || !org.orderer_endpoints.is_empty() {
+                continue;
+            }
             let first = org.org().and_then(|id| self.orgs[id.index()].nodes.first());
             let host = first.map_or("HOST", |orderer| &orderer.common_name);
-            self.cx.report(
-                Problem::new(
-                    Code::FK0264,
-                    format!(
-                        "the channel capability `V3_0` requires `OrdererEndpoints` in every \
-                         ordering org, but `{}` has none",
-                        org.name
-                    ),
-                )
-                .at(&org.place)
-                .help(format!(
-                    "list its orderers: `OrdererEndpoints: [{host}:7050]`"
-                )),
+            let message = format!(
+                "the channel capability `V3_0` requires `OrdererEndpoints` in every ordering org, \
+                 but `{}` has none",
+                org.name
             );
-        }
-        if let (Consensus::Bft { .. }, false, Some(kind)) =
-            (&config.consensus, is_v3, &section.orderer_type)
-        {
-            self.cx.report(
-                Problem::new(Code::FK0264, "BFT needs the channel capability `V3_0`")
-                    .at(&kind.place)
-                    .help("add `Capabilities: {V3_0: true}` to the channel's profile"),
-            );
+            let help = format!("list its orderers: `OrdererEndpoints: [{host}:7050]`");
+            self.cx.report_at(Code::FK0264, &org.place, message, help);
         }
     }
 }
@@ -183,8 +167,8 @@ pub fn number(cx: &Context<'_>, given: &Option<Spanned<String>>) -> u64 {
         return 0;
     };
     units::integer(text).unwrap_or_else(|| {
-        let problem = Problem::new(Code::FK0258, format!("invalid number `{}`", text.value));
-        cx.report(problem.at(&text.place));
+        let message = format!("invalid number `{text}`");
+        cx.report(Problem::new(Code::FK0258, message).at(&text.place));
         0
     })
 }
@@ -192,12 +176,9 @@ pub fn number(cx: &Context<'_>, given: &Option<Spanned<String>>) -> u64 {
 /// A duration as written. It must have a unit. `example` is for the help.
 pub fn duration(cx: &Context<'_>, key: &str, text: &Spanned<String>, example: &str) -> String {
     if !units::duration(text).is_ok_and(|time| time > 0) || units::integer(text).is_some() {
-        let problem = Problem::new(Code::FK0258, format!("invalid {key} `{}`", text.value));
-        cx.report(
-            problem
-                .at(&text.place)
-                .help(format!("write a duration such as {example}")),
-        );
+        let message = format!("invalid {key} `{text}`");
+        let help = format!("write a duration such as {example}");
+        cx.report_at(Code::FK0258, &text.place, message, help);
     }
     text.value.clone()
 }
@@ -229,20 +210,13 @@ fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> BatchSi
             .preferred_max_bytes
             .as_ref()
             .map_or(&section.place, |text| &text.place);
-        cx.report(
-            Problem::new(
-                Code::FK0259,
-                format!(
-                    "PreferredMaxBytes ({}) is larger than AbsoluteMaxBytes ({})",
-                    size.preferred_max_bytes, size.absolute_max_bytes
-                ),
-            )
-            .at(place)
-            .help(
-                "raise AbsoluteMaxBytes or lower PreferredMaxBytes: orderers refuse this \
-                 configuration",
-            ),
+        let message = format!(
+            "PreferredMaxBytes ({}) is larger than AbsoluteMaxBytes ({})",
+            size.preferred_max_bytes, size.absolute_max_bytes
         );
+        let help = "raise AbsoluteMaxBytes or lower PreferredMaxBytes: orderers refuse this \
+                    configuration";
+        cx.report_at(Code::FK0259, place, message, help);
     }
     size
 }
@@ -261,11 +235,8 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
             "`AbsoluteMaxBytes` allows {bytes} bytes, but peers cannot receive blocks above \
              gRPC's limit of {GRPC_BYTES} (100 MiB)"
         );
-        cx.report(
-            Problem::new(Code::FK0773, message)
-                .at(place)
-                .help("write `AbsoluteMaxBytes: 99 MB` or less"),
-        );
+        let help = "write `AbsoluteMaxBytes: 99 MB` or less";
+        cx.report_at(Code::FK0773, place, message, help);
     }
     if let Consensus::Bft { options, .. } = &config.consensus
         && ![0, u64::from(bytes)].contains(&options.request_max_bytes)
@@ -276,7 +247,7 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
         );
         let help = "remove `RequestMaxBytes`: orderers refuse transactions if it is smaller, and \
                     the channel if it is larger";
-        cx.report(Problem::new(Code::FK0773, message).at(place).help(help));
+        cx.report_at(Code::FK0773, place, message, help);
     }
 }
 
@@ -288,7 +259,7 @@ fn batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> Stri
     let time = match units::duration(text) {
         Ok(0) => DEFAULT,
         Ok(time) if time < 0 => {
-            let message = format!("the BatchTimeout `{}` is negative", text.value);
+            let message = format!("the BatchTimeout `{text}` is negative");
             cx.report(Problem::new(Code::FK0258, message).at(&text.place));
             DEFAULT
         }
@@ -299,11 +270,8 @@ fn batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> Stri
                     text.value,
                     units::go_duration(time)
                 );
-                cx.report(
-                    Problem::new(Code::FK0260, message)
-                        .at(&text.place)
-                        .help(format!("write `{}s` for seconds", text.value)),
-                );
+                let help = format!("write `{text}s` for seconds");
+                cx.report_at(Code::FK0260, &text.place, message, help);
             }
             time
         }

@@ -17,26 +17,19 @@ impl Reader<'_> {
         profile: Option<&str>,
         configtx: &ConfigTx,
     ) -> Option<LoneOrg> {
-        let sections = match profile {
-            Some(name) => match configtx
+        let sections = if let Some(name) = profile {
+            let Some(profile) = configtx.profiles.get(name) else {
+                self.cx.report(unknown_profile(name, configtx));
+                return None;
+            };
+            vec![profile.organizations()]
+        } else {
+            let in_profiles = configtx
                 .profiles
                 .iter()
-                .find(|(known, _)| known.value == name)
-            {
-                Some((_, profile)) => vec![profile.organizations()],
-                None => {
-                    self.cx.report(unknown_profile(name, configtx));
-                    return None;
-                }
-            },
-            None => {
-                let in_profiles = configtx
-                    .profiles
-                    .iter()
-                    .flat_map(|(_, profile)| profile.organizations())
-                    .collect();
-                vec![configtx.organizations.iter().collect(), in_profiles]
-            }
+                .flat_map(|(_, profile)| profile.organizations())
+                .collect();
+            vec![configtx.organizations.iter().collect(), in_profiles]
         };
         for (_, profile) in configtx.profiles.iter() {
             self.learn_consenters(profile);
@@ -49,17 +42,10 @@ impl Reader<'_> {
                 .collect();
             names.sort_unstable();
             names.dedup();
-            self.cx.report(
-                Problem::new(
-                    Code::FK0601,
-                    format!("configtx.yaml has no organization `{wanted}`"),
-                )
-                .help(names_or(
-                    "its organizations are",
-                    &names,
-                    "it has no organizations",
-                )),
-            );
+            let message = format!("configtx.yaml has no organization `{wanted}`");
+            let help = names_or("its organizations are", &names, "it has no organizations");
+            self.cx
+                .report(Problem::new(Code::FK0601, message).help(help));
             return None;
         };
         for (_, profile) in configtx
@@ -77,19 +63,21 @@ impl Reader<'_> {
         wanted: &str,
         orgs: &[&'a Spanned<Organization>],
     ) -> Option<&'a Spanned<Organization>> {
-        let of_crypto_config = |org: &Organization| {
-            let found = self.in_store(&org.msp_dir).filter(super::InStore::is_msp);
-            found.is_some_and(|found| {
-                [&found.org.short_name, &found.org.domain]
-                    .into_iter()
-                    .any(|name| name.eq_ignore_ascii_case(wanted))
-            })
-        };
-        let find =
-            |is_it: &dyn Fn(&Organization) -> bool| orgs.iter().copied().find(|org| is_it(org));
-        find(&|org| org.name.eq_ignore_ascii_case(wanted))
-            .or_else(|| find(&|org| org.id.eq_ignore_ascii_case(wanted)))
-            .or_else(|| find(&of_crypto_config))
+        orgs.iter()
+            .find(|org| org.name.eq_ignore_ascii_case(wanted))
+            .or_else(|| orgs.iter().find(|org| org.id.eq_ignore_ascii_case(wanted)))
+            .or_else(|| orgs.iter().find(|org| self.has_msp_of(org, wanted)))
+            .copied()
+    }
+
+    /// Whether `MSPDir` belongs to the org with this name or domain in crypto-config.yaml.
+    fn has_msp_of(&self, org: &Organization, wanted: &str) -> bool {
+        let found = self.in_store(&org.msp_dir).filter(super::InStore::is_msp);
+        found.is_some_and(|found| {
+            [&found.org.short_name, &found.org.domain]
+                .into_iter()
+                .any(|name| name.eq_ignore_ascii_case(wanted))
+        })
     }
 
     /// The form of the organization depends on the release of configtxgen (fabric

@@ -2,7 +2,7 @@
 //! `network::policy` has the grammar.
 
 use super::Reader;
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::configtx::PolicySpec;
 use crate::input::place_or;
 use crate::network::fabric::versions::DefaultPolicies;
@@ -55,15 +55,6 @@ impl Group<'_> {
     /// The policies that configtxgen 1.4 adds to a group without policies (fabric 1.4
     /// `common/tools/configtxgen/encoder/encoder.go`).
     fn defaults(self) -> Vec<(String, Policy)> {
-        let implicit = |name: &str, rule, sub_policy: &str| {
-            (
-                name.to_owned(),
-                Policy::ImplicitMeta {
-                    rule,
-                    sub_policy: sub_policy.to_owned(),
-                },
-            )
-        };
         match self {
             Group::Section | Group::Orderer => {
                 let mut policies = vec![
@@ -76,28 +67,25 @@ impl Group<'_> {
                 }
                 policies
             }
-            Group::Org { msp_id, admin } => {
-                let signed_by = |name: &str, role| {
-                    let principal = Principal {
-                        msp_id: msp_id.to_owned(),
-                        role,
-                    };
-                    (
-                        name.to_owned(),
-                        Policy::Signature(Rule::OutOf {
-                            n: 1,
-                            rules: vec![Rule::SignedBy(principal)],
-                        }),
-                    )
-                };
-                vec![
-                    signed_by("Readers", PrincipalRole::Member),
-                    signed_by("Writers", PrincipalRole::Member),
-                    signed_by("Admins", admin),
-                ]
-            }
+            Group::Org { msp_id, admin } => vec![
+                signed_by("Readers", msp_id, PrincipalRole::Member),
+                signed_by("Writers", msp_id, PrincipalRole::Member),
+                signed_by("Admins", msp_id, admin),
+            ],
         }
     }
+}
+
+fn implicit(name: &str, rule: ImplicitRule, sub_policy: &str) -> (String, Policy) {
+    let sub_policy = sub_policy.to_owned();
+    (name.to_owned(), Policy::ImplicitMeta { rule, sub_policy })
+}
+
+fn signed_by(name: &str, msp_id: &str, role: PrincipalRole) -> (String, Policy) {
+    let msp_id = msp_id.to_owned();
+    let rules = vec![Rule::SignedBy(Principal { msp_id, role })];
+    let policy = Policy::Signature(Rule::OutOf { n: 1, rules });
+    (name.to_owned(), policy)
 }
 
 impl Reader<'_> {
@@ -109,13 +97,13 @@ impl Reader<'_> {
         group: Group<'_>,
         place: &Place,
     ) -> Vec<(String, Policy)> {
-        let written = || specs.iter().flat_map(|specs| specs.iter());
+        let written = specs.as_ref().map_or(&[][..], |specs| specs.as_slice());
         let fills_in = self.configtxgen().policies == DefaultPolicies::FilledIn;
-        if fills_in && written().next().is_none() {
+        if fills_in && written.is_empty() {
             return group.defaults();
         }
         let mut policies = Vec::new();
-        for (name, spec) in written() {
+        for (name, spec) in written {
             super::keys::check_key(self.cx, name, "policy");
             // Fabric 3 reads `and` and `or` as operators of its expression library.
             let has_operator = self.cx.version.is_from(3, 0)
@@ -129,42 +117,31 @@ impl Reader<'_> {
             };
             match parsed {
                 Ok(policy) => policies.push((name.value.clone(), policy)),
-                Err(reason) => self.cx.report(
-                    Problem::new(
+                Err(reason) => {
+                    let message = format!("invalid policy `{name}` of {whose}: {reason}");
+                    let help = format!("write, for example, {}", group.usual(&name.value));
+                    self.cx.report_at(
                         Code::FK0240,
-                        format!("invalid policy `{}` of {whose}: {reason}", name.value),
-                    )
-                    .at(place_or(&spec.rule, &name.place))
-                    .help(format!("write, for example, {}", group.usual(&name.value))),
-                ),
+                        place_or(&spec.rule, &name.place),
+                        message,
+                        help,
+                    );
+                }
             }
         }
-        let is_missing = |wanted: &&&str| !written().any(|(name, _)| name.value == **wanted);
-        let missing: Vec<&str> = group.needed().iter().filter(is_missing).copied().collect();
+
+        let mut missing = group.needed().to_vec();
+        missing.retain(|needed| written.iter().all(|(name, _)| name.value != *needed));
         if !missing.is_empty() && !fills_in {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0241,
-                    format!(
-                        "{whose} lacks the {} `{}`",
-                        if missing.len() == 1 {
-                            "policy"
-                        } else {
-                            "policies"
-                        },
-                        missing.join("`, `")
-                    ),
-                )
-                .at(place)
-                .help(format!(
-                    "add to its `Policies`: {}",
-                    missing
-                        .iter()
-                        .map(|name| group.usual(name))
-                        .collect::<Vec<_>>()
-                        .join(", ")
-                )),
-            );
+            let noun = if missing.len() == 1 {
+                "policy"
+            } else {
+                "policies"
+            };
+            let message = format!("{whose} lacks the {noun} `{}`", missing.join("`, `"));
+            let usual: Vec<String> = missing.iter().map(|name| group.usual(name)).collect();
+            let help = format!("add to its `Policies`: {}", usual.join(", "));
+            self.cx.report_at(Code::FK0241, place, message, help);
         }
         policies
     }

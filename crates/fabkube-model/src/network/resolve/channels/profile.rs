@@ -5,10 +5,9 @@ use super::members::{self, Section};
 use super::policies::Group;
 use super::{Reader, keys};
 use crate::diag::{Code, Place, Problem, names_or};
-use crate::input::configtx::{self, Profile};
+use crate::input::configtx;
 use crate::input::given_text;
 use crate::network::fabric::versions::{self, Level};
-use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::resolve::wanted::Wanted;
 use crate::network::{
@@ -24,27 +23,30 @@ impl Reader<'_> {
             name,
             profile_name,
             profile,
-            begins_with,
-            members,
-            place,
+            ..
         } = wanted;
-        let begins_with = *begins_with;
+        let begins_with = wanted.begins_with;
         let whose = format!("the profile `{profile_name}`");
         self.check_sections(wanted)?;
         let before = self.cx.mark();
-        self.check_orderers_take_it(wanted);
+        self.check_orderer_support(wanted);
         let capabilities = self.capabilities(Level::Channel, &profile.capabilities);
         let policies = self.policies(&profile.policies, &whose, Group::Section, &profile.place);
-        let orderer = profile.orderer.as_ref();
-        let orderer = orderer.map(|section| self.orderer(section, profile_name));
-        let application = profile.application.as_ref();
-        let application =
-            application.map(|section| self.application(section, profile_name, begins_with));
-        let consortiums = profile
-            .consortiums
+        let orderer = profile
+            .orderer
             .as_ref()
-            .filter(|_| begins_with != Beginning::Transaction)
-            .map(|consortiums| self.consortiums(consortiums));
+            .map(|section| self.orderer(section, profile_name));
+        let application = profile
+            .application
+            .as_ref()
+            .map(|section| self.application(section, profile_name, begins_with));
+        let consortiums = match &profile.consortiums {
+            Some(section) if begins_with != Beginning::Transaction => {
+                Some(self.consortiums(section))
+            }
+            _ => None,
+        };
+        // Give up on an unreadable Orderer section only now, so that all sections are checked.
         let orderer = match orderer {
             Some(config) => Some(config?),
             None => None,
@@ -53,17 +55,9 @@ impl Reader<'_> {
             self.check_capabilities(&capabilities, &config.capabilities, &profile.place);
             self.check_endpoints(section, &capabilities, config);
         }
-        // An org that could not be read may be the one that seems to be missing.
-        let sections = profile.application.as_ref().zip(application.as_ref());
-        let complete = sections
-            .is_some_and(|(section, config)| config.orgs.len() == section.organizations.len());
+
         let of_application = application.as_ref().map_or(&[][..], |config| &config.orgs);
-        let members = match begins_with {
-            Beginning::SystemBlock => Vec::new(),
-            Beginning::Block | Beginning::Transaction => {
-                self.members(name, *members, complete, of_application)
-            }
-        };
+        let members = self.members(wanted, of_application);
         let config = ChannelConfig {
             consortium: given_text(&profile.consortium).map(|name| name.value.clone()),
             capabilities,
@@ -83,7 +77,7 @@ impl Reader<'_> {
             begins_with,
             members,
             config,
-            place: place.clone(),
+            place: wanted.place.clone(),
         })
     }
 
@@ -98,12 +92,6 @@ impl Reader<'_> {
             place,
             ..
         } = wanted;
-        let Profile {
-            consortium,
-            application,
-            orderer,
-            ..
-        } = &profile.value;
         // Only orderers with a system channel create a channel from a transaction.
         let needs_block = self.cx.purpose.is_deployment() && !self.cx.wanted.has_system_channel;
         let begins_with = if needs_block {
@@ -111,31 +99,22 @@ impl Reader<'_> {
         } else {
             *begins_with
         };
-        let orderer = (
-            "Orderer",
-            orderer.is_some(),
-            "`Orderer: {<<: *OrdererDefaults, Organizations: […]}`",
-        );
-        let application = (
-            "Application",
-            application.is_some(),
-            "`Application: {<<: *ApplicationDefaults, Organizations: […]}`",
-        );
-        let consortium = (
-            "Consortium",
-            given_text(consortium).is_some(),
-            "`Consortium: NAME` (a name from `Consortiums` in the system channel's profile)",
-        );
-        let needed = match begins_with {
-            Beginning::SystemBlock => vec![orderer],
-            Beginning::Block => vec![orderer, application],
-            Beginning::Transaction => vec![consortium, application],
-        };
-        let (missing, remedies): (Vec<&str>, Vec<&str>) = needed
-            .into_iter()
-            .filter(|(_, given, _)| !given)
-            .map(|(section, _, remedy)| (section, remedy))
-            .unzip();
+        let mut missing = Vec::new();
+        let mut remedies = Vec::new();
+        if begins_with != Beginning::Transaction && profile.orderer.is_none() {
+            missing.push("Orderer");
+            remedies.push("`Orderer: {<<: *OrdererDefaults, Organizations: […]}`");
+        }
+        if begins_with == Beginning::Transaction && given_text(&profile.consortium).is_none() {
+            missing.push("Consortium");
+            remedies.push(
+                "`Consortium: NAME` (a name from `Consortiums` in the system channel's profile)",
+            );
+        }
+        if begins_with != Beginning::SystemBlock && profile.application.is_none() {
+            missing.push("Application");
+            remedies.push("`Application: {<<: *ApplicationDefaults, Organizations: […]}`");
+        }
         if missing.is_empty() {
             return Some(());
         }
@@ -145,24 +124,21 @@ impl Reader<'_> {
             missing.join("` and no `"),
             if is_only_key { "" } else { " section" }
         );
-        self.cx.report(
-            Problem::new(
-                Code::FK0234,
-                format!(
-                    "cannot create the channel `{name}` from the profile `{profile_name}`: it has \
-                     {sections}"
-                ),
-            )
-            .at(&profile.place)
-            .at(place)
-            .help(format!("add to the profile: {}", remedies.join(" and "))),
+        let message = format!(
+            "cannot create the channel `{name}` from the profile `{profile_name}`: it has \
+             {sections}"
         );
+        let help = format!("add to the profile: {}", remedies.join(" and "));
+        let problem = Problem::new(Code::FK0234, message)
+            .at(&profile.place)
+            .at(place);
+        self.cx.report(problem.help(help));
         None
     }
 
     /// Reports what configtxgen 3 still encodes but orderers of Fabric 3 refuse. For channels as
     /// written, it is only a warning.
-    fn check_orderers_take_it(&self, wanted: &Wanted) {
+    fn check_orderer_support(&self, wanted: &Wanted) {
         let version = self.cx.version;
         let profile = wanted.profile;
         let refuse = |what: &str, place: &Place| {
@@ -177,14 +153,11 @@ impl Reader<'_> {
                 &profile.place,
             );
         }
-        let kind = profile
-            .orderer
-            .as_ref()
-            .and_then(|orderer| orderer.orderer_type.as_ref());
-        if let (false, Some(kind)) = (
-            versions::SOLO_ORDERERS.has(version),
-            kind.filter(|kind| kind.value == "solo"),
-        ) {
+        if let Some(orderer) = &profile.orderer
+            && let Some(kind) = &orderer.orderer_type
+            && kind.value == "solo"
+            && !versions::SOLO_ORDERERS.has(version)
+        {
             refuse("`OrdererType: solo`", &kind.place);
         }
     }
@@ -220,34 +193,24 @@ impl Reader<'_> {
             && !policies.is_empty()
             && !policies.iter().any(|(name, _)| name == "Endorsement")
         {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0242,
-                    format!(
-                        "{whose} has no policy `Endorsement`, so chaincodes cannot be committed"
-                    ),
-                )
-                .at(&application.place)
-                .help(
-                    "add `Endorsement: {Type: ImplicitMeta, Rule: \"MAJORITY Endorsement\"}` to \
-                     its `Policies`, and `Endorsement: {Type: Signature, Rule: \
-                     \"OR('<ID>.peer')\"}` to the `Policies` of each org (`<ID>` is the MSP ID of \
-                     the org)",
-                ),
-            );
+            let message =
+                format!("{whose} has no policy `Endorsement`, so chaincodes cannot be committed");
+            let help = "add `Endorsement: {Type: ImplicitMeta, Rule: \"MAJORITY Endorsement\"}` to \
+                        its `Policies`, and `Endorsement: {Type: Signature, Rule: \
+                        \"OR('<ID>.peer')\"}` to the `Policies` of each org (`<ID>` is the MSP ID \
+                        of the org)";
+            self.cx
+                .report_at(Code::FK0242, &application.place, message, help);
         }
         let acls = application.acls.iter().flat_map(|acls| acls.iter());
         // fabric `common/capabilities/application.go`: ACLs.
         let acls_allowed = capabilities.iter().flatten().any(|name| name != "V1_1");
-        if let (Some((resource, _)), false) = (acls.clone().next(), acls_allowed) {
-            let problem = Problem::new(
-                Code::FK0263,
-                "`ACLs` need the application capability `V1_2` or later",
-            )
-            .at(&resource.place);
-            self.cx.report(self.with_severity(problem.help(
-                "add `Capabilities: {V2_0: true}` to the Application section, or remove the ACLs",
-            )));
+        if !acls_allowed && let Some((resource, _)) = acls.clone().next() {
+            let message = "`ACLs` need the application capability `V1_2` or later";
+            let help =
+                "add `Capabilities: {V2_0: true}` to the Application section, or remove the ACLs";
+            let problem = Problem::new(Code::FK0263, message).at(&resource.place);
+            self.cx.report(self.with_severity(problem.help(help)));
         }
         ApplicationConfig {
             acls: acls
@@ -267,7 +230,7 @@ impl Reader<'_> {
 
     /// The enabled capabilities. Reports those that the Fabric version does not have.
     pub fn capabilities(&self, level: Level, given: &Option<Ordered<bool>>) -> Capabilities {
-        let given = given.as_ref().filter(|map| map.iter().next().is_some())?;
+        let given = given.as_ref().filter(|map| !map.is_empty())?;
         let version = self.cx.version;
         let known = if version.major < 2 { "V1_4_2" } else { "V2_0" };
         for (name, on) in given.iter() {
@@ -277,10 +240,7 @@ impl Reader<'_> {
             }
             let problem = Problem::new(
                 Code::FK0235,
-                format!(
-                    "Fabric {version} has no {level:?} capability `{}`",
-                    name.value
-                ),
+                format!("Fabric {version} has no {level:?} capability `{name}`"),
             );
             let problem = problem.at(&name.place);
             self.cx.report(problem.help(match releases {
@@ -300,10 +260,9 @@ impl Reader<'_> {
     /// Orderers refuse a channel with capabilities if its Orderer group has none (fabric
     /// `common/channelconfig/bundle.go`).
     fn check_capabilities(&self, channel: &Capabilities, orderer: &Capabilities, place: &Place) {
-        let some = |capabilities: &Capabilities| {
-            capabilities.as_ref().is_some_and(|list| !list.is_empty())
-        };
-        if some(channel) && !some(orderer) {
+        if channel.as_ref().is_some_and(|list| !list.is_empty())
+            && orderer.as_ref().is_none_or(Vec::is_empty)
+        {
             let message = "the channel has capabilities, but its Orderer section has none: \
                            orderers refuse this";
             let problem = Problem::new(Code::FK0236, message).at(place);
@@ -314,88 +273,78 @@ impl Reader<'_> {
     }
 
     /// The orgs of this network whose peers join.
-    fn members(
-        &self,
-        channel: &str,
-        listed: Option<&[Spanned<String>]>,
-        complete: bool,
-        application: &[MemberOrg],
-    ) -> Vec<OrgId> {
-        let peers = || self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
-        if self.has_peers_of_other_cas(application) {
+    fn members(&self, wanted: &Wanted, application: &[MemberOrg]) -> Vec<OrgId> {
+        if wanted.begins_with == Beginning::SystemBlock || self.has_peers_of_other_cas(application)
+        {
             return Vec::new();
         }
-        let in_profile = |id: OrgId| application.iter().any(|member| member.org() == Some(id));
-        let Some(listed) = listed else {
-            return peers()
-                .map(|org| org.id)
-                .filter(|id| in_profile(*id))
-                .collect();
+        let in_profile: Vec<OrgId> = self
+            .orgs
+            .iter()
+            .filter(|org| org.kind == OrgKind::Peer)
+            .map(|org| org.id)
+            .filter(|id| application.iter().any(|member| member.org() == Some(*id)))
+            .collect();
+        let Some(listed) = wanted.members else {
+            return in_profile;
         };
+
+        let channel = &wanted.name;
+        // An org that could not be read may be the one that seems to be missing.
+        let section = wanted.profile.application.as_ref();
+        let is_complete =
+            section.is_some_and(|section| section.organizations.len() == application.len());
         let mut members = Vec::new();
         for name in listed {
-            let Some(org) = peers().find(|org| org.is_called(name)) else {
-                if self.known == Known::Some {
-                    continue;
-                }
-                let known: Vec<&str> = peers().map(|org| org.short_name.as_str()).collect();
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0237,
-                        format!(
-                            "the channel `{channel}` lists the unknown peer org `{}`",
-                            name.value
-                        ),
-                    )
-                    .at(&name.place)
-                    .help(names_or(
-                        "the peer orgs are",
-                        &known,
-                        "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, \
-                         another message says why it is ignored",
-                    )),
-                );
+            let Some(org) = self.listed_org(channel, name) else {
                 continue;
             };
-            if !in_profile(org.id) && complete {
-                self.cx.report(
-                    Problem::new(
-                        Code::FK0238,
-                        format!(
-                            "the channel `{channel}` lists the org `{}`, but its profile does not",
-                            name.value
-                        ),
-                    )
-                    .at(&name.place)
-                    .help(
-                        "add the org to `Application.Organizations` of the profile, or remove it \
-                         here: only members can join",
-                    ),
+            if is_complete && !in_profile.contains(&org) {
+                let message = format!(
+                    "the channel `{channel}` lists the org `{name}`, but its profile does not"
                 );
-                continue;
-            }
-            if !members.contains(&org.id) {
-                members.push(org.id);
+                let help = "add the org to `Application.Organizations` of the profile, or remove \
+                            it here: only members can join";
+                self.cx.report_at(Code::FK0238, &name.place, message, help);
+            } else if !members.contains(&org) {
+                members.push(org);
             }
         }
-        let stays_out = |org: &&OrgDraft| {
-            in_profile(org.id) && !members.contains(&org.id) && !org.nodes.is_empty()
-        };
-        let left: Vec<&str> = peers()
-            .filter(stays_out)
+
+        let left: Vec<&str> = in_profile
+            .iter()
+            .map(|id| &self.orgs[id.index()])
+            .filter(|org| org.has_peers() && !members.contains(&org.id))
             .map(|org| org.short_name.as_str())
             .collect();
-        if let (Some(first), false) = (listed.first(), left.is_empty()) {
+        if let Some(first) = listed.first()
+            && !left.is_empty()
+        {
             let message = format!(
                 "the channel `{channel}` has members whose peers will not join it: `{}`",
                 left.join("`, `")
             );
-            self.cx.report(
-                Problem::new(Code::FK0415, message)
-                    .at(&first.place)
-                    .help("to let them join, add them to `orgs`"),
-            );
+            let help = "to let them join, add them to `orgs`";
+            self.cx.report_at(Code::FK0415, &first.place, message, help);
         }
         members
+    }
+
+    /// The peer org that an entry in a channel's `orgs` names. Reports an unknown one.
+    fn listed_org(&self, channel: &str, name: &Spanned<String>) -> Option<OrgId> {
+        let peers = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
+        let found = peers.clone().find(|org| org.is_called(name));
+        if found.is_none() && self.known == Known::All {
+            let known: Vec<&str> = peers.map(|org| org.short_name.as_str()).collect();
+            let message = format!("the channel `{channel}` lists the unknown peer org `{name}`");
+            let help = names_or(
+                "the peer orgs are",
+                &known,
+                "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, another \
+                 message says why it is ignored",
+            );
+            self.cx.report_at(Code::FK0237, &name.place, message, help);
+        }
+        found.map(|org| org.id)
     }
 }

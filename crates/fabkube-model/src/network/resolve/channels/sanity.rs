@@ -8,8 +8,7 @@ use crate::input::configtx::{PolicySpec, Profile};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::purpose::Purpose;
 use crate::network::{
-    BftConsenter, ChannelConfig, Consensus, MemberOrg, OrdererConfig, OrgKind, Policy,
-    take_definitions,
+    BftConsenter, ChannelConfig, Consensus, MemberOrg, OrdererConfig, Policy, take_definitions,
 };
 use crate::yaml::{Ordered, Spanned};
 use std::collections::BTreeSet;
@@ -40,19 +39,18 @@ impl Reader<'_> {
     fn warn_of_missing_anchor_peers(&self, config: &ChannelConfig) {
         let members = config.application_orgs();
         // Anchor peers are only needed between several orgs, and only by those with peers.
-        let has_peers = |org: &&MemberOrg| {
-            org.org().is_none_or(|id| {
-                let draft = &self.orgs[id.index()];
-                draft.kind == OrgKind::Peer && !draft.nodes.is_empty()
-            })
-        };
-        let is_looked_for = |org: &&MemberOrg| {
-            // The operator adds anchor peers for the project's orgs.
-            let gets_one =
-                org.org().is_some() && self.cx.inputs.values.settings.operator.enabled.value;
-            members.len() > 1 && org.anchor_peers.is_empty() && org.foreign.is_none() && !gets_one
-        };
-        for org in members.iter().filter(is_looked_for).filter(has_peers) {
+        if members.len() < 2 {
+            return;
+        }
+        // The operator adds anchor peers for the project's orgs.
+        let has_operator = self.cx.inputs.values.settings.operator.enabled.value;
+        for org in members {
+            let needs_one = org
+                .org()
+                .is_none_or(|id| self.orgs[id.index()].has_peers() && !has_operator);
+            if !needs_one || !org.anchor_peers.is_empty() || org.foreign.is_some() {
+                continue;
+            }
             let message = "orgs without an anchor peer, whose peers other orgs cannot find";
             let first = org.org().and_then(|id| self.orgs[id.index()].nodes.first());
             let host = first.map_or("HOST", |peer| &peer.common_name);
@@ -123,41 +121,28 @@ fn warn_of_unknown_msps(
         .map(|org| org.id.as_str())
         .chain(known.iter().copied())
         .collect();
-    // Channels often share policies, which name the members of all of them.
-    let is_for_others = |name: &str, policy: &Policy| {
-        let Policy::Signature(rule) = policy else {
-            return true;
-        };
-        let mut acls = config
-            .application
-            .iter()
-            .flat_map(|application| &application.acls);
-        let is_used = name.ends_with("Endorsement")
-            || USED.contains(&name)
-            || acls.any(|acl| acl.policy_ref.ends_with(name));
-        policy.msp_ids().is_subset(&defined)
-            && (!is_used || rule.holds(&|signer| known.contains(signer.msp_id.as_str())))
-    };
     let warn = |whose: &str, policies: &[(String, Policy)], place: &Place| {
         for (name, policy) in policies {
-            if is_for_others(name, policy) {
+            let Policy::Signature(rule) = policy else {
+                continue;
+            };
+            // Channels often share policies, which name the members of all of them.
+            if policy.msp_ids().is_subset(&defined)
+                && (!is_used(config, name)
+                    || rule.holds(&|signer| known.contains(signer.msp_id.as_str())))
+            {
                 continue;
             }
             for msp_id in policy.msp_ids().difference(&known) {
-                cx.report(
-                    Problem::new(
-                        Code::FK0243,
-                        format!(
-                            "the policy `{name}` of {whose} names the MSP `{msp_id}`, which the \
-                             channel does not have"
-                        ),
-                    )
-                    .at(place)
-                    .help(format!(
-                        "the MSP IDs of the channel are `{}`",
-                        known.iter().copied().collect::<Vec<_>>().join("`, `")
-                    )),
+                let message = format!(
+                    "the policy `{name}` of {whose} names the MSP `{msp_id}`, which the channel \
+                     does not have"
                 );
+                let help = format!(
+                    "the MSP IDs of the channel are `{}`",
+                    known.iter().copied().collect::<Vec<_>>().join("`, `")
+                );
+                cx.report_at(Code::FK0243, place, message, help);
             }
         }
     };
@@ -171,6 +156,17 @@ fn warn_of_unknown_msps(
     for (_, org) in config.orgs() {
         warn(&format!("`{}`", org.name), &org.policies, &org.place);
     }
+}
+
+/// Whether Fabric or an ACL of the channel uses the policies with this name.
+fn is_used(config: &ChannelConfig, name: &str) -> bool {
+    let mut acls = config
+        .application
+        .iter()
+        .flat_map(|application| &application.acls);
+    name.ends_with("Endorsement")
+        || USED.contains(&name)
+        || acls.any(|acl| acl.policy_ref.ends_with(name))
 }
 
 /// A group whose policies can refer to those of its sub-groups.
@@ -192,12 +188,6 @@ fn warn_of_missing_sub_policies(
     config: &ChannelConfig,
     profile: &Spanned<Profile>,
 ) {
-    fn names(policies: &[(String, Policy)]) -> BTreeSet<&str> {
-        policies.iter().map(|(name, _)| name.as_str()).collect()
-    }
-    fn of_orgs(orgs: &[MemberOrg]) -> Vec<BTreeSet<&str>> {
-        orgs.iter().map(|org| names(&org.policies)).collect()
-    }
     // Nobody endorses in a system channel.
     let application = config.application.as_ref();
     let endorses = config.consortiums.is_none()
@@ -240,22 +230,39 @@ fn warn_of_missing_sub_policies(
             place: &section.place,
         });
     }
-    for Parent {
-        whose,
-        children,
-        policies,
-        specs,
-        subgroups,
-        place,
-    } in parents
-    {
+    let unused: &[&str] = if endorses { &[] } else { &["Endorsement"] };
+    for parent in parents {
+        parent.check(cx, unused);
+    }
+}
+
+fn names(policies: &[(String, Policy)]) -> BTreeSet<&str> {
+    policies.iter().map(|(name, _)| name.as_str()).collect()
+}
+
+fn of_orgs(orgs: &[MemberOrg]) -> Vec<BTreeSet<&str>> {
+    orgs.iter().map(|org| names(&org.policies)).collect()
+}
+
+impl Parent<'_> {
+    /// Reports policies that need a sub-policy which too many sub-groups lack, unless that
+    /// sub-policy is among the `unused` ones.
+    fn check(self, cx: &Context<'_>, unused: &[&str]) {
+        let Parent {
+            whose,
+            children,
+            policies,
+            specs,
+            subgroups,
+            place,
+        } = self;
         // One report for each missing policy, even if several others need it.
         let mut reported = BTreeSet::new();
         for (name, policy) in policies {
             let Policy::ImplicitMeta { rule, sub_policy } = policy else {
                 continue;
             };
-            let is_unused = sub_policy == "Endorsement" && !endorses;
+            let is_unused = unused.contains(&sub_policy.as_str());
             let have = subgroups
                 .iter()
                 .filter(|names| names.contains(sub_policy.as_str()))
@@ -272,8 +279,7 @@ fn warn_of_missing_sub_policies(
                 subgroups.len()
             );
             let at = spec.map_or(place, |spec| &spec.rule.place);
-            let problem = Problem::new(Code::FK0245, message).at(at);
-            cx.report(problem.help(if children == "sections" {
+            let help = if children == "sections" {
                 format!(
                     "add `{sub_policy}: {{Type: ImplicitMeta, Rule: \"MAJORITY {sub_policy}\"}}` \
                      to each section"
@@ -288,7 +294,8 @@ fn warn_of_missing_sub_policies(
                         _ => "member",
                     }
                 )
-            }));
+            };
+            cx.report_at(Code::FK0245, at, message, help);
         }
     }
 }
@@ -314,6 +321,6 @@ fn note_counts(cx: &Context<'_>, orderer: &OrdererConfig, place: &Place) {
         }
         _ => return,
     };
-    let problem = Problem::new(Code::FK0266, message).at(place);
-    cx.report(problem.help("for Raft, use an odd number of consenters; for BFT, use 4, 7 or 10"));
+    let help = "for Raft, use an odd number of consenters; for BFT, use 4, 7 or 10";
+    cx.report_at(Code::FK0266, place, message, help);
 }

@@ -2,7 +2,7 @@
 //! names like our own, and of Services in other namespaces.
 
 use super::Reader;
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::network::resolve::roster::orgs::Known;
 use crate::network::{HostPort, NodeId, Role};
 
@@ -23,7 +23,8 @@ impl Reader<'_> {
         place: &Place,
     ) {
         let draft = self.node(node);
-        let (name, role) = (&draft.common_name, draft.role.as_str());
+        let name = &draft.common_name;
+        let role = draft.role.as_str();
         let namespace = &draft.namespace;
         let message = match taken_for {
             TakenFor::Ours => format!(
@@ -37,8 +38,7 @@ impl Reader<'_> {
         };
         let help =
             format!("if you mean this {role}, write `{name}`, which works in every namespace");
-        self.cx
-            .report(Problem::new(Code::FK0269, message).at(place).help(help));
+        self.cx.report_at(Code::FK0269, place, message, help);
     }
 
     /// An unknown host in the Domain of one of our orgs is more likely a typing error than an
@@ -48,30 +48,25 @@ impl Reader<'_> {
             .orgs
             .iter()
             .find(|org| org.role() == role && host.ends_with(&format!(".{}", org.domain)));
-        if let (Some(org), Known::All) = (near, self.known) {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0223,
-                    format!(
-                        "`{host}` is not a node of `{}`, so it is treated as an external node",
-                        org.domain
-                    ),
-                )
-                .at(place)
-                .help("add the node to crypto-config.yaml, or correct the host"),
+        if let Some(org) = near
+            && self.known == Known::All
+        {
+            let message = format!(
+                "`{host}` is not a node of `{}`, so it is treated as an external node",
+                org.domain
             );
+            let help = "add the node to crypto-config.yaml, or correct the host";
+            self.cx.report_at(Code::FK0223, place, message, help);
         }
     }
 
     /// Warns of an external node whose organization exported no address for it, as long as its
     /// channel can still begin with another address.
     pub(super) fn warn_of_missing_address(&self, written: &HostPort, role: Role, place: &Place) {
-        let Some(org) = self
-            .cx
-            .others
-            .silent(&written.host, role)
-            .filter(|_| !self.has_begun)
-        else {
+        if self.has_begun {
+            return;
+        }
+        let Some(org) = self.cx.others.org_of_undeclared(&written.host, role) else {
             return;
         };
         let message = format!(
@@ -81,7 +76,6 @@ impl Reader<'_> {
         );
         let help = "if you cannot reach this address, ask the organization to expose the node, \
                     and import its new file before you create the channel";
-        self.cx
-            .report(Problem::new(Code::FK0911, message).at(place).help(help));
+        self.cx.report_at(Code::FK0911, place, message, help);
     }
 }

@@ -23,11 +23,7 @@ pub fn check(cx: &Context<'_>, network: &Network) {
                 );
                 let help = "write `memberOnlyRead: true`; if the chaincode controls access \
                             itself, write `memberOnlyRead: false`";
-                cx.report(
-                    Problem::new(Code::FK0831, message)
-                        .at(&collection.place)
-                        .help(help),
-                );
+                cx.report_at(Code::FK0831, &collection.place, message, help);
             }
         }
     }
@@ -38,7 +34,9 @@ fn check_peers(cx: &Context<'_>, network: &Network, collection: &Collection, cha
     let Some(peers) = peers(network, &collection.policy, channel) else {
         return;
     };
-    let (name, channel, required) = (&collection.name, &channel.name, &collection.required_peers);
+    let name = &collection.name;
+    let channel = &channel.name;
+    let required = &collection.required_peers;
     let problem = match peers.checked_sub(1) {
         None => Problem::new(
             Code::FK0830,

@@ -7,65 +7,45 @@ use crate::yaml;
 use std::collections::BTreeMap;
 
 pub fn check(cx: &Context<'_>, network: &Network) {
-    let mut channels = network.channels.iter();
-    let warnings = [
-        channels
-            .clone()
-            .find_map(|channel| shut_out(cx, network, channel)),
-        channels.find_map(halts_alone),
-    ];
-    warnings
-        .into_iter()
-        .flatten()
-        .for_each(|warning| cx.report(warning));
+    let channels = &network.channels;
+    if let Some(warning) = channels
+        .iter()
+        .find_map(|channel| shut_out(cx, network, channel))
+    {
+        cx.report(warning);
+    }
+    if let Some(warning) = channels.iter().find_map(halts_alone) {
+        cx.report(warning);
+    }
 }
 
-/// Labels and addresses are only known in the cluster, so this finds a partner that no source can
-/// mean.
+/// Finds a partner that the network policies certainly block. The labels and addresses of its pods
+/// are only known in the cluster, so any source that could match counts as a match.
 fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Problem> {
     let settings = &cx.inputs.values.settings.network_policies;
-    let first = settings
-        .clients
-        .first()
-        .filter(|_| settings.enabled.value)?;
-    let for_orderers = settings
-        .consenters
+    if !settings.enabled.value {
+        return None;
+    }
+    let first = settings.clients.first()?;
+    let mut allowed: Vec<_> = settings.clients.iter().collect();
+    if channel.members.is_empty() {
+        allowed.extend(&settings.consenters);
+    }
+    let sources: Vec<String> = allowed
         .iter()
-        .filter(|_| channel.members.is_empty());
-    let sources = settings.clients.iter().chain(for_orderers);
-    let sources: Vec<_> = sources
         .map(|source| yaml::to_text(&source.data()))
         .collect();
     let has = |word: &str| sources.iter().any(|source| source.contains(word));
-    // An ingress controller or a Gateway hides the client's address.
-    let is_proxied = |node: &Node| {
-        node.exposure.iter().any(|exposure| {
-            matches!(
-                exposure.by,
-                ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. }
-            )
-        })
-    };
     if has("ipBlock") || has("namespaceSelector") && network.nodes().any(is_proxied) {
         return None;
     }
-
-    let may_select = |namespace: &str| {
-        let mut selectors = sources
-            .iter()
-            .filter(|source| source.contains("namespaceSelector"));
-        selectors.any(|selector| {
-            selector.contains(namespace) || !selector.contains("kubernetes.io/metadata.name")
-        })
-    };
-    let partners = channel
+    let (partner, namespace) = channel
         .config
         .orgs()
         .map(|(_, member)| member)
-        .filter(|member| member.org().is_none());
-    let mut partners = partners.map(|partner| (partner, namespace(network, partner)));
-    let (partner, namespace) =
-        partners.find(|(_, namespace)| !namespace.is_some_and(may_select))?;
+        .filter(|member| member.org().is_none())
+        .map(|partner| (partner, namespace(network, partner)))
+        .find(|(_, namespace)| !namespace.is_some_and(|name| may_select(&sources, name)))?;
     let source = match namespace {
         Some(name) => format!(
             "{{namespaceSelector: {{matchLabels: {{kubernetes.io/metadata.name: {name}}}}}}}"
@@ -84,6 +64,26 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
     )
 }
 
+/// Whether an ingress controller or a Gateway hides the addresses of the node's clients.
+fn is_proxied(node: &Node) -> bool {
+    node.exposure.iter().any(|exposure| {
+        matches!(
+            exposure.by,
+            ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. }
+        )
+    })
+}
+
+/// Whether one of the sources, as YAML text, could select a namespace.
+fn may_select(sources: &[String], namespace: &str) -> bool {
+    sources
+        .iter()
+        .filter(|source| source.contains("namespaceSelector"))
+        .any(|selector| {
+            selector.contains(namespace) || !selector.contains("kubernetes.io/metadata.name")
+        })
+}
+
 /// The namespace of a partner whose nodes run in this cluster.
 fn namespace<'a>(network: &Network, partner: &'a MemberOrg) -> Option<&'a str> {
     let anchors = partner.anchor_peers.iter().map(|anchor| &anchor.address);
@@ -92,8 +92,10 @@ fn namespace<'a>(network: &Network, partner: &'a MemberOrg) -> Option<&'a str> {
         .external_nodes
         .iter()
         .any(|node| node.address == *address);
-    let is_here = is_inner(&address.host, &network.cluster_domain) && !is_redirected;
-    address.host.split('.').nth(1).filter(|_| is_here)
+    if is_redirected || !is_inner(&address.host, &network.cluster_domain) {
+        return None;
+    }
+    address.host.split('.').nth(1)
 }
 
 /// BFT tolerates f faults among 3f + 1 consenters. All orgs of this project count as one company.
@@ -111,7 +113,8 @@ fn halts_alone(channel: &Channel) -> Option<Problem> {
             .entry((!is_own).then_some(&consenter.msp_id))
             .or_default() += 1;
     }
-    let (all, tolerated) = (consenters.len(), consenters.len().saturating_sub(1) / 3);
+    let all = consenters.len();
+    let tolerated = consenters.len().saturating_sub(1) / 3;
     let spare = all - (all + tolerated + 1).div_ceil(2);
     let (company, number) = companies
         .iter()

@@ -40,11 +40,8 @@ pub fn check(cx: &Context<'_>, network: &Network) {
 }
 
 fn warn(cx: &Context<'_>, places: Vec<Place>, message: &str, help: &str) {
-    cx.report(
-        Problem::new(Code::FK0774, message)
-            .at_all(places)
-            .help(help),
-    );
+    let problem = Problem::new(Code::FK0774, message).at_all(places);
+    cx.report(problem.help(help));
 }
 
 /// The help that sets a key for all nodes of a role.
@@ -54,23 +51,25 @@ fn write(role: Role, key: &str, value: &str) -> String {
     format!("write `{}: {value}{close}`", path.replace('.', ": {"))
 }
 
+/// The value of a timer for each node of its role, with the place that sets it.
+fn times(network: &Network, timer: Timer) -> impl Iterator<Item = (i64, Vec<Place>)> {
+    network
+        .nodes()
+        .filter(move |node| node.role == timer.role)
+        .map(|node| &node.overrides)
+        .map(move |own| (timer.of(own), own.places(&[timer.key])))
+}
+
 fn check_pair(cx: &Context<'_>, network: &Network, pair: &Pair) {
     let Pair {
         shorter,
         longer,
         effect,
     } = *pair;
-    let times = |timer: Timer| {
-        let nodes = network.nodes().filter(move |node| node.role == timer.role);
-        nodes.map(move |node| {
-            (
-                timer.of(&node.overrides),
-                node.overrides.places(&[timer.key]),
-            )
-        })
+    let Some((short, here)) = times(network, shorter).max() else {
+        return;
     };
-    let (Some((short, here)), Some((long, there))) = (times(shorter).max(), times(longer).min())
-    else {
+    let Some((long, there)) = times(network, longer).min() else {
         return;
     };
     if pair.allows(short, long) {
@@ -109,12 +108,8 @@ fn check_timeouts(cx: &Context<'_>, own: &Overrides) {
             go_duration(endorsement)
         );
         let help = "remove `endorsementTimeout`: it then follows `executetimeout`";
-        warn(
-            cx,
-            own.places(&[ENDORSEMENT.key, EXECUTION.key]),
-            &message,
-            help,
-        );
+        let places = own.places(&[ENDORSEMENT.key, EXECUTION.key]);
+        warn(cx, places, &message, help);
     }
     let round = DIGEST.of(own).saturating_add(RESPONSE.of(own));
     if PULL.of(own) <= round {
@@ -125,12 +120,8 @@ fn check_timeouts(cx: &Context<'_>, own: &Overrides) {
             go_duration(round)
         );
         let help = "raise `pullInterval`, or lower the other two";
-        warn(
-            cx,
-            own.places(&[PULL.key, DIGEST.key, RESPONSE.key]),
-            &message,
-            help,
-        );
+        let places = own.places(&[PULL.key, DIGEST.key, RESPONSE.key]);
+        warn(cx, places, &message, help);
     }
 }
 
@@ -163,40 +154,55 @@ fn check_services(cx: &Context<'_>, own: &Overrides) {
     }
 }
 
+/// How a peer gets blocks and passes them on, with the defaults of its Fabric version.
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "independent settings of core.yaml"
+)]
+struct Gossip {
+    leads: bool,
+    elects: bool,
+    gossips_blocks: bool,
+    transfers_state: bool,
+}
+
+impl Gossip {
+    fn new(cx: &Context<'_>, own: &Overrides) -> Self {
+        let features = cx.version.features();
+        Self {
+            leads: own.flag(LEADER).unwrap_or(features.own_deliveries),
+            elects: own.flag(ELECTION).unwrap_or(!features.own_deliveries),
+            gossips_blocks: own.flag(BLOCK_GOSSIP).unwrap_or(!features.gateway),
+            transfers_state: own.flag(STATE_TRANSFER).unwrap_or(!features.own_deliveries),
+        }
+    }
+}
+
 /// Every peer must get blocks from orderers or from a leader of its org (fabric
 /// `gossip/service/gossip_service.go`, InitializeChannel).
 fn check_leaders(cx: &Context<'_>, org: &Org) {
-    let features = cx.version.features();
-    let leads = |own: &Overrides| own.flag(LEADER).unwrap_or(features.own_deliveries);
-    let elects = |own: &Overrides| own.flag(ELECTION).unwrap_or(!features.own_deliveries);
-    let gossips = |own: &Overrides| own.flag(BLOCK_GOSSIP).unwrap_or(!features.gateway);
-    let transfers = |own: &Overrides| own.flag(STATE_TRANSFER).unwrap_or(!features.own_deliveries);
-    let peers = || org.nodes.iter().map(|peer| &peer.overrides);
-    let has_source =
-        peers().any(|own| (leads(own) || elects(own)) && gossips(own) && transfers(own));
-    let candidates = peers().filter(|own| elects(own)).count();
-    for own in peers() {
-        let always_leads = leads(own) || elects(own) && candidates == 1;
-        if leads(own) && elects(own) {
+    let peers = org
+        .nodes
+        .iter()
+        .map(|node| Gossip::new(cx, &node.overrides));
+    let has_source = peers
+        .clone()
+        .any(|peer| (peer.leads || peer.elects) && peer.gossips_blocks && peer.transfers_state);
+    let candidates = peers.clone().filter(|peer| peer.elects).count();
+    for (node, peer) in org.nodes.iter().zip(peers) {
+        let always_leads = peer.leads || (peer.elects && candidates == 1);
+        if peer.leads && peer.elects {
             let message = "peers with both `orgLeader` and `useLeaderElection` crash when they \
                            join a channel";
-            warn(
-                cx,
-                own.places(&[ELECTION, LEADER]),
-                message,
-                "remove one of them",
-            );
-        } else if !(always_leads || has_source && transfers(own)) {
+            let places = node.overrides.places(&[ELECTION, LEADER]);
+            warn(cx, places, message, "remove one of them");
+        } else if !(always_leads || (has_source && peer.transfers_state)) {
             let message = "peers that are not leaders fall behind, unless their org has a leader, \
                            `blockGossipEnabled` and `state.enabled`";
             let help = "write `orgLeader: true` and remove `useLeaderElection`, so that each peer \
                         gets blocks from the orderers";
-            warn(
-                cx,
-                own.places(&[LEADER, ELECTION, BLOCK_GOSSIP, STATE_TRANSFER]),
-                message,
-                help,
-            );
+            let keys = [LEADER, ELECTION, BLOCK_GOSSIP, STATE_TRANSFER];
+            warn(cx, node.overrides.places(&keys), message, help);
         }
     }
 }
@@ -234,19 +240,16 @@ fn check_topics(cx: &Context<'_>, network: &Network, own: &Overrides) {
             "`{KEY}` is {copies}, but Kafka has only {}",
             count(kafka.pods.replicas, "broker")
         );
-        warn(
-            cx,
-            own.places(&[KEY]),
-            &message,
-            "remove this setting: it then follows the number of brokers",
-        );
+        let help = "remove this setting: it then follows the number of brokers";
+        warn(cx, own.places(&[KEY]), &message, help);
     }
 }
 
 /// What a chaincode needs from a peer that installs it.
 fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, peer: &Node) {
     const BUILDERS: &str = "chaincode.externalBuilders";
-    let (name, own) = (&chaincode.name, &peer.overrides);
+    let name = &chaincode.name;
+    let own = &peer.overrides;
     let builder = match content {
         Content::Service { .. } => Some("ccaas_builder"),
         Content::Job { .. } => Some("k8s_builder"),
@@ -271,18 +274,15 @@ fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, p
         let Some(plugin) = plugin.as_ref().filter(|plugin| *plugin != standard) else {
             continue;
         };
-        let key = |last| format!("peer.handlers.{section}.{plugin}.{last}");
-        if own.get(&key("library")).or(own.get(&key("name"))).is_none() {
+        let library = format!("peer.handlers.{section}.{plugin}.library");
+        let built_in = format!("peer.handlers.{section}.{plugin}.name");
+        if own.get(&library).is_none() && own.get(&built_in).is_none() {
             let message = format!(
                 "the chaincode `{name}` needs the plugin `{plugin}`, which not all of its peers \
                  have"
             );
-            warn(
-                cx,
-                vec![chaincode.place.clone()],
-                &message,
-                &write(Role::Peer, &key("library"), "PATH"),
-            );
+            let help = write(Role::Peer, &library, "PATH");
+            cx.report_at(Code::FK0774, &chaincode.place, message, help);
         }
     }
     if content.indexes().is_some() && matches!(peer.state_database, Some(StateDatabase::LevelDb)) {

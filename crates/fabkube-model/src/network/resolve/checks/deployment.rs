@@ -19,12 +19,10 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             "Fabric {} is too old: fabkube runs nodes of Fabric {oldest} and later",
             cx.version
         );
-        let problem = Problem::new(Code::FK0289, message);
-        let problem = if given(&wanted) {
-            problem.at(&wanted.place)
-        } else {
-            problem
-        };
+        let mut problem = Problem::new(Code::FK0289, message);
+        if given(&wanted) {
+            problem = problem.at(&wanted.place);
+        }
         cx.report(problem.help(format!(
             "use Fabric {}, which reads the same ledgers: `--fabric-version 1.4`",
             versions::WITH_SYSTEM_CHANNEL

@@ -16,18 +16,18 @@ pub fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
         for host in node.dialled.iter().filter(|host| !node.is_elsewhere(host)) {
             let other = known.entry(host).or_insert(node);
             if other.id != node.id {
-                let (one, two) = (&other.common_name, &node.common_name);
+                let one = &other.common_name;
+                let two = &node.common_name;
                 let message = format!("`{host}` cannot resolve to both `{one}` and `{two}`");
-                cx.report(
-                    Problem::new(Code::FK0716, message)
-                        .at(&node.place)
-                        .at(&other.place)
-                        .help(format!(
-                            "in configtx.yaml, write `{one}` and `{two}` as the hosts of these \
-                             nodes; or set `addressing: service` in values.yaml, which lets nodes \
-                             share a host with different ports"
-                        )),
+                let help = format!(
+                    "in configtx.yaml, write `{one}` and `{two}` as the hosts of these nodes; or \
+                     set `addressing: service` in values.yaml, which lets nodes share a host with \
+                     different ports"
                 );
+                let problem = Problem::new(Code::FK0716, message)
+                    .at(&node.place)
+                    .at(&other.place);
+                cx.report(problem.help(help));
             }
         }
     }
@@ -58,11 +58,7 @@ pub fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
                 "remove this host from `hostAliases`: it already resolves to its Service `{}`",
                 node.name
             );
-            cx.report(
-                Problem::new(Code::FK0710, message)
-                    .at(&alias.place)
-                    .help(help),
-            );
+            cx.report_at(Code::FK0710, &alias.place, message, help);
         }
     }
 }

@@ -15,43 +15,7 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     let Some(first) = orderers.first() else {
         return;
     };
-    let system: Vec<&Channel> = channels
-        .iter()
-        .filter(|channel| channel.begins_with == Beginning::SystemBlock)
-        .collect();
-    let (version, needs_none) = (cx.version, versions::DEFAULT);
-    match system.as_slice() {
-        [] if !version.features().channel_participation => {
-            let message = format!(
-                "orderers of Fabric {version} need a system channel to start, but the files \
-                 define none"
-            );
-            let help = format!(
-                "write `network: {{genesisProfile: NAME}}` in network.yaml, with the name of a \
-                 profile that has `Consortiums`; or use Fabric {needs_none}, which needs no \
-                 system channel: `fabric: {{version: {needs_none}}}`"
-            );
-            cx.report(
-                Problem::new(Code::FK0284, message)
-                    .at(&first.place)
-                    .help(help),
-            );
-        }
-        [one, another, ..] => {
-            let message = format!(
-                "orderers can only start with one system channel, but there are `{}` and `{}`",
-                one.name, another.name
-            );
-            let problem = Problem::new(Code::FK0284, message)
-                .at(&another.place)
-                .at(&one.place);
-            cx.report(problem.help(
-                "remove one of them: a channel is a system channel if its profile has \
-                 `Consortiums`",
-            ));
-        }
-        _ => {}
-    }
+    check_system_channel(cx, first, channels);
     for channel in channels {
         let kind = match channel.config.consensus() {
             Some(Consensus::Solo) => "solo",
@@ -68,11 +32,47 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             );
             let help = "use `OrdererType: etcdraft`; or write `network: {genesisProfile: NAME}` \
                         in network.yaml, with the name of a profile that has `Consortiums`";
-            let problem = Problem::new(Code::FK0285, message).at(&channel.place);
-            cx.report(problem.help(help));
+            cx.report_at(Code::FK0285, &channel.place, message, help);
         } else if kind == "solo" {
             check_solo(cx, &orderers, channel);
         }
+    }
+}
+
+/// Orderers start with at most one system channel, and before Fabric 2.3 they need one.
+fn check_system_channel(cx: &Context<'_>, first: &Org, channels: &[Channel]) {
+    let system: Vec<&Channel> = channels
+        .iter()
+        .filter(|channel| channel.begins_with == Beginning::SystemBlock)
+        .collect();
+    let version = cx.version;
+    let needs_none = versions::DEFAULT;
+    match system.as_slice() {
+        [] if !version.features().channel_participation => {
+            let message = format!(
+                "orderers of Fabric {version} need a system channel to start, but the files \
+                 define none"
+            );
+            let help = format!(
+                "write `network: {{genesisProfile: NAME}}` in network.yaml, with the name of a \
+                 profile that has `Consortiums`; or use Fabric {needs_none}, which needs no \
+                 system channel: `fabric: {{version: {needs_none}}}`"
+            );
+            cx.report_at(Code::FK0284, &first.place, message, help);
+        }
+        [one, another, ..] => {
+            let message = format!(
+                "orderers can only start with one system channel, but there are `{}` and `{}`",
+                one.name, another.name
+            );
+            let help = "remove one of them: a channel is a system channel if its profile has \
+                        `Consortiums`";
+            let problem = Problem::new(Code::FK0284, message)
+                .at(&another.place)
+                .at(&one.place);
+            cx.report(problem.help(help));
+        }
+        _ => {}
     }
 }
 
@@ -87,10 +87,8 @@ fn check_solo(cx: &Context<'_>, orderers: &[&Org], channel: &Channel) {
     );
     let help = "keep one orderer in crypto-config.yaml; to use all of them, write `OrdererType: \
                 etcdraft` and list them in `EtcdRaft.Consenters`";
-    cx.report(
-        Problem::new(Code::FK0286, message)
-            .at(&second.place)
-            .at(&channel.place)
-            .help(help),
-    );
+    let problem = Problem::new(Code::FK0286, message)
+        .at(&second.place)
+        .at(&channel.place);
+    cx.report(problem.help(help));
 }

@@ -16,43 +16,32 @@ pub fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
         if of_domain.is_empty() {
             let mut known: Vec<&str> = orgs.iter().map(|org| org.domain.as_str()).collect();
             known.dedup();
-            cx.report(
-                Problem::new(
-                    Code::FK0215,
-                    format!(
-                        "values.yaml has settings for the unknown org `{}`",
-                        domain.value
-                    ),
-                )
-                .at(&domain.place)
-                .help(names_or(
-                    "use the Domain of an org:",
-                    &known,
-                    "crypto-config.yaml has no orgs",
-                )),
+            let message = format!("values.yaml has settings for the unknown org `{domain}`");
+            let help = names_or(
+                "use the Domain of an org:",
+                &known,
+                "crypto-config.yaml has no orgs",
             );
+            cx.report_at(Code::FK0215, &domain.place, message, help);
             continue;
         }
         check_kind_of_org(cx, &domain.value, &of_domain, settings);
+        let known: Vec<&str> = of_domain
+            .iter()
+            .flat_map(|org| &org.nodes)
+            .map(|node| node.hostname.as_str())
+            .collect();
         for (hostname, _) in settings.nodes.iter() {
-            let nodes = || of_domain.iter().flat_map(|org| &org.nodes);
-            if !nodes().any(|node| node.hostname == hostname.value) {
-                let known: Vec<&str> = nodes().map(|node| node.hostname.as_str()).collect();
-                cx.report(
-                    Problem::new(
-                        Code::FK0215,
-                        format!(
-                            "values.yaml has settings for the unknown node `{}` of `{}`",
-                            hostname.value, domain.value
-                        ),
-                    )
-                    .at(&hostname.place)
-                    .help(names_or(
-                        "use the Hostname of a node:",
-                        &known,
-                        "the org has no nodes",
-                    )),
+            if !known.contains(&hostname.as_str()) {
+                let message = format!(
+                    "values.yaml has settings for the unknown node `{hostname}` of `{domain}`"
                 );
+                let help = names_or(
+                    "use the Hostname of a node:",
+                    &known,
+                    "the org has no nodes",
+                );
+                cx.report_at(Code::FK0215, &hostname.place, message, help);
             }
         }
     }
@@ -82,11 +71,8 @@ fn check_kind_of_org(cx: &Context<'_>, domain: &str, orgs: &[&Org], settings: &O
         }
         for (key, place) in found.iter().flatten() {
             let message = format!("`{key}` has no effect for `{domain}`, which has no {nodes}");
-            cx.report(
-                Problem::new(Code::FK0297, message)
-                    .at(place)
-                    .help(format!("remove it, or move it to {whose}")),
-            );
+            let help = format!("remove it, or move it to {whose}");
+            cx.report_at(Code::FK0297, place, message, help);
         }
     }
 }
@@ -97,10 +83,9 @@ pub fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     let mut known = BTreeSet::new();
     for (_, member) in members {
         if !known.contains(member.msp_id.as_str()) {
-            let alike = alike_msp_ids([member.msp_id.as_str()], known.iter().copied());
-            alike
-                .into_iter()
-                .for_each(|found| cx.report(found.at(&member.place)));
+            for problem in alike_msp_ids([member.msp_id.as_str()], known.iter().copied()) {
+                cx.report(problem.at(&member.place));
+            }
             known.insert(member.msp_id.as_str());
         }
     }
@@ -115,12 +100,11 @@ pub fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
                 "the MSP of `{}` has two IDs, `{}` and `{}`",
                 org.domain, org.msp_id, member.msp_id
             );
-            cx.report(
-                Problem::new(Code::FK0277, message)
-                    .at(&member.place)
-                    .at(&org.place)
-                    .help("use the same ID throughout configtx.yaml: nodes can have only one"),
-            );
+            let help = "use the same ID throughout configtx.yaml: nodes can have only one";
+            let problem = Problem::new(Code::FK0277, message)
+                .at(&member.place)
+                .at(&org.place);
+            cx.report(problem.help(help));
         }
     }
 }

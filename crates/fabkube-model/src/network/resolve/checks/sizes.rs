@@ -22,26 +22,22 @@ struct Largest<'a> {
 
 /// Compares the limits of each node with its channels.
 pub fn check(cx: &Context<'_>, network: &Network) {
-    let of = |channel: &Channel| {
-        Some(
-            channel
-                .config
-                .orderer
-                .as_ref()?
-                .batch_size
-                .absolute_max_bytes,
-        )
-    };
-    let channels = || network.channels.iter();
     // A channel without an Orderer section has that of the system channel.
-    let inherited = channels()
+    let inherited = network
+        .channels
+        .iter()
         .find(|channel| channel.begins_with == Beginning::SystemBlock)
-        .and_then(of);
+        .and_then(absolute_max_bytes);
     for org in &network.orgs {
-        let own = channels().filter(|channel| {
-            channel.members.contains(&org.id) || channel.config.is_ordered_by(org.id)
-        });
-        if let Some(bytes) = own.filter_map(|channel| of(channel).or(inherited)).max() {
+        let largest = network
+            .channels
+            .iter()
+            .filter(|channel| {
+                channel.members.contains(&org.id) || channel.config.is_ordered_by(org.id)
+            })
+            .filter_map(|channel| absolute_max_bytes(channel).or(inherited))
+            .max();
+        if let Some(bytes) = largest {
             for node in &org.nodes {
                 Largest { cx, bytes }.node(org, node);
             }
@@ -54,6 +50,11 @@ pub fn check(cx: &Context<'_>, network: &Network) {
     for node in network.nodes() {
         check_joining(cx, network, node);
     }
+}
+
+fn absolute_max_bytes(channel: &Channel) -> Option<u32> {
+    let orderer = channel.config.orderer.as_ref()?;
+    Some(orderer.batch_size.absolute_max_bytes)
 }
 
 impl Largest<'_> {
@@ -110,8 +111,7 @@ impl Largest<'_> {
                  (`AbsoluteMaxBytes`)"
             );
             let help = "remove this setting, or lower `AbsoluteMaxBytes` in configtx.yaml";
-            self.cx
-                .report(Problem::new(Code::FK0773, message).at(place).help(help));
+            self.cx.report_at(Code::FK0773, place, message, help);
         }
     }
 }
@@ -122,18 +122,16 @@ fn check_joining(cx: &Context<'_>, network: &Network, node: &Node) {
     let Some(text) = node.overrides.get(KEY) else {
         return;
     };
-    let kilobytes = |Channel { config, .. }: &Channel| {
-        6 * config.orgs().count() + 2 * config.consenters().len()
-    };
-    let block = network.channels.iter().map(kilobytes).max().unwrap_or(0);
+    let kilobytes = network
+        .channels
+        .iter()
+        .map(|Channel { config, .. }| 6 * config.orgs().count() + 2 * config.consenters().len());
+    let block = kilobytes.max().unwrap_or(0);
     if units::size(text).is_ok_and(|limit| (limit as usize) < block << 10) {
         let message = format!(
             "`{KEY}` is {text}, but orderers join channels with blocks of up to about {block} KB"
         );
-        cx.report(
-            Problem::new(Code::FK0773, message)
-                .at(&text.place)
-                .help("remove this setting"),
-        );
+        let help = "remove this setting";
+        cx.report_at(Code::FK0773, &text.place, message, help);
     }
 }

@@ -47,35 +47,34 @@ pub fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
                         continue;
                     }
                 };
-                let ((_, _, name), (other, others)) = (known.key(), known.get());
+                let (_, _, name) = known.key();
+                let (other, others) = known.get();
                 let message =
                     format!("{whose} and {others} would both have an object named `{name}`");
-                clashes.push(
-                    Problem::new(Code::FK0214, message)
-                        .at(place)
-                        .at(other)
-                        .help(
-                            "change the Hostname of the node; if the two are in different orgs, \
-                             you can instead rename one org in values.yaml: `orgs: {<Domain>: \
-                             {name: …}}`",
-                        ),
-                );
+                let help = "change the Hostname of the node; if the two are in different orgs, you \
+                            can instead rename one org in values.yaml: `orgs: {<Domain>: {name: \
+                            …}}`";
+                let problem = Problem::new(Code::FK0214, message).at(place).at(other);
+                clashes.push(problem.help(help));
             }
         }
     }
     for namespace in namespaces {
         for service in &namespace.external_services {
-            let (namespace, name) = (&namespace.name, &service.name);
+            let namespace = &namespace.name;
+            let name = &service.name;
             if let Some((place, whose)) = taken.get(&(Kind::Workload, namespace, name.clone())) {
                 let message =
                     format!("both an external node and {whose} have the name `{name}.{namespace}`");
                 let help =
                     "give one of the two networks another namespace: `namespaces: {name: …}`";
-                cx.report(Problem::new(Code::FK0916, message).at(place).help(help));
+                cx.report_at(Code::FK0916, place, message, help);
             }
         }
     }
-    clashes.into_iter().for_each(|problem| cx.report(problem));
+    for problem in clashes {
+        cx.report(problem);
+    }
 }
 
 fn workload(name: &str) -> (Kind, String) {

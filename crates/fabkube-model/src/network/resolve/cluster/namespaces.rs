@@ -7,7 +7,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::plan::Plan;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::reach::ordering::Genesis;
-use crate::network::resolve::roster::placement::{Placement, is_of_cluster};
+use crate::network::resolve::roster::placement::{Placement, is_system_namespace};
 use crate::network::{
     Addressing, Budget, Channel, GenesisSecret, Kafka, Limits, Namespace, Org, OrgKind,
     PodSecurity, Role, names,
@@ -36,10 +36,11 @@ pub fn build(cx: &Context<'_>, plan: &Plan<'_>, orgs: &[Org]) -> Vec<Namespace> 
                 ..plain(cx, name, PodSecurity::Restricted)
             });
         }
-        let named = namespaces
-            .iter_mut()
-            .filter(|namespace| namespace.name == *name);
-        named.for_each(|namespace| namespace.external_services.push(service.clone()));
+        for namespace in &mut namespaces {
+            if namespace.name == *name {
+                namespace.external_services.push(service.clone());
+            }
+        }
     }
     namespaces
 }
@@ -58,8 +59,9 @@ fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
         }
     }
     let orderers: Vec<usize> = groups.iter().map(|(_, orgs)| orderers(orgs)).collect();
-    let shares = shares(orderers_that_may_go(all, &plan.channels), &orderers);
-    let namespace = |((name, orgs), (orderers, share)): ((&str, Vec<&Org>), (usize, usize))| {
+    let shares = shares(max_unavailable_orderers(all, &plan.channels), &orderers);
+    let mut namespaces = Vec::new();
+    for (index, (name, orgs)) in groups.into_iter().enumerate() {
         let sole = match (&plan.roster.placement, orgs.as_slice()) {
             (Placement::PerOrg(_), [org]) => Some(org.name.as_str()),
             _ => None,
@@ -75,26 +77,20 @@ fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
             .chain(has_jobs.then_some(OF_JOBS))
             .max()
             .unwrap_or(PodSecurity::Restricted);
-        Namespace {
-            pod_security,
-            orderers_budget: (orderers > 0).then(|| budget(cx, share)),
-            genesis: plan
-                .ordering
-                .genesis
-                .as_ref()
-                .filter(|_| orderers > 0)
-                .map(|genesis| genesis_secret(cx, genesis)),
+        let mut namespace = Namespace {
             hosts: (cx.addressing == Addressing::Domain)
                 .then(|| names::labels(&cx.network, "fabric", "hosts", None)),
             labels: names::namespace_labels(&cx.network, pod_security, sole),
             ..plain(cx, name, pod_security)
+        };
+        if orderers[index] > 0 {
+            let genesis = plan.ordering.genesis.as_ref();
+            namespace.genesis = genesis.map(|genesis| genesis_secret(cx, genesis));
+            namespace.orderers_budget = Some(budget(cx, shares[index]));
         }
-    };
-    groups
-        .into_iter()
-        .zip(orderers.into_iter().zip(shares))
-        .map(namespace)
-        .collect()
+        namespaces.push(namespace);
+    }
+    namespaces
 }
 
 /// The namespace of Kafka, if no org is in it.
@@ -120,16 +116,18 @@ fn of_chaincodes(cx: &Context<'_>, orgs: &[Org], known: &[Namespace]) -> Vec<Nam
         name: names::chaincodes_of_k8s(&cx.network),
         resources: settings::resources(cx, &cx.inputs.values.settings.chaincode.resources),
     };
-    let of_jobs = |name: &str| Namespace {
-        limits: Some(limits.clone()),
-        ..plain(cx, name, OF_JOBS)
-    };
-    names.into_iter().map(of_jobs).collect()
+    names
+        .into_iter()
+        .map(|name| Namespace {
+            limits: Some(limits.clone()),
+            ..plain(cx, name, OF_JOBS)
+        })
+        .collect()
 }
 
 /// How many orderers may be down at once: as many as every channel tolerates. Without channels, as
 /// many as Raft will tolerate.
-fn orderers_that_may_go(orgs: &[Org], channels: &[Channel]) -> usize {
+fn max_unavailable_orderers(orgs: &[Org], channels: &[Channel]) -> usize {
     let orderers = orderers(&orgs.iter().collect::<Vec<_>>());
     let consensus = channels
         .iter()
@@ -141,7 +139,7 @@ fn orderers_that_may_go(orgs: &[Org], channels: &[Channel]) -> usize {
 /// Whether a namespace is rendered. Namespaces that exist in every cluster are neither created nor
 /// labelled: the labels could keep other pods there from starting.
 fn is_created(cx: &Context<'_>, name: &str) -> bool {
-    cx.inputs.values.settings.namespaces.create.value && !is_of_cluster(name)
+    cx.inputs.values.settings.namespaces.create.value && !is_system_namespace(name)
 }
 
 /// fabkube does not label namespaces that it does not create. If pods need more than the strictest
@@ -152,7 +150,8 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         .iter()
         .filter(|namespace| !namespace.create && namespace.pod_security != PodSecurity::Restricted)
     {
-        let (label, level) = (names::POD_SECURITY, namespace.pod_security.as_str());
+        let label = names::POD_SECURITY;
+        let level = namespace.pod_security.as_str();
         let message = format!(
             "fabkube does not create or label the namespace `{}`, but its pods need the Pod \
              Security level `{level}`",
@@ -161,7 +160,8 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         let place = match &cx.inputs.namespace {
             _ if !create.value => Some(create.place.clone()),
             Some(option) => Some(Place::option(&format!("-n {option}"))),
-            None => Some(name.place.clone()).filter(|_| !is_default(name)),
+            None if is_default(name) => None,
+            None => Some(name.place.clone()),
         };
         // `--overwrite`, because most existing namespaces already have this label.
         let help = format!(
@@ -169,8 +169,7 @@ pub fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
              namespace {} {label}={level}`",
             namespace.name
         );
-        let problem = Problem::new(Code::FK0296, message).at_all(place);
-        cx.report(problem.help(help));
+        cx.report(Problem::new(Code::FK0296, message).at_all(place).help(help));
     }
 }
 

@@ -2,7 +2,7 @@
 //! common.
 
 use super::brokers::Asked;
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::values::NodeSettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
@@ -56,15 +56,13 @@ impl Set<'_> {
 
 /// The number of pods of one of these StatefulSets.
 pub fn number(cx: &Context<'_>, given: &Spanned<i64>, what: &str) -> usize {
-    let number = usize::try_from(given.value).ok();
-    number
-        .filter(|number| (1..=99).contains(number))
-        .unwrap_or_else(|| {
-            let message = format!("invalid number of {what}: {}", given.value);
-            let problem = Problem::new(Code::FK0205, message).at(&given.place);
-            cx.report(problem.help("write a number from 1 to 99"));
-            super::USUAL
-        })
+    if let Ok(number @ 1..=99) = usize::try_from(given.value) {
+        return number;
+    }
+    let message = format!("invalid number of {what}: {given}");
+    let help = "write a number from 1 to 99";
+    cx.report_at(Code::FK0205, &given.place, message, help);
+    super::USUAL
 }
 
 /// The host of each pod.
@@ -89,38 +87,22 @@ pub fn properties(
         .filter(|(_, value)| value.value != Free::Null)
     {
         let Some(text) = value.single() else {
-            let problem = Problem::new(
-                Code::FK0103,
-                format!(
-                    "`{component}.config.{}` must have a single value",
-                    key.value
-                ),
-            );
-            cx.report(
-                problem
-                    .at(&value.place)
-                    .help("write `key: value`, as in a properties file"),
-            );
+            let message = format!("`{component}.config.{key}` must have a single value");
+            let help = "write `key: value`, as in a properties file";
+            cx.report_at(Code::FK0103, &value.place, message, help);
             continue;
         };
         if reserved.contains(&key.as_str()) || base.contains_key(&key.value) {
-            let message = format!("`{}` cannot be set in `{component}.config`", key.value);
-            let problem = Problem::new(Code::FK0290, message).at(&key.place);
-            cx.report(
-                problem.help(
-                    "remove it: fabkube chooses this value so that channels lose no messages",
-                ),
-            );
+            let message = format!("`{key}` cannot be set in `{component}.config`");
+            let help = "remove it: fabkube chooses this value so that channels lose no messages";
+            cx.report_at(Code::FK0290, &key.place, message, help);
         } else if is_secret(&key.value) && !text.starts_with("${") {
             let message = format!(
-                "`{}` in `{component}.config` is a secret, but would be stored in a ConfigMap",
-                key.value
+                "`{key}` in `{component}.config` is a secret, but would be stored in a ConfigMap"
             );
-            let problem = Problem::new(Code::FK0290, message).at(&key.place);
-            cx.report(problem.help(
-                "remove it; if brokers need passwords, run them yourself and write `kafka: \
-                 {create: false}`",
-            ));
+            let help = "remove it; if brokers need passwords, run them yourself and write `kafka: \
+                        {create: false}`";
+            cx.report_at(Code::FK0290, &key.place, message, help);
         } else {
             base.insert(key.value.clone(), text);
         }

@@ -10,7 +10,7 @@ mod zookeeper;
 use crate::diag::{Code, Place, Problem};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, OrgKind, ZooKeeper};
+use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
 use crate::yaml::Spanned;
 use brokers::{Asked, Surroundings};
 use ensemble::{Set, hosts, number, properties};
@@ -40,29 +40,7 @@ const KAFKA_ONLY: &[&str] = &[
 
 /// The Kafka cluster that the channels use; `None` if fabkube runs none.
 pub fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Option<Kafka> {
-    let (mut named, mut largest) = (Vec::new(), 0);
-    for channel in channels {
-        let Some(orderer) = &channel.config.orderer else {
-            continue;
-        };
-        let Consensus::Kafka { brokers } = &orderer.consensus else {
-            continue;
-        };
-        if brokers.is_empty() {
-            let message = format!(
-                "the channel `{}` uses Kafka but names no broker",
-                channel.name
-            );
-            let help = "write `Kafka: {Brokers: [kafka:9092]}` in the Orderer section";
-            cx.report(
-                Problem::new(Code::FK0247, message)
-                    .at(&channel.place)
-                    .help(help),
-            );
-        }
-        named.extend(brokers);
-        largest = largest.max(orderer.batch_size.absolute_max_bytes);
-    }
+    let (named, largest) = brokers_of_channels(cx, channels);
     let given = &cx.inputs.values.settings.kafka;
     if !given.create {
         return None;
@@ -70,7 +48,7 @@ pub fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Optio
     let namespaces = orgs.iter().map(|org| org.namespace.as_str()).collect();
     let of_orderers = orgs
         .iter()
-        .filter(|org| org.kind == OrgKind::Orderer && !org.nodes.is_empty())
+        .filter(|org| org.has_orderers())
         .map(|org| org.namespace.as_str())
         .collect();
     let around = Surroundings {
@@ -118,6 +96,34 @@ pub fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Optio
     })
 }
 
+/// The brokers of all channels that use Kafka, and the size of their largest possible block.
+fn brokers_of_channels<'a>(
+    cx: &Context<'_>,
+    channels: &'a [Channel],
+) -> (Vec<&'a Spanned<String>>, u32) {
+    let mut named = Vec::new();
+    let mut largest = 0;
+    for channel in channels {
+        let Some(orderer) = &channel.config.orderer else {
+            continue;
+        };
+        let Consensus::Kafka { brokers } = &orderer.consensus else {
+            continue;
+        };
+        if brokers.is_empty() {
+            let message = format!(
+                "the channel `{}` uses Kafka but names no broker",
+                channel.name
+            );
+            let help = "write `Kafka: {Brokers: [kafka:9092]}` in the Orderer section";
+            cx.report_at(Code::FK0247, &channel.place, message, help);
+        }
+        named.extend(brokers);
+        largest = largest.max(orderer.batch_size.absolute_max_bytes);
+    }
+    (named, largest)
+}
+
 /// How many replicas a message has, and how many of them must have it before it is accepted.
 fn replication(brokers: usize) -> (usize, usize) {
     let replicas = brokers.min(REPLICAS);
@@ -134,14 +140,11 @@ fn replicas(cx: &Context<'_>, asked: &Asked, given: &Spanned<i64>) -> usize {
     let number = number(cx, given, "brokers");
     if number < least {
         let message = format!("`kafka.replicas` is {number}, but channels name {least} brokers");
+        let help = "remove `kafka.replicas`: the default is the number of brokers in the channels";
         let problem = Problem::new(Code::FK0247, message)
             .at(&given.place)
             .at(&asked.place);
-        cx.report(
-            problem.help(
-                "remove `kafka.replicas`: the default is the number of brokers in the channels",
-            ),
-        );
+        cx.report(problem.help(help));
     }
     number.max(least)
 }
@@ -156,7 +159,7 @@ fn warn_of_few(cx: &Context<'_>, replicas: usize, place: &Place) {
         let message =
             format!("{brokers} the messages of all channels, but Fabric recommends three copies");
         let help = "use four brokers: with three, no channel can be created while one is down";
-        cx.report(Problem::new(Code::FK0249, message).at(place).help(help));
+        cx.report_at(Code::FK0249, place, message, help);
     }
 }
 

@@ -3,11 +3,12 @@
 use super::USUAL;
 use super::brokers::Asked;
 use super::ensemble::{Set, hosts, number, properties};
-use crate::diag::{Code, Problem, count};
+use crate::diag::{Code, count};
 use crate::input::values::is_default;
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
 use crate::network::{DataPaths, ZooKeeper, ZooKeeperPorts, names};
+use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
 /// The setting of zookeeper.properties that users cannot change: a second folder, which has no
@@ -17,8 +18,39 @@ const ZOOKEEPER_ONLY: &[&str] = &["dataLogDir"];
 /// The ZooKeeper ensemble, in the namespace of the brokers.
 pub fn zookeeper(cx: &Context<'_>, asked: &Asked) -> ZooKeeper {
     let given = &cx.inputs.values.settings.zookeeper;
-    let replicas = number(cx, &given.replicas, "ZooKeeper servers");
-    if replicas.is_multiple_of(2) || (replicas < USUAL && !is_default(&given.replicas)) {
+    let replicas = replicas(cx, &given.replicas);
+    let name = format!("{}-zookeeper", asked.name);
+    let headless = format!("{name}-headless");
+    check_name(cx, asked, &name, names::STATEFUL_SET_LIMIT);
+    check_name(cx, asked, &headless, names::LABEL_LIMIT);
+    let ports = ZooKeeperPorts {
+        client: port::ZOOKEEPER,
+        peer: port::ZOOKEEPER_PEER,
+        election: port::ZOOKEEPER_ELECTION,
+    };
+    let set = Set {
+        component: "zookeeper",
+        name: &name,
+        headless: &headless,
+        replicas,
+        survives: (replicas - 1) / 2,
+    };
+    let pod_settings = cx.inputs.values.pod("zookeeper");
+    let pods = set.pods(cx, asked, &given.heap, &pod_settings);
+    let made = server_properties(ports, &hosts(cx, &pods));
+    let properties = properties(cx, made, "zookeeper", &pod_settings, ZOOKEEPER_ONLY);
+    ZooKeeper {
+        pods,
+        ports,
+        properties,
+        paths: DataPaths::ZOOKEEPER,
+    }
+}
+
+/// The number of servers. Warns if it is even, or too small to tolerate a failure.
+fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
+    let replicas = number(cx, setting, "ZooKeeper servers");
+    if replicas.is_multiple_of(2) || (replicas < USUAL && !is_default(setting)) {
         let survives = (replicas - 1) / 2;
         let message = match survives {
             0 => format!(
@@ -28,36 +60,25 @@ pub fn zookeeper(cx: &Context<'_>, asked: &Asked) -> ZooKeeper {
             _ => format!("with {replicas} ZooKeeper servers, only {survives} can fail"),
         };
         let help = "use 3 servers, which tolerate one failure, or 5, which tolerate two";
-        cx.report(
-            Problem::new(Code::FK0249, message)
-                .at(&given.replicas.place)
-                .help(help),
+        cx.report_at(Code::FK0249, &setting.place, message, help);
+    }
+    replicas
+}
+
+fn check_name(cx: &Context<'_>, asked: &Asked, name: &str, limit: usize) {
+    if let Err(reason) = names::check_label(name, limit) {
+        let message = format!(
+            "the ZooKeeper of the brokers `{}-…` cannot have the name `{name}`: {reason}",
+            asked.name
         );
+        let help = "give the brokers a shorter name";
+        cx.report_at(Code::FK0247, &asked.place, message, help);
     }
-    let name = format!("{}-zookeeper", asked.name);
-    let headless = format!("{name}-headless");
-    for (name, limit) in [
-        (&name, names::STATEFUL_SET_LIMIT),
-        (&headless, names::LABEL_LIMIT),
-    ] {
-        if let Err(reason) = names::check_label(name, limit) {
-            let message = format!(
-                "the ZooKeeper of the brokers `{}-…` cannot have the name `{name}`: {reason}",
-                asked.name
-            );
-            cx.report(
-                Problem::new(Code::FK0247, message)
-                    .at(&asked.place)
-                    .help("give the brokers a shorter name"),
-            );
-        }
-    }
-    let ports = ZooKeeperPorts {
-        client: port::ZOOKEEPER,
-        peer: port::ZOOKEEPER_PEER,
-        election: port::ZOOKEEPER_ELECTION,
-    };
-    let mut made = BTreeMap::from(
+}
+
+/// The part of zookeeper.properties that fabkube sets.
+fn server_properties(ports: ZooKeeperPorts, hosts: &[String]) -> BTreeMap<String, String> {
+    let mut properties = BTreeMap::from(
         [
             // Nothing uses the page for administrators.
             ("admin.enableServer", "false".to_owned()),
@@ -73,30 +94,13 @@ pub fn zookeeper(cx: &Context<'_>, asked: &Asked) -> ZooKeeper {
         ]
         .map(|(key, value)| (key.to_owned(), value)),
     );
-    let set = Set {
-        component: "zookeeper",
-        name: &name,
-        headless: &headless,
-        replicas,
-        survives: (replicas - 1) / 2,
-    };
-    let pod_settings = cx.inputs.values.pod("zookeeper");
-    let pods = set.pods(cx, asked, &given.heap, &pod_settings);
-    for (i, host) in hosts(cx, &pods)
-        .into_iter()
-        .enumerate()
-        .filter(|_| replicas > 1)
-    {
-        made.insert(
-            format!("server.{}", i + 1),
-            format!("{host}:{}:{}", ports.peer, ports.election),
-        );
+    if hosts.len() > 1 {
+        for (i, host) in hosts.iter().enumerate() {
+            properties.insert(
+                format!("server.{}", i + 1),
+                format!("{host}:{}:{}", ports.peer, ports.election),
+            );
+        }
     }
-    let properties = properties(cx, made, "zookeeper", &pod_settings, ZOOKEEPER_ONLY);
-    ZooKeeper {
-        pods,
-        ports,
-        properties,
-        paths: DataPaths::ZOOKEEPER,
-    }
+    properties
 }

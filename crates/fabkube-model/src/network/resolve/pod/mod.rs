@@ -8,7 +8,7 @@ pub mod pod_security;
 pub mod settings;
 pub mod structures;
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::PodAntiAffinity;
 use crate::input::given;
 use crate::input::values::{EnvSettings, NodeSettings, is_default};
@@ -63,15 +63,10 @@ pub fn workload(
     name: &str,
     namespace: &str,
     settings: &NodeSettings,
-    base: Base<'_>,
+    mut base: Base<'_>,
 ) -> Workload {
     let selector = names::node_selector(name);
-    let labels = base.labels.iter().chain(&selector);
-    let labels = labels.map(|(key, value)| (key.clone(), value.clone()));
-    let base = Base {
-        labels: labels.collect(),
-        ..base
-    };
+    base.labels.extend(selector.clone());
     Workload {
         name: name.to_owned(),
         namespace: namespace.to_owned(),
@@ -156,7 +151,7 @@ fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
 
 /// The user's containers. If `image.registry` is set, it also applies to them.
 fn containers(cx: &Context<'_>, list: &[Spanned<FreeMap>]) -> Vec<Value> {
-    let mut containers: Vec<Value> = list.iter().map(|container| container.data()).collect();
+    let mut containers = data(list);
     if !is_default(&cx.inputs.values.settings.image.registry) {
         for container in &mut containers {
             if let Some(Value::String(image)) = container.get_mut("image") {
@@ -203,11 +198,7 @@ fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, base: &[&str
             "use another {what}; fabkube reserves `{}`",
             base.join("`, `")
         );
-        cx.report(
-            Problem::new(Code::FK0293, message)
-                .at(&name.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0293, &name.place, message, help);
     }
 }
 
@@ -220,7 +211,7 @@ fn data(list: &[Spanned<FreeMap>]) -> Vec<Value> {
     list.iter().map(|map| map.data()).collect()
 }
 
-/// The user's variables for a node's main container; `made` are those that fabkube sets.
+/// The user's variables for a node's main container; `base` are those that fabkube sets.
 pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> Vec<EnvVar> {
     let mut env = Vec::new();
     for variable in list {
@@ -232,11 +223,8 @@ pub fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> 
         let open = value.as_ref().and_then(|_| own::from_secret(name));
         let remedy = own::remedy(name, base).or(open);
         if let Some(remedy) = remedy {
-            let problem = Problem::new(
-                Code::FK0290,
-                format!("the variable `{name}` cannot be set here"),
-            );
-            cx.report(problem.at(&name.place).help(remedy));
+            let message = format!("the variable `{name}` cannot be set here");
+            cx.report_at(Code::FK0290, &name.place, message, remedy);
         }
         if let Some(from) = value_from {
             structures::check(cx, "EnvVarSource", from);
@@ -282,11 +270,12 @@ fn anti_affinity(
         .affinity
         .get("podAntiAffinity")
         .is_some_and(|own| own.value != Free::Null);
-    siblings
-        .filter(|_| !is_replaced)
-        .map(|Siblings { selector, reach }| AntiAffinity {
-            strength,
-            selector: selector.clone(),
-            reach: *reach,
-        })
+    if is_replaced {
+        return None;
+    }
+    siblings.map(|Siblings { selector, reach }| AntiAffinity {
+        strength,
+        selector: selector.clone(),
+        reach: *reach,
+    })
 }

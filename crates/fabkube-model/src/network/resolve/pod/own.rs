@@ -96,16 +96,10 @@ const YIELDING: &[&str] = &[
 /// Why the user cannot set a variable or its key in `config`, and what to do; `None` if it can be
 /// set. `made` are the variables that fabkube sets for this node.
 pub fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
-    let found = |table: &[(&str, &'static str)]| {
-        table
-            .iter()
-            .find(|(name, _)| *name == variable)
-            .map(|(_, text)| *text)
-    };
-    if let Some(instead) = found(ELSEWHERE) {
+    if let Some(&(_, instead)) = ELSEWHERE.iter().find(|(name, _)| *name == variable) {
         return Some(instead.to_owned());
     }
-    if let Some(reason) = found(BREAKING) {
+    if let Some((_, reason)) = BREAKING.iter().find(|(name, _)| *name == variable) {
         return Some(format!("remove it: {reason}"));
     }
     let is_made = made.iter().any(|own| own.name == variable);
@@ -119,8 +113,7 @@ pub fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
 pub fn from_secret(variable: &str) -> Option<String> {
     (variable == "ORDERER_KAFKA_SASLPLAIN_PASSWORD").then(|| {
         format!(
-            "it is a secret: use `extraEnv: [{{name: {variable}, valueFrom: {{secretKeyRef: \
-             …}}}}]`"
+            "it is a secret: use `extraEnv: [{{name: {variable}, valueFrom: {{secretKeyRef: …}}}}]`"
         )
     })
 }

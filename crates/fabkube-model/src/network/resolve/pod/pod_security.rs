@@ -2,7 +2,7 @@
 //! `network::pod_security`. A namespace gets the strictest level that all its pods meet, because
 //! Kubernetes would refuse other pods. `render` checks the pods of templates.
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::network::PodSecurity;
 use crate::network::pod_security::{self, APPARMOR_ANNOTATION, Found, name};
 use crate::network::resolve::context::Context;
@@ -10,14 +10,11 @@ use crate::yaml::{FreeMap, Ordered, Spanned};
 
 /// The level of a container in a pod that itself meets `restricted`. Warns if it is lower.
 pub fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> PodSecurity {
-    report(
-        cx,
-        pod_security::of_container(container),
-        &format!("the container `{}`", name(container)),
-        &container.place,
-        "set `securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}` \
-         and no other privileges",
-    )
+    let found = pod_security::of_container(container);
+    let what = format!("the container `{}`", name(container));
+    let help = "set `securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: \
+                [ALL]}}` and no other privileges";
+    report(cx, &found, &what, &container.place, help)
 }
 
 /// The level of a pod with the user's annotations. Warns if it is lower than `restricted`.
@@ -29,13 +26,8 @@ pub fn of_annotations(cx: &Context<'_>, annotations: &Ordered<Spanned<String>>) 
     {
         let help = "remove it: then the default profile of the container runtime applies";
         let found = pod_security::of_apparmor(profile);
-        level = level.max(report(
-            cx,
-            found,
-            &format!("the annotation `{key}`"),
-            &key.place,
-            help,
-        ));
+        let what = format!("the annotation `{key}`");
+        level = level.max(report(cx, &found, &what, &key.place, help));
     }
     level
 }
@@ -44,16 +36,11 @@ pub fn of_annotations(cx: &Context<'_>, annotations: &Ordered<Spanned<String>>) 
 pub fn of_volume(cx: &Context<'_>, volume: &Spanned<FreeMap>) -> PodSecurity {
     let found = pod_security::of_volume(volume);
     let what = format!("the volume `{}`", name(volume));
-    report(
-        cx,
-        found,
-        &what,
-        &volume.place,
-        &pod_security::plain_volumes(),
-    )
+    let help = pod_security::plain_volumes();
+    report(cx, &found, &what, &volume.place, &help)
 }
 
-fn report(cx: &Context<'_>, found: Found, what: &str, at: &Place, help: &str) -> PodSecurity {
+fn report(cx: &Context<'_>, found: &Found, what: &str, at: &Place, help: &str) -> PodSecurity {
     let level = found.level();
     if level != PodSecurity::Restricted {
         let message = format!(
@@ -61,7 +48,7 @@ fn report(cx: &Context<'_>, found: Found, what: &str, at: &Place, help: &str) ->
             level.as_str(),
             found.reasons()
         );
-        cx.report(Problem::new(Code::FK0296, message).at(at).help(help));
+        cx.report_at(Code::FK0296, at, message, help);
     }
     level
 }

@@ -16,12 +16,9 @@ use std::collections::BTreeMap;
 /// Reports a required setting that is empty.
 pub fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
     if !given(setting) {
-        let problem = Problem::new(Code::FK0217, format!("`{path}` cannot be empty"));
-        cx.report(
-            problem
-                .at(&setting.place)
-                .help("remove it to use the default"),
-        );
+        let message = format!("`{path}` cannot be empty");
+        let help = "remove it to use the default";
+        cx.report_at(Code::FK0217, &setting.place, message, help);
     }
     setting.value.clone()
 }
@@ -32,8 +29,7 @@ pub fn check_name(cx: &Context<'_>, name: &Spanned<String>, what: &str, help: &s
         && let Err(reason) = names::check_subdomain(name)
     {
         let message = format!("invalid name `{name}` for {what}: {reason}");
-        let problem = Problem::new(Code::FK0211, message);
-        cx.report(problem.at(&name.place).help(help));
+        cx.report_at(Code::FK0211, &name.place, message, help);
     }
 }
 
@@ -44,12 +40,9 @@ pub fn choice<T: Variants>(
     what: &str,
 ) -> Option<T> {
     if setting.get().is_none() {
-        let problem = Problem::new(Code::FK0212, format!("unknown {what} `{}`", setting.value));
-        cx.report(
-            problem
-                .at(&setting.place)
-                .help(format!("write one of `{}`", T::NAMES.join("`, `"))),
-        );
+        let message = format!("unknown {what} `{setting}`");
+        let help = format!("write one of `{}`", T::NAMES.join("`, `"));
+        cx.report_at(Code::FK0212, &setting.place, message, help);
     }
     setting.get()
 }
@@ -75,11 +68,7 @@ pub fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Imag
             image.repository
         );
         let help = format!("write `image: {{registry: {within}, repository: {path}}}`");
-        cx.report(
-            Problem::new(Code::FK0227, message)
-                .at(&image.repository.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0227, &image.repository.place, message, help);
     }
 
     let repository = needed(cx, &image.repository, "image.repository");
@@ -123,8 +112,7 @@ pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
             "add a tag, such as `{text}:1.0`, or a digest: otherwise the image can change at any \
              time"
         );
-        let problem = Problem::new(Code::FK0227, message).at(&text.place);
-        cx.report(problem.help(help));
+        cx.report_at(Code::FK0227, &text.place, message, help);
     }
     if let Some((before, _)) = text.rsplit_once('/') {
         check_registry(cx, before, &text.place);
@@ -140,15 +128,15 @@ pub fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     }
 }
 
+/// `image.registry`, which applies to all images.
+pub fn registry<'a>(cx: &Context<'a>) -> &'a str {
+    let image = &cx.inputs.values.settings.image;
+    image.registry.trim_end_matches('/')
+}
+
 /// An image in `image.registry`, unless it names a registry itself.
 pub fn with_registry(cx: &Context<'_>, image: &str) -> String {
-    let registry = cx
-        .inputs
-        .values
-        .settings
-        .image
-        .registry
-        .trim_end_matches('/');
+    let registry = registry(cx);
     if registry.is_empty() || image_reference::has_registry(image) {
         image.to_owned()
     } else {
@@ -166,7 +154,7 @@ pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
         );
         let help = "write only the host, such as `mirror.example.com:5000`; for a user and a \
                     password, create a Secret and add its name to `image.pullSecrets`";
-        cx.report(Problem::new(Code::FK0227, message).at(place).help(help));
+        cx.report_at(Code::FK0227, place, message, help);
     }
 }
 
@@ -174,14 +162,11 @@ pub fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
 /// Custom tags are accepted.
 pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
     let version = cx.version;
-    let named =
-        image_reference::release(&image.repository, &image.tag).filter(|_| !given(&image.digest));
-    let Some((text, release)) =
-        named.and_then(|text| Some((text, text.parse::<FabricVersion>().ok()?)))
-    else {
-        return;
-    };
-    if (release.major, release.minor) != (version.major, version.minor) {
+    if !given(&image.digest)
+        && let Some(text) = image_reference::release(&image.repository, &image.tag)
+        && let Ok(release) = text.parse::<FabricVersion>()
+        && (release.major, release.minor) != (version.major, version.minor)
+    {
         let message = format!(
             "the tag `{}` belongs to Fabric {}.{}, but the network is configured for Fabric \
              {version}",
@@ -191,11 +176,7 @@ pub fn check_release(cx: &Context<'_>, image: &ImageSettings) {
             "remove the tag, and write `fabric: {{version: \"{text}\"}}` instead, which applies \
              to images, settings and blocks"
         );
-        cx.report(
-            Problem::new(Code::FK0770, message)
-                .at(&image.tag.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0770, &image.tag.place, message, help);
     }
 }
 
@@ -213,11 +194,7 @@ pub fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, ima
             "use Fabric {} or later, or remove `kubernetes.io/arch: arm64`",
             versions::OLDEST_ON_ARM
         );
-        cx.report(
-            Problem::new(Code::FK0771, message)
-                .at(&arm.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0771, &arm.place, message, help);
     }
 }
 
@@ -227,21 +204,20 @@ const SMALLEST_VOLUME: f64 = 1048576.0;
 
 /// A volume claim.
 pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
-    let (size, class) = (&settings.size, &settings.class_name);
-    let refuse = |reason: &str, help: &str| {
-        let problem = Problem::new(
-            Code::FK0216,
-            format!("invalid volume size `{}`{reason}", size.value),
-        );
-        cx.report(problem.at(&size.place).help(help));
-    };
+    let size = &settings.size;
+    let class = &settings.class_name;
     match quantity(size) {
         Some(bytes) if bytes >= SMALLEST_VOLUME => {}
-        Some(bytes) if bytes >= 1.0 => refuse(
-            &format!(": {bytes} bytes is too small"),
-            "write a larger size, such as `10Gi`",
-        ),
-        _ => refuse("", "write a Kubernetes quantity: `10Gi`"),
+        Some(bytes) if bytes >= 1.0 => {
+            let message = format!("invalid volume size `{size}`: {bytes} bytes is too small");
+            let help = "write a larger size, such as `10Gi`";
+            cx.report_at(Code::FK0216, &size.place, message, help);
+        }
+        _ => {
+            let message = format!("invalid volume size `{size}`");
+            let help = "write a Kubernetes quantity: `10Gi`";
+            cx.report_at(Code::FK0216, &size.place, message, help);
+        }
     }
     let help = "`kubectl get storageclasses` lists the valid names";
     check_name(cx, class, "a StorageClass", help);
@@ -273,12 +249,10 @@ pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
                  Kubernetes refuses the pod"
             );
             let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
-            cx.report(
-                Problem::new(Code::FK0774, message)
-                    .at(&request.place)
-                    .at(&limit.place)
-                    .help(help),
-            );
+            let problem = Problem::new(Code::FK0774, message)
+                .at(&request.place)
+                .at(&limit.place);
+            cx.report(problem.help(help));
         }
     }
     Resources {
@@ -289,19 +263,24 @@ pub fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
 
 /// Names of Secrets with a registry's credentials.
 pub fn pull_secrets(cx: &Context<'_>) -> Vec<String> {
-    let names = cx.inputs.values.settings.image.pull_secrets.iter();
-    names.map(|name| name.value.clone()).collect()
+    cx.inputs
+        .values
+        .settings
+        .image
+        .pull_secrets
+        .iter()
+        .map(|name| name.value.clone())
+        .collect()
 }
 
 pub fn tolerations(settings: &[Spanned<TolerationSettings>]) -> Vec<Toleration> {
-    let text = |word: &Option<Spanned<String>>| word.as_ref().map(|word| word.value.clone());
     settings
         .iter()
         .map(|toleration| Toleration {
-            key: text(&toleration.key),
-            operator: text(&toleration.operator),
-            value: text(&toleration.value.value),
-            effect: text(&toleration.effect),
+            key: toleration.key.as_deref().cloned(),
+            operator: toleration.operator.as_deref().cloned(),
+            value: toleration.value.value.as_deref().cloned(),
+            effect: toleration.effect.as_deref().cloned(),
             toleration_seconds: toleration.toleration_seconds,
         })
         .collect()

@@ -1,7 +1,7 @@
 //! Finds misspelt fields in Kubernetes' own structures, to report them with their line. The cluster
 //! checks everything else.
 
-use crate::diag::{Code, Problem, near};
+use crate::diag::{Code, near};
 use crate::network::resolve::context::Context;
 use crate::yaml::{Free, FreeMap, Spanned};
 
@@ -9,7 +9,7 @@ const STRUCTURES: &str = include_str!("structures.txt");
 
 /// Reports fields that look like misspelt fields of a structure or of its nested structures.
 pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
-    if entries.iter().next().is_none() {
+    if entries.is_empty() {
         return;
     }
     let fields = fields(structure);
@@ -21,9 +21,9 @@ pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
                 check_value(cx, &key.value, structure, value);
             }
         } else if let Some(meant) = near(key, &names) {
-            let message = format!("unknown field `{}` in `{structure}`", key.value);
-            let problem = Problem::new(Code::FK0104, message).at(&key.place);
-            cx.report(problem.help(format!("did you mean `{meant}`?")));
+            let message = format!("unknown field `{key}` in `{structure}`");
+            let help = format!("did you mean `{meant}`?");
+            cx.report_at(Code::FK0104, &key.place, message, help);
         }
     }
 }
@@ -31,19 +31,17 @@ pub fn check(cx: &Context<'_>, structure: &str, entries: &FreeMap) {
 fn check_value(cx: &Context<'_>, key: &str, structure: &str, value: &Spanned<Free>) {
     match &value.value {
         Free::Map(entries) => check(cx, structure, entries),
-        Free::List(items) => items
-            .iter()
-            .for_each(|item| check_value(cx, key, structure, item)),
+        Free::List(items) => {
+            for item in items {
+                check_value(cx, key, structure, item);
+            }
+        }
         Free::Null => {}
         _ => {
             let message = format!("invalid value in `{key}`: expected a map");
             let names: Vec<&str> = fields(structure).iter().map(|field| field.name).collect();
             let help = format!("write a map with fields such as `{}`", names.join("`, `"));
-            cx.report(
-                Problem::new(Code::FK0103, message)
-                    .at(&value.place)
-                    .help(help),
-            );
+            cx.report_at(Code::FK0103, &value.place, message, help);
         }
     }
 }

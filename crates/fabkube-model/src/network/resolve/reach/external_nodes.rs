@@ -1,7 +1,7 @@
 //! Makes external nodes reachable if DNS does not resolve their host names. The lock file stores
 //! their addresses.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::lock::{self, ToldNode};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
@@ -27,40 +27,28 @@ impl ExternalNodes {
         for name in &cx.inputs.values.settings.namespaces.partners {
             match names::check_namespace(name) {
                 Ok(()) => found.namespaces.push(name.value.clone()),
-                Err(reason) => cx.report(
-                    Problem::new(
-                        Code::FK0211,
-                        format!("invalid namespace `{name}`: {reason}"),
-                    )
-                    .at(&name.place)
-                    .help("use the name that `fabkube import` prints"),
-                ),
+                Err(reason) => {
+                    let message = format!("invalid namespace `{name}`: {reason}");
+                    let help = "use the name that `fabkube import` prints";
+                    cx.report_at(Code::FK0211, &name.place, message, help);
+                }
             }
         }
 
         for (org, nodes) in &cx.lock.external_nodes {
-            if orgs
-                .iter()
-                .any(|own| lock::key(&own.kind.dir(&own.domain)) == *org)
-            {
+            if orgs.iter().any(|own| own.folder() == *org) {
                 continue;
             }
             for ToldNode { address, at } in nodes.values() {
-                let Some(Err(reason)) = at.as_deref().map(|at| found.add(cx, org, address, at))
-                else {
+                let Some(at) = at else { continue };
+                let Err(reason) = found.add(cx, org, address, at) else {
                     continue;
                 };
-                let message = format!(
-                    "pods cannot reach `{address}` of `{org}` at `{}`: {reason}",
-                    at.as_deref().unwrap_or_default()
-                );
+                let message =
+                    format!("pods cannot reach `{address}` of `{org}` at `{at}`: {reason}");
                 let help = "ask the other company to set `expose` with a `host` that your DNS \
                             resolves, and import its new file (`fabkube explain parties`)";
-                cx.report(
-                    Problem::new(Code::FK0916, message)
-                        .at(&lock::place())
-                        .help(help),
-                );
+                cx.report_at(Code::FK0916, &lock::place(), message, help);
             }
         }
         found.check_namespaces(cx, orgs);
@@ -86,11 +74,7 @@ impl ExternalNodes {
                      [{namespace}]` to `namespaces` in values.yaml; otherwise, ask that company \
                      to set a `host` in `expose`"
                 );
-                cx.report(
-                    Problem::new(Code::FK0930, message)
-                        .at(&lock::place())
-                        .help(help),
-                );
+                cx.report_at(Code::FK0930, &lock::place(), message, help);
             }
         }
     }
@@ -103,10 +87,11 @@ impl ExternalNodes {
         };
         match node.way(&cx.network, &cx.cluster_domain)? {
             Way::Service { namespace, service } => {
-                let is_it = |(other, known): &(String, ExternalService)| {
-                    (other, &known.name) == (&namespace, &service.name)
-                };
-                if self.services.iter().any(is_it) {
+                let is_duplicate = self
+                    .services
+                    .iter()
+                    .any(|(other, known)| *other == namespace && known.name == service.name);
+                if is_duplicate {
                     return Err("another external node has the same name".to_owned());
                 }
                 self.services.push((namespace, service));

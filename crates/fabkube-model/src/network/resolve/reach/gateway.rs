@@ -1,6 +1,6 @@
 //! Settings of the gateway Service of a peer org.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::SessionAffinityKind;
 use crate::input::values::GatewaySettings;
 use crate::network::resolve::context::Context;
@@ -10,7 +10,7 @@ use crate::network::{OrgKind, SessionAffinity};
 
 /// The longest session affinity that Kubernetes accepts (`pkg/apis/core`,
 /// `MaxClientIPServiceAffinitySeconds`).
-const LONGEST: i64 = 86400;
+const LONGEST: u32 = 86400;
 
 /// The session affinity of a peer org's gateway. Ordering orgs have none, because nodes dial each
 /// orderer directly.
@@ -25,21 +25,11 @@ pub fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffin
         expose: _,
     } = &settings;
     let kind = choice(cx, session_affinity, "session affinity");
-    let timeout_seconds = u32::try_from(timeout.value)
-        .ok()
-        .filter(|_| (1..=LONGEST).contains(&timeout.value));
-    if timeout_seconds.is_none() {
-        let problem = Problem::new(
-            Code::FK0216,
-            format!("invalid session affinity timeout `{timeout}`"),
-        );
-        cx.report(
-            problem
-                .at(&timeout.place)
-                .help(format!("write a number of seconds from 1 to {LONGEST}")),
-        );
-    }
-    timeout_seconds
-        .filter(|_| kind == Some(SessionAffinityKind::ClientIp))
-        .map(|timeout_seconds| SessionAffinity { timeout_seconds })
+    let Ok(timeout_seconds @ 1..=LONGEST) = u32::try_from(timeout.value) else {
+        let message = format!("invalid session affinity timeout `{timeout}`");
+        let help = format!("write a number of seconds from 1 to {LONGEST}");
+        cx.report_at(Code::FK0216, &timeout.place, message, help);
+        return None;
+    };
+    (kind == Some(SessionAffinityKind::ClientIp)).then_some(SessionAffinity { timeout_seconds })
 }

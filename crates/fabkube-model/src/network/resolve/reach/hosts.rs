@@ -76,10 +76,8 @@ impl Hosts {
 
     /// What an address means where a node of `role` is expected.
     pub fn meaning(&self, address: &HostPort, role: Role) -> Meaning {
-        if let Some(node) = self
-            .consenters
-            .get(address)
-            .filter(|_| role == Role::Orderer)
+        if role == Role::Orderer
+            && let Some(node) = self.consenters.get(address)
         {
             return Meaning::Node(*node);
         }
@@ -98,12 +96,17 @@ impl Hosts {
     /// The only consenter with a host, at any port: its entry may have the cluster port, and its
     /// endpoint the gRPC port.
     fn consenter_at(&self, host: &str) -> Option<NodeId> {
-        let at_host = self
+        let mut nodes = self
             .consenters
             .iter()
-            .filter(|(address, _)| address.host == host);
-        let nodes: BTreeSet<NodeId> = at_host.map(|(_, node)| *node).collect();
-        nodes.first().copied().filter(|_| nodes.len() == 1)
+            .filter(|(address, _)| address.host == host)
+            .map(|(_, node)| *node);
+        let first = nodes.next()?;
+        nodes.all(|node| node == first).then_some(first)
+    }
+
+    fn has_role(&self, node: NodeId, role: Role) -> bool {
+        self.nodes.get(&node).is_some_and(|(own, _)| *own == role)
     }
 
     /// What a host without a port means.
@@ -116,9 +119,7 @@ impl Hosts {
             let Some(nodes) = names.get(&host) else {
                 continue;
             };
-            let mut of_role = nodes
-                .iter()
-                .filter(|id| self.nodes.get(id).is_some_and(|(r, _)| *r == role));
+            let mut of_role = nodes.iter().filter(|id| self.has_role(**id, role));
             return match (of_role.next(), of_role.next()) {
                 (Some(node), None) => Meaning::Node(*node),
                 (None, _) => Meaning::Unknown,
@@ -147,12 +148,12 @@ impl Hosts {
             .unwrap_or(host);
         let (service, namespace) = short.split_once('.')?;
         names::check_namespace(namespace).ok()?;
-        let mut nodes = self
-            .services
-            .get(service)?
-            .iter()
-            .filter(|id| self.nodes.get(id).is_some_and(|(r, _)| *r == role));
-        nodes.next().copied().filter(|_| nodes.next().is_none())
+        let nodes = self.services.get(service)?;
+        let mut of_role = nodes.iter().filter(|id| self.has_role(**id, role));
+        match (of_role.next(), of_role.next()) {
+            (Some(only), None) => Some(*only),
+            _ => None,
+        }
     }
 
     /// Names to suggest for an unknown one: PIVT's names if it looks like one of them.

@@ -3,7 +3,7 @@
 use super::exposure::{Exposures, Outside};
 use super::hosts;
 use super::ordering::{ClusterPort, Ordering};
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::Roster;
@@ -51,22 +51,15 @@ impl Endpoints {
     ) -> Self {
         let outside = exposures.addresses();
         let written = written(channels, ordering, &outside);
-        let endpoint = |org: &OrgDraft, node: &NodeDraft| {
-            let discovered = discovery_port(cx, org, node).map(|port| HostPort {
-                host: hosts::dialled(cx, node),
-                port,
+        let mut endpoints = Vec::new();
+        for org in &roster.orgs {
+            let of_org = org.nodes.iter().map(|node| {
+                let written = written.get(&node.id).map_or(&[][..], Vec::as_slice);
+                endpoint(cx, org, node, ordering, written)
             });
-            let mut written = written.get(&node.id).cloned().unwrap_or_default();
-            let listener = Listener::Grpc;
-            written.extend(discovered.iter().map(|at| Written { at, listener }));
-            let mut endpoint = endpoint(cx, node, ordering, &written);
-            if let Some(discovered) = &discovered {
-                endpoint.discovered = discovered.to_string();
-            }
-            endpoint
-        };
-        let of_org = |org: &OrgDraft| org.nodes.iter().map(|node| endpoint(org, node)).collect();
-        Self(roster.orgs.iter().map(of_org).collect())
+            endpoints.push(of_org.collect());
+        }
+        Self(endpoints)
     }
 
     /// The endpoint of a node.
@@ -77,12 +70,21 @@ impl Endpoints {
 
 fn endpoint(
     cx: &Context<'_>,
+    org: &OrgDraft,
     node: &NodeDraft,
     ordering: &Ordering,
     written: &[Written<'_>],
 ) -> Endpoint {
-    let (ports, service_ports) = ports(listeners(cx, node.role, ordering), written);
     let host = hosts::dialled(cx, node);
+    let discovered = discovery_port(cx, org, node).map(|port| HostPort {
+        host: host.clone(),
+        port,
+    });
+    let mut written = written.to_vec();
+    let listener = Listener::Grpc;
+    written.extend(discovered.iter().map(|at| Written { at, listener }));
+
+    let (ports, service_ports) = ports(listeners(cx, node.role, ordering), &written);
     let mut dialled = vec![host.clone()];
     for Written { at, .. } in written {
         if !dialled.contains(&at.host) {
@@ -92,7 +94,7 @@ fn endpoint(
     let grpc = ports.first().map_or(0, |port| port.port);
     Endpoint {
         address: format!("{host}:{grpc}"),
-        discovered: format!("{host}:{grpc}"),
+        discovered: discovered.map_or_else(|| format!("{host}:{grpc}"), |at| at.to_string()),
         host,
         dialled,
         ports,
@@ -103,14 +105,15 @@ fn endpoint(
 fn discovery_port(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Option<u16> {
     let values = &cx.inputs.values;
     let setting = values.discovery_port(node.role.as_str(), &org.domain, &node.hostname)?;
-    let port = u16::try_from(setting.value).ok();
-    let port = port.filter(|port| *port > 0 && node.role == Role::Peer);
-    if port.is_none() {
-        let problem = Problem::new(Code::FK0216, format!("invalid `discoveryPort` `{setting}`"));
-        let help = "write a number from 1 to 65535, and only for peers";
-        cx.report(problem.at(&setting.place).help(help));
+    if node.role == Role::Peer
+        && let Ok(port @ 1..) = u16::try_from(setting.value)
+    {
+        return Some(port);
     }
-    port
+    let message = format!("invalid `discoveryPort` `{setting}`");
+    let help = "write a number from 1 to 65535, and only for peers";
+    cx.report_at(Code::FK0216, &setting.place, message, help);
+    None
 }
 
 /// Collects the addresses of each node: those in channels, then external ones.
@@ -121,9 +124,10 @@ fn written<'a>(
 ) -> BTreeMap<NodeId, Vec<Written<'a>>> {
     let mut addresses: BTreeMap<NodeId, Vec<Written>> = BTreeMap::new();
     for config in channels.iter().map(|channel| &channel.config) {
-        let consenters = config.consenters().into_iter();
-        let consenters =
-            consenters.map(|consenter| (&consenter.address, ordering.cluster.listener()));
+        let consenters = config
+            .consenters()
+            .into_iter()
+            .map(|consenter| (&consenter.address, ordering.cluster.listener()));
         let others = config.endpoints().map(|address| (address, Listener::Grpc));
         for (address, listener) in consenters.chain(others) {
             if let Some(node) = address.node {
@@ -202,16 +206,14 @@ pub fn ports(
         }
     }
     for (target, usual) in auxiliary {
-        let of_another = |port: u16| {
-            auxiliary
-                .iter()
-                .any(|(other, usual)| other != target && *usual == port)
-        };
-        let taken =
-            |port: &u16| offered.iter().any(|other| other.port == *port) || of_another(*port);
         let port = (*usual..=u16::MAX)
             .chain(1..*usual)
-            .find(|port| !taken(port))
+            .filter(|port| offered.iter().all(|other| other.port != *port))
+            .find(|port| {
+                auxiliary
+                    .iter()
+                    .all(|(other, usual)| other == target || usual != port)
+            })
             .unwrap_or(*usual);
         offered.push(ServicePort {
             name: target.as_str().to_owned(),
@@ -235,7 +237,9 @@ mod tests {
             host: "a".to_owned(),
             port,
         };
-        let (clients, usual, consenters) = (address(7053), address(7050), address(8059));
+        let clients = address(7053);
+        let usual = address(7050);
+        let consenters = address(8059);
         let outside = HostPort {
             host: "192.0.2.1".to_owned(),
             port: 30000,

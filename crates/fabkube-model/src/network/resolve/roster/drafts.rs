@@ -1,8 +1,8 @@
 //! Orgs and nodes by name, before they get addresses and settings.
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::given;
-use crate::lock::{DeployedOrgs, Lock};
+use crate::lock::{self, DeployedOrgs, Lock};
 use crate::network::resolve::context::Context;
 use crate::network::{
     CertificateAuthority, KeyAlgorithm, NodeId, NodeOus, OrgId, OrgKind, Role, User, names,
@@ -36,6 +36,29 @@ impl OrgDraft {
         }
     }
 
+    /// Whether this project runs peers for it.
+    pub fn has_peers(&self) -> bool {
+        self.kind == OrgKind::Peer && !self.nodes.is_empty()
+    }
+
+    /// Whether this project runs orderers for it.
+    pub fn has_orderers(&self) -> bool {
+        self.kind == OrgKind::Orderer && !self.nodes.is_empty()
+    }
+
+    /// Its orderer with a common name.
+    pub fn orderer(&self, common_name: &str) -> Option<NodeId> {
+        self.nodes
+            .iter()
+            .find(|node| node.role == Role::Orderer && node.common_name == common_name)
+            .map(|node| node.id)
+    }
+
+    /// Its folder in cryptogen's tree, as the lock file writes it.
+    pub fn folder(&self) -> String {
+        lock::key(&self.kind.dir(&self.domain))
+    }
+
     /// The name of the Service for all its nodes.
     pub fn service(&self) -> String {
         match self.kind {
@@ -49,14 +72,10 @@ impl OrgDraft {
     /// node.
     pub fn first(&self, deployed: &DeployedOrgs) -> Option<NodeId> {
         let known = deployed.get(&self.deployed_key());
-        let known = known.and_then(|known| {
-            self.nodes
-                .iter()
-                .find(|node| node.common_name == known.bootstrap)
-        });
-        let of_template = || self.nodes.iter().find(|node| node.from == Source::Template);
-        known
-            .or_else(of_template)
+        self.nodes
+            .iter()
+            .find(|node| known.is_some_and(|known| known.bootstrap == node.common_name))
+            .or_else(|| self.nodes.iter().find(|node| node.from == Source::Template))
             .or(self.nodes.first())
             .map(|node| node.id)
     }
@@ -85,8 +104,7 @@ impl OrgDraft {
             let help = format!(
                 "give the org a shorter name in values.yaml: `orgs: {{{domain}: {{name: org1}}}}`"
             );
-            let problem = Problem::new(Code::FK0204, message).at(self.place_of_name(cx));
-            cx.report(problem.help(help));
+            cx.report_at(Code::FK0204, self.place_of_name(cx), message, help);
         }
     }
 

@@ -14,12 +14,14 @@ pub fn fill(template: &str, fields: &[(&str, &str)]) -> Result<String, Fault> {
     let mut rest = template;
     let mut trim_next = false;
     while let Some(start) = rest.find("{{") {
-        let (text, action) = (&rest[..start], &rest[start + 2..]);
+        let text = &rest[..start];
+        let action = &rest[start + 2..];
         let end = action.find("}}").ok_or_else(|| Fault {
             reason: format!("the template `{template}` has `{{{{` without `}}}}`"),
             help: "write `}}` after the field".to_owned(),
         })?;
-        let (inside, after) = (&action[..end], &action[end + 2..]);
+        let inside = &action[..end];
+        let after = &action[end + 2..];
         // `{{- ` and ` -}}` remove the white space next to them.
         let (trim_before, inside) = match inside.strip_prefix('-') {
             Some(inner) if inner.starts_with(char::is_whitespace) => (true, inner),

@@ -1,8 +1,8 @@
 //! The names of an org: its short name, its name in Kubernetes, and its MSP ID.
 
 use super::orgs::Expansion;
-use crate::diag::{Code, Problem};
-use crate::input::configtx::{ConfigTx, Organization};
+use crate::diag::Code;
+use crate::input::configtx::ConfigTx;
 use crate::input::crypto_config::OrgSpec;
 use crate::input::given;
 use crate::network::{OrgKind, names};
@@ -16,21 +16,20 @@ impl Expansion<'_> {
         Some(name).filter(|name| given(name))
     }
 
+    fn namespace_of(&self, spec: &OrgSpec) -> Option<&str> {
+        self.placement.namespace(short_name(spec), &spec.domain)
+    }
+
     /// Whether an ordering org would have the name of a peer org in its namespace: some companies
     /// use one Name for both.
     fn is_name_of_peer_org(&self, name: &str) -> bool {
-        let namespace = |spec: &OrgSpec| {
-            self.placement
-                .namespace(short_name(spec), &spec.domain)
-                .map(str::to_owned)
-        };
         let peer_orgs = &self.cx.inputs.crypto_config.peer_orgs;
         self.kind == OrgKind::Orderer
             && peer_orgs.iter().any(|peer_org| {
                 let its_name = self
                     .wanted_name(peer_org)
                     .map_or_else(|| object_name(peer_org), |name| name.value.clone());
-                its_name == name && namespace(peer_org) == namespace(self.spec)
+                its_name == name && self.namespace_of(peer_org) == self.namespace_of(self.spec)
             })
     }
 
@@ -44,18 +43,11 @@ impl Expansion<'_> {
             name.push_str("-orderer");
         }
         if let Err(reason) = names::check_label(&name, names::LABEL_LIMIT) {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0204,
-                    format!(
-                        "invalid Kubernetes name `{name}` for the org `{short_name}`: {reason}"
-                    ),
-                )
-                .at(place)
-                .help(format!(
-                    "set another name in values.yaml: `orgs: {{{domain}: {{name: org1}}}}`"
-                )),
-            );
+            let message =
+                format!("invalid Kubernetes name `{name}` for the org `{short_name}`: {reason}");
+            let help =
+                format!("set another name in values.yaml: `orgs: {{{domain}: {{name: org1}}}}`");
+            self.cx.report_at(Code::FK0204, place, message, help);
         }
         name
     }
@@ -92,17 +84,14 @@ pub(super) fn msp_id(
     configtx: Option<&ConfigTx>,
 ) -> String {
     let end = format!("{}/msp", kind.dir(domain).to_string_lossy());
-    let is_its = |candidate: &&Spanned<Organization>| {
+    for candidate in configtx.into_iter().flat_map(ConfigTx::organizations) {
         let dir = candidate.msp_dir.replace('\\', "/");
         let dir = dir.trim_end_matches('/');
-        given(&candidate.id) && (dir == end || dir.ends_with(&format!("/{end}")))
-    };
-    let mut its = configtx
-        .into_iter()
-        .flat_map(ConfigTx::organizations)
-        .filter(is_its);
-    its.next()
-        .map_or_else(|| format!("{short_name}MSP"), |org| org.id.value.clone())
+        if given(&candidate.id) && (dir == end || dir.ends_with(&format!("/{end}"))) {
+            return candidate.id.value.clone();
+        }
+    }
+    format!("{short_name}MSP")
 }
 
 #[cfg(test)]

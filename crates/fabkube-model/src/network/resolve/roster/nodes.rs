@@ -6,15 +6,8 @@ use super::orgs::{Expansion, bad_template, check_file_name, ignored};
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::crypto_config::NodeSpec;
 use crate::input::{given, given_or, place_or};
-use crate::network::{NodeId, names};
+use crate::network::{KeyAlgorithm, NodeId, names};
 use crate::yaml::Spanned;
-
-/// A node in its org's entry.
-struct Entry<'a> {
-    spec: &'a NodeSpec,
-    from: Source,
-    place: &'a Place,
-}
 
 impl Expansion<'_> {
     /// Adds the nodes of Specs first, then those of Template.
@@ -24,21 +17,11 @@ impl Expansion<'_> {
             let place = place_or(&node.hostname, &node.place);
             for (key, value) in node.subject() {
                 let what = format!("`{key}` of a node");
-                ignored(
-                    self.cx,
-                    &what,
-                    "set it in the `CA:` section of the org, which applies to all its certificates",
-                    &value.place,
-                );
+                let help =
+                    "set it in the `CA:` section of the org, which applies to all its certificates";
+                ignored(self.cx, &what, help, &value.place);
             }
-            self.add_node(
-                org,
-                Entry {
-                    spec: &node.value,
-                    from: Source::Specs,
-                    place,
-                },
-            );
+            self.add_node(org, node, Source::Specs, place);
         }
         let template = &spec.template.value;
         let prefix = org.role().as_str();
@@ -54,47 +37,29 @@ impl Expansion<'_> {
                 Ok(hostname) => hostname,
                 Err(reason) => return bad_template(self.cx, reason, &template.hostname.place),
             };
-            let hostname = Spanned {
-                value: hostname,
-                place: template.count.place.clone(),
-            };
-            let (sans, public_key_algorithm) =
-                (template.sans.clone(), template.public_key_algorithm.clone());
             let node = NodeSpec {
-                hostname,
-                sans,
-                public_key_algorithm,
+                hostname: Spanned::new(hostname, template.count.place.clone()),
+                sans: template.sans.clone(),
+                public_key_algorithm: template.public_key_algorithm.clone(),
                 ..NodeSpec::default()
             };
-            self.add_node(
-                org,
-                Entry {
-                    spec: &node,
-                    from: Source::Template,
-                    place: &template.count.place,
-                },
-            );
+            self.add_node(org, &node, Source::Template, &template.count.place);
         }
     }
 
-    fn add_node(&self, org: &mut OrgDraft, Entry { spec, from, place }: Entry<'_>) {
+    fn add_node(&self, org: &mut OrgDraft, spec: &NodeSpec, from: Source, place: &Place) {
         let hostname = spec.hostname.value.clone();
         if hostname.is_empty() && !given(&spec.common_name) {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0206,
-                    format!(
-                        "a node of the org `{}` has neither Hostname nor CommonName",
-                        org.short_name
-                    ),
-                )
-                .at(place)
-                .help(format!(
-                    "write `- Hostname: {}{}`",
-                    org.role().as_str(),
-                    org.nodes.len()
-                )),
+            let message = format!(
+                "a node of the org `{}` has neither Hostname nor CommonName",
+                org.short_name
             );
+            let help = format!(
+                "write `- Hostname: {}{}`",
+                org.role().as_str(),
+                org.nodes.len()
+            );
+            self.cx.report_at(Code::FK0206, place, message, help);
             return;
         }
         let Some(common_name) = self.common_name(&spec.common_name, &hostname) else {
@@ -103,37 +68,66 @@ impl Expansion<'_> {
         if check_file_name(self.cx, &common_name, "CommonName", place).is_none() {
             return;
         }
-        let mut cryptogen_sans = vec![common_name.clone(), hostname.clone()];
+
+        let mut node = NodeDraft {
+            id: NodeId::new(org.id, org.nodes.len()),
+            role: org.role(),
+            name: names::node(&org.name, &hostname, &common_name),
+            namespace: org.namespace.clone(),
+            cryptogen_sans: self.cryptogen_sans(spec, &common_name),
+            hostname,
+            common_name,
+            key_algorithm: KeyAlgorithm::default(),
+            from,
+            place: place.clone(),
+        };
+        self.check_node_name(org, &node);
+        let duplicate = org
+            .nodes
+            .iter()
+            .find(|known| known.common_name == node.common_name || known.name == node.name);
+        if let Some(known) = duplicate {
+            self.report_duplicate(org, &node, known);
+            return;
+        }
+        // This is read last, so that a node which is left out causes no further problems.
+        node.key_algorithm = self.key_algorithm(&spec.public_key_algorithm);
+        org.nodes.push(node);
+    }
+
+    /// The names that cryptogen writes into a node's TLS certificate.
+    fn cryptogen_sans(&self, spec: &NodeSpec, common_name: &str) -> Vec<String> {
+        let mut sans = vec![common_name.to_owned(), spec.hostname.value.clone()];
         let fields = [
-            ("Hostname", hostname.as_str()),
-            ("Domain", &org.domain),
-            ("CommonName", &common_name),
+            ("Hostname", spec.hostname.as_str()),
+            ("Domain", self.spec.domain.as_str()),
+            ("CommonName", common_name),
         ];
         for san in &spec.sans {
             match go_template::fill(&san.value, &fields) {
-                Ok(filled) if filled.is_ascii() => cryptogen_sans.push(filled),
-                Ok(filled) => self.cx.report(
-                    Problem::new(
-                        Code::FK0207,
-                        format!(
-                            "invalid SANS entry `{filled}`: certificates allow only ASCII \
-                             characters"
-                        ),
-                    )
-                    .at(&san.place)
-                    .help("write the name in Punycode (`xn--…`)"),
-                ),
+                Ok(filled) if filled.is_ascii() => sans.push(filled),
+                Ok(filled) => {
+                    let message = format!(
+                        "invalid SANS entry `{filled}`: certificates allow only ASCII characters"
+                    );
+                    let help = "write the name in Punycode (`xn--…`)";
+                    self.cx.report_at(Code::FK0207, &san.place, message, help);
+                }
                 Err(reason) => bad_template(self.cx, reason, &san.place),
             }
         }
-        cryptogen_sans.retain(|san| !san.is_empty());
-        let name = names::node(&org.name, &hostname, &common_name);
+        sans.retain(|san| !san.is_empty());
+        sans
+    }
+
+    fn check_node_name(&self, org: &OrgDraft, node: &NodeDraft) {
+        let NodeDraft {
+            name, common_name, ..
+        } = node;
         // An invalid name of the org itself is already reported.
-        let org_name_is_right = names::check_label(&org.name, names::LABEL_LIMIT).is_ok();
-        if let (true, Err(reason)) = (
-            org_name_is_right,
-            names::check_label(&name, names::STATEFUL_SET_LIMIT),
-        ) {
+        if names::check_label(&org.name, names::LABEL_LIMIT).is_ok()
+            && let Err(reason) = names::check_label(name, names::STATEFUL_SET_LIMIT)
+        {
             let help = if name.len() > names::STATEFUL_SET_LIMIT {
                 format!(
                     "shorten the Hostname, or the name of its org in values.yaml: `orgs: {{{}: \
@@ -145,62 +139,49 @@ impl Expansion<'_> {
             };
             let message =
                 format!("invalid Kubernetes name `{name}` for the node `{common_name}`: {reason}");
-            self.cx
-                .report(Problem::new(Code::FK0208, message).at(place).help(help));
+            self.cx.report_at(Code::FK0208, &node.place, message, help);
         }
-        if let Some(known) = org
-            .nodes
-            .iter()
-            .find(|known| known.common_name == common_name || known.name == name)
-        {
-            let is_same = known.common_name == common_name;
-            // cryptogen generates Template's nodes last, and keeps existing ones (fabric
-            // `cmd/cryptogen/main.go`, generateNodes).
-            let is_kept = is_same && (known.from, from) == (Source::Specs, Source::Template);
-            let whose = &org.short_name;
-            let (message, help) = if !is_same {
-                (
-                    format!("nodes of the org `{whose}` with the same Kubernetes name `{name}`"),
-                    "change the Hostname of one of them",
-                )
-            } else if is_kept {
-                (
-                    format!("nodes in both `Specs` and `Template` of the org `{whose}`"),
-                    "those in `Specs` are used, as in cryptogen; to have both, change the \
-                     Hostname in `Specs`",
-                )
-            } else {
-                (
-                    format!("duplicate nodes in the org `{whose}`"),
-                    "remove the duplicates, or change their Hostname or CommonName",
-                )
-            };
-            let mut problem = Problem::new(Code::FK0209, message)
-                .at(place)
-                .at(&known.place)
-                .help(help);
-            if is_kept {
-                problem.severity = Severity::Warning;
-            }
-            let names = match is_same {
-                true => format!("`{common_name}`"),
-                false => format!("`{}` and `{common_name}`", known.common_name),
-            };
-            self.cx.report_listed(problem, &names);
-            return;
+    }
+
+    /// Reports a node that has the common name or the Kubernetes name of an earlier one.
+    fn report_duplicate(&self, org: &OrgDraft, node: &NodeDraft, known: &NodeDraft) {
+        let NodeDraft {
+            name, common_name, ..
+        } = node;
+        let is_same = known.common_name == *common_name;
+        // cryptogen generates Template's nodes last, and keeps existing ones (fabric
+        // `cmd/cryptogen/main.go`, generateNodes).
+        let is_kept = is_same && known.from == Source::Specs && node.from == Source::Template;
+        let whose = &org.short_name;
+        let (message, help) = if !is_same {
+            (
+                format!("nodes of the org `{whose}` with the same Kubernetes name `{name}`"),
+                "change the Hostname of one of them",
+            )
+        } else if is_kept {
+            (
+                format!("nodes in both `Specs` and `Template` of the org `{whose}`"),
+                "those in `Specs` are used, as in cryptogen; to have both, change the Hostname in \
+                 `Specs`",
+            )
+        } else {
+            (
+                format!("duplicate nodes in the org `{whose}`"),
+                "remove the duplicates, or change their Hostname or CommonName",
+            )
+        };
+        let mut problem = Problem::new(Code::FK0209, message)
+            .at(&node.place)
+            .at(&known.place)
+            .help(help);
+        if is_kept {
+            problem.severity = Severity::Warning;
         }
-        let id = NodeId::new(org.id, org.nodes.len());
-        org.nodes.push(NodeDraft {
-            id,
-            role: org.role(),
-            name,
-            namespace: org.namespace.clone(),
-            hostname,
-            common_name,
-            key_algorithm: self.key_algorithm(&spec.public_key_algorithm),
-            cryptogen_sans,
-            from,
-            place: place.clone(),
-        });
+        let names = if is_same {
+            format!("`{common_name}`")
+        } else {
+            format!("`{}` and `{common_name}`", known.common_name)
+        };
+        self.cx.report_listed(problem, &names);
     }
 }

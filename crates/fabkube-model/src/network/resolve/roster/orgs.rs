@@ -19,7 +19,7 @@ use crate::yaml::Spanned;
 pub enum Known {
     All,
     /// Some were left out after a reported problem.
-    Some,
+    Partial,
 }
 
 /// Problems that leave out an org or a node.
@@ -48,46 +48,38 @@ pub fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Kn
     let mut orgs: Vec<OrgDraft> = Vec::new();
     for (kind, specs) in sections {
         for spec in specs {
-            let id = OrgId::new(orgs.len());
-            let Some(org) = Expansion {
+            let expansion = Expansion {
                 cx,
                 placement,
                 kind,
                 spec,
-                id,
-            }
-            .org() else {
-                continue;
+                id: OrgId::new(orgs.len()),
             };
+            let Some(org) = expansion.org() else { continue };
             match orgs
                 .iter()
                 .find(|known| known.kind == kind && known.domain == org.domain)
             {
-                Some(known) => cx.report(
-                    Problem::new(
-                        Code::FK0202,
-                        format!("two orgs have the Domain `{}`", org.domain),
-                    )
-                    .at(&org.place)
-                    .at(&known.place)
-                    .help("change the Domain of one of them, or merge them into one org"),
-                ),
+                Some(known) => {
+                    let message = format!("two orgs have the Domain `{}`", org.domain);
+                    let help = "change the Domain of one of them, or merge them into one org";
+                    let problem = Problem::new(Code::FK0202, message)
+                        .at(&org.place)
+                        .at(&known.place);
+                    cx.report(problem.help(help));
+                }
                 None => orgs.push(org),
             }
         }
     }
     if orgs.is_empty() && cx.errors_since(before).is_empty() {
-        cx.report(
-            Problem::new(Code::FK0201, "crypto-config.yaml has no organizations")
-                .at(&cx.inputs.crypto_config_place)
-                .help(
-                    "add at least one org in `PeerOrgs` or `OrdererOrgs` (keys are case-sensitive)",
-                ),
-        );
+        let message = "crypto-config.yaml has no organizations";
+        let help = "add at least one org in `PeerOrgs` or `OrdererOrgs` (keys are case-sensitive)";
+        cx.report_at(Code::FK0201, &cx.inputs.crypto_config_place, message, help);
     }
     let errors = cx.errors_since(before);
     let left_out = errors.iter().any(|code| LEFT_OUT.contains(code));
-    (orgs, if left_out { Known::Some } else { Known::All })
+    (orgs, if left_out { Known::Partial } else { Known::All })
 }
 
 pub(super) struct Expansion<'a> {
@@ -108,14 +100,12 @@ impl Expansion<'_> {
                 "" => "an org has no Domain".to_owned(),
                 name => format!("the org `{name}` has no Domain"),
             };
-            self.cx.report(
-                Problem::new(Code::FK0203, message)
-                    .at(&self.spec.place)
-                    .help(format!(
-                        "add a Domain, such as `{name}.example.com`: the names of all nodes of \
-                         the org end with it"
-                    )),
+            let help = format!(
+                "add a Domain, such as `{name}.example.com`: the names of all nodes of the org end \
+                 with it"
             );
+            self.cx
+                .report_at(Code::FK0203, &self.spec.place, message, help);
             return None;
         }
         for (key, name, example) in [
@@ -123,7 +113,7 @@ impl Expansion<'_> {
             ("Name", &spec.name, "Acme"),
         ] {
             if go_template::is_placeholder(name) {
-                let reason = format!("the {key} `{}` is an unfilled placeholder", name.value);
+                let reason = format!("the {key} `{name}` is an unfilled placeholder");
                 let help = format!("write the {key} of the org, such as `{example}`");
                 bad_template(self.cx, Fault { reason, help }, &name.place);
                 return None;
@@ -189,12 +179,8 @@ impl Expansion<'_> {
             &ca.common_name.place,
         )?;
         for san in &ca.sans {
-            ignored(
-                self.cx,
-                "`SANS` of a CA",
-                "remove it: cryptogen adds no SANS to the certificate of a CA",
-                &san.place,
-            );
+            let help = "remove it: cryptogen adds no SANS to the certificate of a CA";
+            ignored(self.cx, "`SANS` of a CA", help, &san.place);
         }
         let key_algorithm = self.key_algorithm(&ca.public_key_algorithm);
         let subject = Subject {
@@ -215,17 +201,9 @@ impl Expansion<'_> {
 
     pub(super) fn count(&self, count: &Spanned<i64>, key: &str) -> i64 {
         if count.value > MOST_NODES {
-            self.cx.report(
-                Problem::new(
-                    Code::FK0205,
-                    format!(
-                        "`{key}` is {}, but fabkube allows at most {MOST_NODES}",
-                        count.value
-                    ),
-                )
-                .at(&count.place)
-                .help(format!("write {MOST_NODES} or less")),
-            );
+            let message = format!("`{key}` is {count}, but fabkube allows at most {MOST_NODES}");
+            let help = format!("write {MOST_NODES} or less");
+            self.cx.report_at(Code::FK0205, &count.place, message, help);
             return 0;
         }
         count.value.max(0)
@@ -254,12 +232,10 @@ impl Expansion<'_> {
             "" | "ecdsa" => {}
             "ed25519" if is_read => return KeyAlgorithm::Ed25519,
             other if is_read => {
-                let problem = Problem::new(
-                    Code::FK0212,
-                    format!("unknown PublicKeyAlgorithm `{other}`"),
-                );
+                let message = format!("unknown PublicKeyAlgorithm `{other}`");
+                let help = "write `ecdsa` or `ed25519`";
                 self.cx
-                    .report(problem.at(&wanted.place).help("write `ecdsa` or `ed25519`"));
+                    .report_at(Code::FK0212, &wanted.place, message, help);
             }
             other => {
                 let FabricVersion { major, minor, .. } = self.cx.version;
@@ -277,15 +253,12 @@ impl Expansion<'_> {
 
 /// Reports a setting that cryptogen silently ignores.
 pub(super) fn ignored(cx: &Context<'_>, what: &str, why: &str, place: &Place) {
-    cx.report(
-        Problem::new(Code::FK0105, format!("{what} has no effect"))
-            .at(place)
-            .help(why),
-    );
+    let message = format!("{what} has no effect");
+    cx.report_at(Code::FK0105, place, message, why);
 }
 
 pub(super) fn bad_template(cx: &Context<'_>, Fault { reason, help }: Fault, place: &Place) {
-    cx.report(Problem::new(Code::FK0210, reason).at(place).help(help));
+    cx.report_at(Code::FK0210, place, reason, help);
 }
 
 /// Checks a name that is used for a folder and in certificates: it must be ASCII and stay inside
@@ -302,17 +275,11 @@ pub(super) fn check_file_name(
         && !name.starts_with('.')
         && !name.is_empty();
     if !fine {
-        cx.report(
-            Problem::new(
-                Code::FK0207,
-                format!("invalid {what} `{name}`: it is used as a folder name and in certificates"),
-            )
-            .at(place)
-            .help(
-                "use letters, digits, `.`, `-` and `_`, and do not begin with a dot; write names \
-                 with other letters in Punycode (`xn--…`)",
-            ),
-        );
+        let message =
+            format!("invalid {what} `{name}`: it is used as a folder name and in certificates");
+        let help = "use letters, digits, `.`, `-` and `_`, and do not begin with a dot; write \
+                    names with other letters in Punycode (`xn--…`)";
+        cx.report_at(Code::FK0207, place, message, help);
     }
     fine.then_some(())
 }

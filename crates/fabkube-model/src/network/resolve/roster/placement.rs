@@ -29,12 +29,8 @@ pub fn reach_of_orderers(cx: &Context<'_>) -> Reach {
 }
 
 fn are_per_org(cx: &Context<'_>) -> bool {
-    cx.inputs
-        .values
-        .settings
-        .namespaces
-        .mode
-        .is(NamespaceMode::PerOrg)
+    let namespaces = &cx.inputs.values.settings.namespaces;
+    namespaces.mode.is(NamespaceMode::PerOrg)
 }
 
 impl<'a> Placement<'a> {
@@ -54,32 +50,26 @@ impl<'a> Placement<'a> {
         });
         if are_per_org(cx) {
             if !is_default(name) {
-                let why = "set the namespace of each org in `namespaces.of`; an org that is not \
-                           listed there gets a namespace with its own name";
-                idle(
-                    cx,
-                    "name",
-                    "each org has its own namespace",
-                    &name.place,
-                    why,
-                );
+                let message = "`namespaces.name` has no effect: each org has its own namespace";
+                let help = "set the namespace of each org in `namespaces.of`; an org that is not \
+                            listed there gets a namespace with its own name";
+                cx.report_at(Code::FK0105, &name.place, message, help);
             }
-            option
-                .iter()
-                .for_each(|option| one_for_all(cx, option, mode));
-            of.iter().for_each(|(_, name)| check(cx, name));
+            if let Some(option) = &option {
+                report_namespace_option(cx, option, mode);
+            }
+            for (_, name) in of.iter() {
+                check(cx, name);
+            }
             return Self::PerOrg(of);
         }
         // An explicit `single` means that `of` is ignored on purpose.
-        if let Some((first, _)) = of.first().filter(|_| is_default(mode)) {
+        if is_default(mode)
+            && let Some((first, _)) = of.first()
+        {
+            let message = "`namespaces.of` has no effect: all orgs are in one namespace";
             let help = "for one namespace per org, add `mode: per-org` to `namespaces`";
-            idle(
-                cx,
-                "of",
-                "all orgs are in one namespace",
-                &first.place,
-                help,
-            );
+            cx.report_at(Code::FK0105, &first.place, message, help);
         }
         let name = option.as_ref().unwrap_or(name);
         check(cx, name);
@@ -116,51 +106,49 @@ impl<'a> Placement<'a> {
             .iter()
             .filter(|(key, _)| !known.contains(&key.value.as_str()))
         {
-            let message = format!("unknown org `{}` in `namespaces.of`", key.value);
-            cx.report(Problem::new(Code::FK0215, message).at(&key.place).help(
-                match near(&key.value, &known) {
-                    Some(name) => format!("did you mean `{name}`?"),
-                    None => names_or(
-                        "use the Name or the Domain of an org:",
-                        &known,
-                        "crypto-config.yaml has no organizations",
-                    ),
-                },
-            ));
+            let message = format!("unknown org `{key}` in `namespaces.of`");
+            let help = match near(&key.value, &known) {
+                Some(name) => format!("did you mean `{name}`?"),
+                None => names_or(
+                    "use the Name or the Domain of an org:",
+                    &known,
+                    "crypto-config.yaml has no organizations",
+                ),
+            };
+            cx.report_at(Code::FK0215, &key.place, message, help);
         }
         for org in orgs {
             let mut entries = entries(of, &org.short_name, &org.domain);
             let Some((key, name)) = entries.next() else {
-                if is_of_cluster(&org.namespace) {
-                    cx.report(would_be_in_clusters(org));
+                if is_system_namespace(&org.namespace) {
+                    cx.report(in_system_namespace(org));
                 }
                 continue;
             };
             for (other_key, other) in entries.filter(|(_, other)| other.value != name.value) {
                 let message = format!(
-                    "`namespaces.of` has two namespaces for the same org: `{}` for `{}`, and `{}` \
-                     for `{}`",
-                    name.value, key.value, other.value, other_key.value
+                    "`namespaces.of` has two namespaces for the same org: `{name}` for `{key}`, \
+                     and `{other}` for `{other_key}`"
                 );
+                let help =
+                    format!("remove one of them: `{key}` and `{other_key}` are the same org");
                 let problem = Problem::new(Code::FK0219, message)
                     .at(&other_key.place)
                     .at(&key.place);
-                cx.report(problem.help(format!(
-                    "remove one of them: `{}` and `{}` are the same org",
-                    key.value, other_key.value
-                )));
+                cx.report(problem.help(help));
             }
         }
     }
 }
 
-pub fn is_of_cluster(name: &str) -> bool {
+/// Whether a namespace exists in every cluster.
+pub fn is_system_namespace(name: &str) -> bool {
     ["default", "kube-system", "kube-public", "kube-node-lease"].contains(&name)
 }
 
 /// Reports an org that would be deployed to a namespace of Kubernetes itself only because of its
 /// name.
-fn would_be_in_clusters(org: &OrgDraft) -> Problem {
+fn in_system_namespace(org: &OrgDraft) -> Problem {
     let OrgDraft {
         short_name,
         namespace,
@@ -179,46 +167,30 @@ fn would_be_in_clusters(org: &OrgDraft) -> Problem {
         .help(help)
 }
 
-/// Reports a setting of the other mode.
-fn idle(cx: &Context<'_>, key: &str, why: &str, place: &Place, help: &str) {
-    cx.report(
-        Problem::new(
-            Code::FK0105,
-            format!("`namespaces.{key}` has no effect: {why}"),
-        )
-        .at(place)
-        .help(help),
-    );
-}
-
-fn one_for_all(cx: &Context<'_>, option: &Spanned<String>, mode: &Spanned<Choice<NamespaceMode>>) {
+fn report_namespace_option(
+    cx: &Context<'_>,
+    option: &Spanned<String>,
+    mode: &Spanned<Choice<NamespaceMode>>,
+) {
     let message = format!(
-        "`-n {}` cannot be used with `namespaces.mode: per-org`, where each org has its own \
-         namespace",
-        option.value
+        "`-n {option}` cannot be used with `namespaces.mode: per-org`, where each org has its own \
+         namespace"
     );
-    cx.report(
-        Problem::new(Code::FK0218, message)
-            .at(&option.place)
-            .at(&mode.place)
-            .help(format!(
-                "remove `-n` and set the namespaces in `namespaces.of`; for one common namespace, \
-                 use `--set namespaces.mode=single -n {}`",
-                option.value
-            )),
+    let help = format!(
+        "remove `-n` and set the namespaces in `namespaces.of`; for one common namespace, use \
+         `--set namespaces.mode=single -n {option}`"
     );
+    let problem = Problem::new(Code::FK0218, message)
+        .at(&option.place)
+        .at(&mode.place);
+    cx.report(problem.help(help));
 }
 
 fn check(cx: &Context<'_>, name: &Spanned<String>) {
     if let Err(reason) = names::check_namespace(name) {
-        cx.report(
-            Problem::new(
-                Code::FK0211,
-                format!("invalid namespace `{}`: {reason}", name.value),
-            )
-            .at(&name.place)
-            .help("use lower-case letters, digits and `-`; begin and end with a letter or a digit"),
-        );
+        let message = format!("invalid namespace `{name}`: {reason}");
+        let help = "use lower-case letters, digits and `-`; begin and end with a letter or a digit";
+        cx.report_at(Code::FK0211, &name.place, message, help);
     }
 }
 

@@ -1,7 +1,7 @@
 //! The users of an org: those of cryptogen, and the named ones of values.yaml.
 
 use super::orgs::{Expansion, check_file_name, ignored};
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::UserRole;
 use crate::input::given;
 use crate::input::values::UserSettings;
@@ -11,7 +11,8 @@ use crate::yaml::Spanned;
 
 impl Expansion<'_> {
     pub(super) fn users(&self, node_ous: NodeOus) -> Vec<User> {
-        let (users, domain) = (&self.spec.users, &self.spec.domain.value);
+        let users = &self.spec.users;
+        let domain = &self.spec.domain.value;
         let user = |name: &str, key_algorithm| User {
             common_name: format!("{name}@{domain}"),
             admin: false,
@@ -19,7 +20,8 @@ impl Expansion<'_> {
             named: None,
         };
         // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
-        let (mut all, mut algorithm) = (Vec::new(), KeyAlgorithm::Ecdsa);
+        let mut all = Vec::new();
+        let mut algorithm = KeyAlgorithm::Ecdsa;
         if self.kind == OrgKind::Peer {
             algorithm = self.key_algorithm(&users.public_key_algorithm);
             let count = self.count(&users.count, "Users.Count");
@@ -46,11 +48,14 @@ impl Expansion<'_> {
                 ..user(name, algorithm)
             };
             // Some file systems ignore case.
-            let is_same = |known: &&User| known.common_name.eq_ignore_ascii_case(&new.common_name);
-            if let Some(known) = all.iter().chain([&admin]).find(is_same) {
+            let duplicate = all
+                .iter()
+                .chain([&admin])
+                .find(|known| known.common_name.eq_ignore_ascii_case(&new.common_name));
+            if let Some(known) = duplicate {
                 let message = format!("the user `{}` already exists", known.common_name);
-                let problem = Problem::new(Code::FK0209, message).at(&name.place);
-                self.cx.report(problem.help("choose another name"));
+                let help = "choose another name";
+                self.cx.report_at(Code::FK0209, &name.place, message, help);
             }
             all.push(new);
         }
@@ -64,29 +69,32 @@ impl Expansion<'_> {
         settings: &UserSettings,
         node_ous: NodeOus,
     ) -> NamedUser {
-        let role = Some(&settings.role).filter(|role| role.is_set());
-        let role = role.and_then(|role| choice(self.cx, role, "role"));
+        let role = if settings.role.is_set() {
+            choice(self.cx, &settings.role, "role")
+        } else {
+            None
+        };
         if role == Some(UserRole::Admin) && node_ous.lists_admins() {
             let message = format!(
                 "`{name}` cannot be an administrator, because its organization has no NodeOUs"
             );
             let help = "set `EnableNodeOUs: true` in crypto-config.yaml (`fabkube explain keys`), \
                         or remove `role`";
-            let problem = Problem::new(Code::FK0335, message).at(&settings.role.place);
-            self.cx.report(problem.help(help));
+            self.cx
+                .report_at(Code::FK0335, &settings.role.place, message, help);
         }
         let namespace = &settings.secret_namespace;
-        let checked = [&namespace.value, &name.to_lowercase()]
-            .map(|label| names::check_label(label, names::LABEL_LIMIT));
-        if let (true, Some(Err(reason))) =
-            (given(namespace), checked.into_iter().find(Result::is_err))
+        let checked = names::check_label(namespace, names::LABEL_LIMIT)
+            .and_then(|()| names::check_label(&name.to_lowercase(), names::LABEL_LIMIT));
+        if given(namespace)
+            && let Err(reason) = checked
         {
             let message =
                 format!("the user `{name}` cannot have a Secret in `{namespace}`: {reason}");
-            let problem = Problem::new(Code::FK0211, message).at(&namespace.place);
-            self.cx.report(problem.help(
-                "use only letters, digits and `-` in the names of the user and the namespace",
-            ));
+            let help =
+                "use only letters, digits and `-` in the names of the user and the namespace";
+            self.cx
+                .report_at(Code::FK0211, &namespace.place, message, help);
         }
         let attributes = settings.attributes.iter();
         NamedUser {

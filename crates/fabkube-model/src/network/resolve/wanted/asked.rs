@@ -35,7 +35,7 @@ impl Asked {
                 } else {
                     versions::with_orderer_type(kind)
                 };
-                ask(format!("the OrdererType `{}`", kind.value), span);
+                ask(format!("the OrdererType `{kind}`"), span);
             }
             if channel.begins_with != Beginning::Block && purpose != Purpose::ChannelsAsWritten {
                 ask(

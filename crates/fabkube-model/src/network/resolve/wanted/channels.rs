@@ -83,27 +83,26 @@ impl<'a> WantedChannels<'a> {
             lock,
             &mut problems,
         );
-        let is_system = |channel: &Wanted| channel.begins_with == Beginning::SystemBlock;
+        let has_system_block = list
+            .iter()
+            .any(|channel| channel.begins_with == Beginning::SystemBlock);
         Self {
-            has_system_channel: system.is_some() || list.iter().any(is_system),
+            has_system_channel: system.is_some() || has_system_block,
             list,
             problems,
         }
     }
-}
 
-impl WantedChannels<'_> {
     /// The oldest MSP version among the channels of an org; `None` if it is in none. Channels that
     /// are created by a transaction do not count: they have the capabilities of the system
     /// channel.
     pub fn msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
-        let begins = |channel: &&Wanted| channel.begins_with != Beginning::Transaction;
         let msp_dir = org_dir.join("msp");
-        let has_org = |channel: &&Wanted| {
+        let channels = self.list.iter().filter(|channel| {
             let mut orgs = channel.profile.organizations().into_iter();
-            orgs.any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
-        };
-        let channels = self.list.iter().filter(begins).filter(has_org);
+            channel.begins_with != Beginning::Transaction
+                && orgs.any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
+        });
         let versions = channels.map(|channel| {
             let capabilities = channel.profile.capabilities.iter();
             let on = capabilities.flat_map(|map| map.iter().filter(|(_, on)| *on));
@@ -124,11 +123,11 @@ fn is_application_channel(profile: &Profile) -> bool {
 /// Whether it is an application channel that needs no system channel. Files for Fabric 1 may have
 /// an unused Orderer section in a channel's profile: such a profile has a Consortium and no
 /// policies.
-pub fn begins_by_itself(profile: &Profile) -> bool {
+pub fn is_standalone_channel(profile: &Profile) -> bool {
     let has_policies = profile
         .policies
         .as_ref()
-        .is_some_and(|policies| policies.iter().next().is_some());
+        .is_some_and(|policies| !policies.is_empty());
     is_application_channel(profile) && (has_policies || !has_consortium(profile))
 }
 
@@ -175,14 +174,12 @@ fn wanted<'a>(
                     continue;
                 }
                 if let Some(known) = channels.iter().find(|known| known.name == name.value) {
-                    let problem =
-                        Problem::new(Code::FK0231, format!("duplicate channel `{}`", name.value));
-                    problems.push(
-                        problem
-                            .at(&name.place)
-                            .at(&known.place)
-                            .help("remove one of them"),
-                    );
+                    let message = format!("duplicate channel `{name}`");
+                    let help = "remove one of them";
+                    let problem = Problem::new(Code::FK0231, message)
+                        .at(&name.place)
+                        .at(&known.place);
+                    problems.push(problem.help(help));
                     continue;
                 }
                 let Some(profile) = configtx.profiles.get(profile_name) else {
@@ -207,14 +204,11 @@ fn wanted<'a>(
     channels
 }
 
-/// Without channels in network.yaml: one for each suitable profile, named after it. If only one
-/// profile has no valid channel name, its channel is `mychannel`.
-fn from_profiles<'a>(
+/// The profiles that define application channels, with their names.
+fn channel_profiles<'a>(
     configtx: &'a ConfigTx,
     system: Option<&SystemChannel<'_>>,
-    lock: &Lock,
-    problems: &mut Problems,
-) -> Vec<Wanted<'a>> {
+) -> Vec<&'a (Spanned<String>, Spanned<Profile>)> {
     let is_candidate = if system.is_some() {
         is_created_channel
     } else {
@@ -235,18 +229,29 @@ fn from_profiles<'a>(
         candidates
             .retain(|(name, _)| system.is_some_and(|system| system.profile.value == name.value));
     }
-    let is_named = |name: &str| check_channel_name(name).is_ok();
+    candidates
+}
+
+/// Without channels in network.yaml: one for each suitable profile, named after it. If only one
+/// profile has no valid channel name, its channel is `mychannel`.
+fn from_profiles<'a>(
+    configtx: &'a ConfigTx,
+    system: Option<&SystemChannel<'_>>,
+    lock: &Lock,
+    problems: &mut Problems,
+) -> Vec<Wanted<'a>> {
+    let candidates = channel_profiles(configtx, system);
     let unnamed: Vec<&Spanned<String>> = candidates
         .iter()
         .map(|(name, _)| name)
-        .filter(|name| !is_named(name))
+        .filter(|name| check_channel_name(name).is_err())
         .collect();
     let default_is_free = !candidates
         .iter()
         .any(|(name, _)| name.value == DEFAULT_CHANNEL);
     let mut channels: Vec<Wanted> = Vec::new();
     for (key, profile) in candidates {
-        let name = if is_named(key) {
+        let name = if check_channel_name(key).is_ok() {
             key.value.clone()
         } else if unnamed.len() == 1 && default_is_free {
             DEFAULT_CHANNEL.to_owned()
@@ -262,8 +267,10 @@ fn from_profiles<'a>(
             place: key.place.clone(),
         });
     }
-    let is_default = |channel: &Wanted| channel.profile_name.eq_ignore_ascii_case(DEFAULT_CHANNEL);
-    if !unnamed.is_empty() && !channels.iter().all(is_default) {
+    let all_are_default = channels
+        .iter()
+        .all(|channel| channel.profile_name.eq_ignore_ascii_case(DEFAULT_CHANNEL));
+    if !unnamed.is_empty() && !all_are_default {
         let genesis_profile = system.map(|system| system.profile.as_str());
         let names = Names {
             channels: &channels,
@@ -306,8 +313,8 @@ pub fn unknown_profile(
     Problem::new(
         Code::FK0233,
         format!(
-            "the channel `{}` uses the profile `{}`, which configtx.yaml does not define",
-            channel.value, profile.value
+            "the channel `{channel}` uses the profile `{profile}`, which configtx.yaml does not \
+             define"
         ),
     )
     .at(&profile.place)

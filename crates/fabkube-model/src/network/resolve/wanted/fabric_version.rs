@@ -28,8 +28,12 @@ pub fn version(
     problems: &mut Problems,
 ) -> FabricVersion {
     let wanted = wanted(inputs);
-    let named = given(&wanted).then(|| named_version(&wanted, problems));
-    named.flatten().unwrap_or_else(|| chosen(inputs, channels))
+    if given(&wanted)
+        && let Some(version) = named_version(&wanted, problems)
+    {
+        return version;
+    }
+    chosen(inputs, channels)
 }
 
 /// Parses a version; `None`, and a problem, if it is invalid. Patch releases that are newer than
@@ -45,11 +49,8 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
                 let help = format!(
                     "if {version} exists, you can ignore this: fabkube treats it like {newest}"
                 );
-                problems.push(
-                    Problem::new(Code::FK0226, message)
-                        .at(&wanted.place)
-                        .help(help),
-                );
+                let problem = Problem::new(Code::FK0226, message).at(&wanted.place);
+                problems.push(problem.help(help));
             }
             Some(version)
         }
@@ -59,11 +60,8 @@ pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Optio
                 "write a release such as `{}`, or a release line: `{lines}`",
                 versions::DEFAULT
             );
-            problems.push(
-                Problem::new(Code::FK0213, reason)
-                    .at(&wanted.place)
-                    .help(help),
-            );
+            let problem = Problem::new(Code::FK0213, reason).at(&wanted.place);
+            problems.push(problem.help(help));
             None
         }
     }

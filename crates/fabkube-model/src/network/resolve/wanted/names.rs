@@ -3,6 +3,7 @@
 use super::Wanted;
 use crate::diag::{Code, Problem};
 use crate::lock::Lock;
+use crate::network::channel::is_channel_name_char;
 use crate::yaml::Spanned;
 
 /// The name of the channel if a single profile has no valid channel name.
@@ -13,12 +14,13 @@ const LONGEST: usize = 249;
 
 /// Turns the name of a profile into a valid channel name.
 pub fn channel_name(profile: &str) -> String {
-    let legal = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '.' || c == '-';
-    let name = profile
+    let name: String = profile
         .to_ascii_lowercase()
-        .replace(|c: char| !legal(c), "-");
-    let name = name.trim_start_matches(|c: char| !c.is_ascii_lowercase());
-    let name: String = name.chars().take(LONGEST).collect();
+        .chars()
+        .skip_while(|c| !c.is_ascii_lowercase())
+        .map(|c| if is_channel_name_char(c) { c } else { '-' })
+        .take(LONGEST)
+        .collect();
     if name.is_empty() {
         DEFAULT_CHANNEL.to_owned()
     } else {
@@ -44,10 +46,10 @@ impl Names<'_> {
             .iter()
             .map(|channel| channel.name.clone())
             .collect();
-        let is_taken = |i: &usize| names[..*i].contains(&names[*i]);
+        let duplicate = (0..names.len()).find(|&i| names[..i].contains(&names[i]));
         let is_lost = lock.channels.contains_key(DEFAULT_CHANNEL)
             && !names.iter().any(|name| name == DEFAULT_CHANNEL);
-        let problem = if let Some(i) = (0..names.len()).find(is_taken) {
+        let problem = if let Some(i) = duplicate {
             let message = format!(
                 "two profiles would get the same channel name `{}`",
                 names[i]
@@ -95,21 +97,16 @@ impl Names<'_> {
 
     /// The message with the chosen names.
     fn chosen(&self) -> String {
-        let is_unnamed = |channel: &&Wanted| {
+        let mut chosen = Vec::new();
+        for channel in self.channels {
             let profile = &channel.profile_name;
-            self.unnamed.iter().any(|name| name.value == *profile)
-        };
-        let chosen: Vec<String> = self
-            .channels
-            .iter()
-            .filter(is_unnamed)
-            .map(|channel| {
-                format!(
-                    "the profile `{}` becomes the channel `{}`",
-                    channel.profile_name, channel.name
-                )
-            })
-            .collect();
+            if self.unnamed.iter().any(|name| name.value == *profile) {
+                chosen.push(format!(
+                    "the profile `{profile}` becomes the channel `{}`",
+                    channel.name
+                ));
+            }
+        }
         chosen.join(", ")
     }
 }

@@ -2,12 +2,12 @@
 
 use super::Wanted;
 use super::channels::{
-    bad_name, begins_by_itself, is_system_channel, orderer_type, unknown_profile,
+    bad_name, is_standalone_channel, is_system_channel, orderer_type, unknown_profile,
 };
 use crate::diag::{Code, Problem, Problems};
 use crate::input::Inputs;
 use crate::input::configtx::{ConfigTx, Profile};
-use crate::input::crypto_config::{CryptoConfig, OrgSpec};
+use crate::input::crypto_config::CryptoConfig;
 use crate::lock::Lock;
 use crate::network::{Beginning, check_channel_name};
 use crate::yaml::Spanned;
@@ -43,7 +43,7 @@ pub fn system_channel<'a>(
     let profiles = &inputs.configtx.as_ref()?.content.profiles;
     if profiles
         .iter()
-        .any(|(_, profile)| begins_by_itself(profile))
+        .any(|(_, profile)| is_standalone_channel(profile))
     {
         return None;
     }
@@ -53,43 +53,39 @@ pub fn system_channel<'a>(
         .collect();
     let (first, first_profile) = candidates.first()?;
     let orderers = count_orderers(&inputs.crypto_config);
-    let several = candidates
-        .iter()
-        .find(|(_, profile)| orderer_type(profile) == Some("etcdraft"))
-        .filter(|_| orderers > 1 && orderer_type(first_profile) == Some("solo"));
-    let Some((profile, _)) = several else {
+    let replacement = if orderers > 1 && orderer_type(first_profile) == Some("solo") {
+        candidates
+            .iter()
+            .find(|(_, profile)| orderer_type(profile) == Some("etcdraft"))
+    } else {
+        None
+    };
+    let Some((profile, _)) = replacement else {
         return Some(SystemChannel {
             profile: first,
             name,
         });
     };
     let message = format!(
-        "the system channel uses the profile `{}`, not `{}`: `solo` supports only one orderer, \
-         but crypto-config.yaml has {orderers}",
-        profile.value, first.value
+        "the system channel uses the profile `{profile}`, not `{first}`: `solo` supports only one \
+         orderer, but crypto-config.yaml has {orderers}"
     );
     let help = format!(
         "to use `solo`, keep only one orderer in crypto-config.yaml and write `network: \
-         {{genesisProfile: {}}}` in network.yaml",
-        first.value
+         {{genesisProfile: {first}}}` in network.yaml"
     );
-    problems.push(
-        Problem::new(Code::FK0300, message)
-            .at(&profile.place)
-            .at(&first.place)
-            .help(help),
-    );
+    let problem = Problem::new(Code::FK0300, message)
+        .at(&profile.place)
+        .at(&first.place);
+    problems.push(problem.help(help));
     Some(SystemChannel { profile, name })
 }
 
 fn count_orderers(crypto_config: &CryptoConfig) -> usize {
-    let of_org = |org: &OrgSpec| {
-        org.specs.len() + usize::try_from(org.template.count.value).unwrap_or_default()
-    };
     crypto_config
         .orderer_orgs
         .iter()
-        .map(|org| of_org(org))
+        .map(|org| org.specs.len() + usize::try_from(org.template.count.value).unwrap_or_default())
         .sum()
 }
 

@@ -36,7 +36,8 @@ pub fn settings(cx: &Context<'_>) -> Settings {
     let image = &all.fabkube.image;
     let is_named = given(&image.repository) && (given(&image.tag) || given(&image.digest));
     let image = is_named.then(|| settings::image(cx, image, ""));
-    let (enabled, schedule) = (&all.operator.enabled, &all.backup.schedule);
+    let enabled = &all.operator.enabled;
+    let schedule = &all.backup.schedule;
     if image.is_none() && enabled.value {
         cx.report(missing_image("the operator", "`fabkube apply`").at(&enabled.place));
     } else if image.is_none() && given(schedule) {
@@ -50,18 +51,18 @@ pub fn settings(cx: &Context<'_>) -> Settings {
             .rsplit_once('-')
             .is_some_and(|(_, digest)| hex::decode(digest).is_ok_and(|bytes| bytes.len() == 6));
         if !is_id {
-            let problem = Problem::new(
-                Code::FK0928,
-                format!("invalid ID `{}` in `operator.allow`", entry.value),
-            );
+            let message = format!("invalid ID `{entry}` in `operator.allow`");
             let help = "remove it; if the operator needs consent, `fabkube status` shows the ID, \
                         such as `downgrade-5874c997aba6`";
-            cx.report(problem.at(&entry.place).help(help));
+            cx.report_at(Code::FK0928, &entry.place, message, help);
         }
     }
 
     Settings {
-        operator: (image.clone().filter(|_| enabled.value)).map(|image| operator(cx, image)),
+        operator: match &image {
+            Some(image) if enabled.value => Some(operator(cx, image.clone())),
+            _ => None,
+        },
         allowed: all
             .operator
             .allow
@@ -75,17 +76,10 @@ pub fn settings(cx: &Context<'_>) -> Settings {
 
 fn operator(cx: &Context<'_>, image: Image) -> Operator {
     let labels = names::labels(&cx.network, "fabkube", names::OPERATOR, None);
-    let (name, settings) = (
-        names::operator(&cx.network),
-        cx.inputs.values.pod(names::OPERATOR),
-    );
-    let mut workload = pod::workload(
-        cx,
-        &name,
-        "",
-        &settings,
-        pod::Base::new(labels.clone(), image),
-    );
+    let name = names::operator(&cx.network);
+    let settings = cx.inputs.values.pod(names::OPERATOR);
+    let base = pod::Base::new(labels.clone(), image);
+    let mut workload = pod::workload(cx, &name, "", &settings, base);
     workload.template.pod.topology_spread_constraints.clear();
     Operator {
         workload,
@@ -103,26 +97,21 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
         };
     }
 
-    let report = |message: String, place, help: &str| {
-        cx.report(Problem::new(Code::FK0763, message).at(place).help(help));
-    };
     if matches!(store, Store::Folder { .. }) {
         let message = "scheduled backups cannot be written to a folder on your machine";
         let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
-        report(message.to_owned(), &schedule.place, help);
+        cx.report_at(Code::FK0763, &schedule.place, message, help);
     }
     if !schedule.starts_with('@') && !is_cron(schedule) {
+        let message = format!("invalid schedule `{schedule}`");
         let help =
             "write minute, hour, day, month and weekday: `0 3 * * *` is every night at three";
-        report(
-            format!("invalid schedule `{schedule}`"),
-            &schedule.place,
-            help,
-        );
+        cx.report_at(Code::FK0763, &schedule.place, message, help);
     }
     if keep.value < 1 {
-        let message = format!("invalid number of backups to keep: `{}`", keep.value);
-        report(message, &keep.place, "write a number of at least 1");
+        let message = format!("invalid number of backups to keep: `{keep}`");
+        let help = "write a number of at least 1";
+        cx.report_at(Code::FK0763, &keep.place, message, help);
     }
     let schedule = Schedule {
         cron: schedule.value.clone(),
@@ -137,14 +126,16 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
 /// Checks the number of fields, and the highest value of each. Kubernetes checks the rest.
 fn is_cron(schedule: &str) -> bool {
     let fields: Vec<_> = schedule.split_whitespace().collect();
-    let fits = |(field, limit): (&&str, u32)| {
-        let values = field.split(',').flat_map(|item| item.split('/').take(1));
-        let mut numbers = values
-            .flat_map(|range| range.split('-'))
-            .flat_map(str::parse::<u32>);
-        numbers.all(|number| number <= limit)
-    };
-    fields.len() == 5 && fields.iter().zip([59, 23, 31, 12, 6]).all(fits)
+    let limits = [59, 23, 31, 12, 6];
+    fields.len() == limits.len()
+        && fields.iter().zip(limits).all(|(field, limit)| {
+            field
+                .split(',')
+                .flat_map(|item| item.split('/').take(1))
+                .flat_map(|range| range.split('-'))
+                .flat_map(str::parse::<u32>)
+                .all(|number| number <= limit)
+        })
 }
 
 fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
@@ -156,56 +147,29 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
         ..
     } = given;
     settings::check_name(cx, claim, "a PersistentVolumeClaim", IN_FIRST_NAMESPACE);
-    let url = |url: &Spanned<String>| {
-        let below = url.strip_prefix("https://").or(url.strip_prefix("http://"));
-        if input::given(url)
-            && below.is_none_or(|rest| {
-                !rest.trim_end_matches('/').contains('/') || rest.contains(['@', '?'])
-            })
-        {
-            let shown = addresses::without_user(url.split('?').next().unwrap_or_default());
-            let problem = Problem::new(Code::FK0224, format!("invalid URL `{shown}`"));
-            let help = "write `https://HOST/BUCKET` or `https://HOST/CONTAINER` without `?` and \
-                        `@`; credentials belong in the `secret`";
-            cx.report(problem.at(&url.place).help(help));
-        }
-        if url.starts_with("http://") {
-            let problem = Problem::new(Code::FK0768, "the store for backups has no TLS");
-            let help = "write `https://`; otherwise, others on the way can delete your backups";
-            cx.report(problem.at(&url.place).help(help));
-        }
-        url.trim_end_matches('/').to_owned()
-    };
     for (setting, url) in [
         (&s3.region, &s3.url),
         (&s3.secret, &s3.url),
         (&azure.secret, &azure.url),
     ] {
         if input::given(setting) && !input::given(url) {
-            let problem = Problem::new(Code::FK0763, "this store for backups has no `url`");
-            cx.report(
-                problem
-                    .at(&setting.place)
-                    .help("add `url`, or remove this setting"),
-            );
+            let message = "this store for backups has no `url`";
+            let help = "add `url`, or remove this setting";
+            cx.report_at(Code::FK0763, &setting.place, message, help);
         }
     }
-    let secret = |name: &Spanned<String>| {
-        settings::check_name(cx, name, "a Secret", IN_FIRST_NAMESPACE);
-        input::given(name).then(|| name.value.clone())
-    };
 
     let of_folder = Store::Folder {
         path: input::given_or(folder, "backups").into(),
     };
     let of_s3 = Store::S3 {
-        url: url(&s3.url),
+        url: store_url(cx, &s3.url),
         region: input::given_or(&s3.region, "us-east-1").to_owned(),
-        secret: secret(&s3.secret),
+        secret: store_secret(cx, &s3.secret),
     };
     let of_azure = Store::Azure {
-        url: url(&azure.url),
-        secret: secret(&azure.secret),
+        url: store_url(cx, &azure.url),
+        secret: store_secret(cx, &azure.secret),
     };
     let of_claim = Store::Claim {
         name: claim.value.clone(),
@@ -226,4 +190,32 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
         cx.report(problem.help("keep one of `folder`, `claim`, `s3` and `azure`"));
     }
     stores.pop().map_or(of_folder, |(_, store)| store)
+}
+
+/// Checks the URL of a bucket or container, and removes a trailing slash.
+fn store_url(cx: &Context<'_>, url: &Spanned<String>) -> String {
+    let below = url.strip_prefix("https://").or(url.strip_prefix("http://"));
+    if input::given(url)
+        && below.is_none_or(|rest| {
+            !rest.trim_end_matches('/').contains('/') || rest.contains(['@', '?'])
+        })
+    {
+        let shown = addresses::without_user(url.split('?').next().unwrap_or_default());
+        let message = format!("invalid URL `{shown}`");
+        let help = "write `https://HOST/BUCKET` or `https://HOST/CONTAINER` without `?` and `@`; \
+                    credentials belong in the `secret`";
+        cx.report_at(Code::FK0224, &url.place, message, help);
+    }
+    if url.starts_with("http://") {
+        let message = "the store for backups has no TLS";
+        let help = "write `https://`; otherwise, others on the way can delete your backups";
+        cx.report_at(Code::FK0768, &url.place, message, help);
+    }
+    url.trim_end_matches('/').to_owned()
+}
+
+/// The Secret with the credentials of a store, if it is set.
+fn store_secret(cx: &Context<'_>, name: &Spanned<String>) -> Option<String> {
+    settings::check_name(cx, name, "a Secret", IN_FIRST_NAMESPACE);
+    input::given(name).then(|| name.value.clone())
 }

@@ -35,30 +35,29 @@ pub fn build_images(
         ("java", "chaincode.java.runtime", format!("javaenv:{shims}")),
         ("node", "chaincode.node.runtime", node),
     ];
-    let image = |(name, key, default)| {
+    let mut images = BTreeMap::new();
+    for (name, key, default) in defaults {
         let Some(text) = own.get(key).filter(|text| given(text)) else {
-            return (
-                name,
-                settings::with_registry(cx, &format!("hyperledger/fabric-{default}")),
-            );
+            let image = settings::with_registry(cx, &format!("hyperledger/fabric-{default}"));
+            images.insert(name, image);
+            continue;
         };
         // fabric `core/chaincode/platforms/util/utils.go`, GetDockerImageFromConfig.
-        let image = text
+        let mut image = text
             .replace("$(DOCKER_NS)", "hyperledger")
             .replace("$(BASE_DOCKER_NS)", "hyperledger")
             .replace("$(TWO_DIGIT_VERSION)", &line)
             .replace("$(PROJECT_VERSION)", &version.to_string())
             .replace("$(ARCH)-$(BASE_VERSION)", &format!("amd64-{base}"));
         // A variable overrides the file, and reaches the peer as it is.
-        if env
+        let is_variable = env
             .iter()
-            .any(|set| set.value.as_ref() == Some(&text.value))
-        {
-            return (name, image);
+            .any(|set| set.value.as_ref() == Some(&text.value));
+        if !is_variable {
+            image = settings::with_registry(cx, &image);
+            put(config, key, image.as_str().into());
         }
-        let image = settings::with_registry(cx, &image);
-        put(config, key, image.as_str().into());
-        (name, image)
-    };
-    defaults.map(image).into()
+        images.insert(name, image);
+    }
+    images
 }

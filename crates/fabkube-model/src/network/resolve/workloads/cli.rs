@@ -1,6 +1,6 @@
 //! The CLI pods of orgs: which nodes they reach, with which identity and which root certificates.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::given;
 use crate::input::values::CliSettings;
 use crate::network::resolve::context::Context;
@@ -28,14 +28,9 @@ pub fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<Cli> {
         hosts: Some(&plan.external.hosts),
         ..pod::Base::new(labels, image(cx, &own))
     };
+    let of_pod = cx.inputs.values.pod_of(&org.domain, "cli");
     Some(Cli {
-        workload: pod::workload(
-            cx,
-            &name,
-            &org.namespace,
-            &cx.inputs.values.pod_of(&org.domain, "cli"),
-            base,
-        ),
+        workload: pod::workload(cx, &name, &org.namespace, &of_pod, base),
         roots_secret: names::cli_roots(&name),
         roots: plan.roster.orgs.iter().map(root).collect(),
         env: env(cx, plan, org, &own),
@@ -61,11 +56,9 @@ pub fn warn_of_tools(cx: &Context<'_>, orgs: &[Org]) {
          image for this version",
         cx.version
     );
-    let problem = Problem::new(Code::FK0723, message).at(&without.enabled.place);
-    cx.report(problem.help(
-        "to get both, use your own image with Fabric's programs: `cli: {image: {repository: …, \
-         tag: …}}`",
-    ));
+    let help = "to get both, use your own image with Fabric's programs: `cli: {image: {repository: \
+                …, tag: …}}`";
+    cx.report_at(Code::FK0723, &without.enabled.place, message, help);
 }
 
 fn image(cx: &Context<'_>, own: &CliSettings) -> Image {
@@ -110,17 +103,11 @@ fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> 
     if org.kind == OrgKind::Peer {
         env.extend(first_node(org).map(|peer| ("CORE_PEER_ADDRESS", peer.address.clone())));
     }
-    let ordering = || {
-        plan.roster
-            .orgs
-            .iter()
-            .filter(|org| org.kind == OrgKind::Orderer && !org.nodes.is_empty())
-    };
     // Prefer the org's own orderers.
-    if let Some(first) = ordering()
-        .find(|other| other.id == org.id)
-        .or(ordering().next())
-    {
+    let ordering = std::iter::once(org)
+        .chain(&plan.roster.orgs)
+        .find(|org| org.has_orderers());
+    if let Some(first) = ordering {
         env.extend(first_node(first).map(|orderer| ("ORDERER_ADDRESS", orderer.address.clone())));
         env.push(("ORDERER_CA", root_path(first)));
     }
@@ -157,12 +144,12 @@ fn endpoints(plan: &Plan<'_>, own: &OrgDraft) -> String {
         for node in &org.nodes {
             let word = of_nodes.word(&node.name, &node.namespace);
             let endpoint = plan.endpoints.of(node.id);
-            endpoints.push(export(
-                &format!("ADDRESS_{word}"),
-                endpoint.address.as_str(),
-            ));
-            let admin = admin_address(endpoint).filter(|_| org.id == own.id);
-            endpoints.extend(admin.map(|admin| export(&format!("ADMIN_ADDRESS_{word}"), &admin)));
+            endpoints.push(export(&format!("ADDRESS_{word}"), &endpoint.address));
+            if org.id == own.id
+                && let Some(admin) = admin_address(endpoint)
+            {
+                endpoints.push(export(&format!("ADMIN_ADDRESS_{word}"), &admin));
+            }
         }
     }
     endpoints.concat()
@@ -182,7 +169,9 @@ struct Words<'a> {
 impl<'a> Words<'a> {
     fn of(names: impl Iterator<Item = &'a str>) -> Self {
         let mut uses = BTreeMap::new();
-        names.for_each(|name| *uses.entry(name).or_default() += 1);
+        for name in names {
+            *uses.entry(name).or_default() += 1;
+        }
         Self { uses }
     }
 

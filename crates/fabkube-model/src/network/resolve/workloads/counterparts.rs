@@ -143,11 +143,8 @@ pub fn derive(features: &Features, mut own: Overrides, config: &mut Value) -> Ov
 /// Each is a key, another key that follows it, and the value for that one.
 fn consequences(features: &Features, own: &Overrides) -> Vec<(&'static str, &'static str, Free)> {
     let follow = |cause: Timer, timer: Timer| {
-        (
-            cause.key,
-            timer.key,
-            Free::Text(timer.matching(cause, cause.of(own))),
-        )
+        let value = timer.matching(cause, cause.of(own));
+        (cause.key, timer.key, Free::Text(value))
     };
     let mut all = Vec::new();
     for pair in PAIRS.iter().filter(|pair| pair.shorter.role == Role::Peer) {

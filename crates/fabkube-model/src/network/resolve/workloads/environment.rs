@@ -36,156 +36,145 @@ pub struct Peer<'a> {
     pub runtime: &'a ChaincodeRuntime,
 }
 
+/// Variables in the order in which they are set.
+struct Env(Vec<EnvVar>);
+
+impl Env {
+    /// Starts with the variables that every node has.
+    fn new(settings: &NodeSettings) -> Self {
+        let mut all = vec![EnvVar::plain("FABRIC_CFG_PATH", PATHS.config)];
+        all.extend(operations::logging(settings));
+        Self(all)
+    }
+
+    fn set(&mut self, name: &str, value: impl Into<String>) {
+        self.0.push(EnvVar::plain(name, value));
+    }
+
+    fn extend(&mut self, variables: impl IntoIterator<Item = EnvVar>) {
+        self.0.extend(variables);
+    }
+}
+
 /// A peer's variables.
 pub fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
-    let Common {
-        cx,
-        settings,
-        msp_id,
-        draft,
-        operations,
-    } = *common;
-    let Peer {
-        address,
-        external,
-        bootstrap,
-        chaincode,
-        database,
-        runtime,
-    } = *peer;
-    let (msp, tls, data) = (PATHS.msp, PATHS.tls, PATHS.peer_data);
-    let mut all = beginning(settings);
-    let chaincode_address = match runtime.docker().map(|docker| &docker.host) {
+    let Common { cx, draft, .. } = *common;
+    let data = PATHS.peer_data;
+    let mut env = Env::new(common.settings);
+    let chaincode_address = match peer.runtime.docker().map(|docker| &docker.host) {
         // Chaincodes in a machine's Docker cannot use the cluster's DNS, and reach pods only by IP
         // address.
         Some(DockerHost::Machine(_)) => {
-            all.push(EnvVar::of_pod("POD_IP", "status.podIP"));
+            env.extend([EnvVar::of_pod("POD_IP", "status.podIP")]);
             format!("$(POD_IP):{}", port::PEER_CHAINCODE)
         }
         Some(DockerHost::Pod(_) | DockerHost::Org) | None => {
-            format!(
-                "{}:{chaincode}",
-                cx.service_fqdn(&draft.name, &draft.namespace)
-            )
+            let host = cx.service_fqdn(&draft.name, &draft.namespace);
+            format!("{host}:{}", peer.chaincode)
         }
     };
-    all.extend(env([
-        ("CORE_PEER_ID", draft.common_name.clone()),
-        ("CORE_PEER_NETWORKID", cx.network.clone()),
-        ("CORE_PEER_ADDRESS", address.to_owned()),
-        (
-            "CORE_PEER_LISTENADDRESS",
-            format!("0.0.0.0:{}", port::PEER_GRPC),
-        ),
-    ]));
-    all.push(EnvVar::expanded(
+    env.set("CORE_PEER_ID", &draft.common_name);
+    env.set("CORE_PEER_NETWORKID", &cx.network);
+    env.set("CORE_PEER_ADDRESS", peer.address);
+    env.set("CORE_PEER_LISTENADDRESS", listen_address(port::PEER_GRPC));
+    env.extend([EnvVar::expanded(
         "CORE_PEER_CHAINCODEADDRESS",
         chaincode_address,
-    ));
-    all.extend(env([
-        (
-            "CORE_PEER_CHAINCODELISTENADDRESS",
-            format!("0.0.0.0:{}", port::PEER_CHAINCODE),
-        ),
-        (
-            "CORE_PEER_GOSSIP_BOOTSTRAP",
-            format!("{bootstrap}:{}", port::PEER_GRPC),
-        ),
-        ("CORE_PEER_GOSSIP_EXTERNALENDPOINT", external.to_owned()),
-        ("CORE_PEER_LOCALMSPID", msp_id.to_owned()),
-        ("CORE_PEER_MSPCONFIGPATH", msp.to_owned()),
-        ("CORE_PEER_TLS_ENABLED", is_on(cx.tls)),
-        ("CORE_PEER_TLS_CERT_FILE", format!("{tls}/tls.crt")),
-        ("CORE_PEER_TLS_KEY_FILE", format!("{tls}/tls.key")),
-        ("CORE_PEER_TLS_ROOTCERT_FILE", format!("{tls}/ca.crt")),
-        ("CORE_PEER_FILESYSTEMPATH", data.to_owned()),
-    ]));
+    )]);
+    env.set(
+        "CORE_PEER_CHAINCODELISTENADDRESS",
+        listen_address(port::PEER_CHAINCODE),
+    );
+    let bootstrap = format!("{}:{}", peer.bootstrap, port::PEER_GRPC);
+    env.set("CORE_PEER_GOSSIP_BOOTSTRAP", bootstrap);
+    env.set("CORE_PEER_GOSSIP_EXTERNALENDPOINT", peer.external);
+    env.set("CORE_PEER_LOCALMSPID", common.msp_id);
+    env.set("CORE_PEER_MSPCONFIGPATH", PATHS.msp);
+    env.set("CORE_PEER_TLS_ENABLED", is_on(cx.tls));
+    env.set("CORE_PEER_TLS_CERT_FILE", tls_file("tls.crt"));
+    env.set("CORE_PEER_TLS_KEY_FILE", tls_file("tls.key"));
+    env.set("CORE_PEER_TLS_ROOTCERT_FILE", tls_file("ca.crt"));
+    env.set("CORE_PEER_FILESYSTEMPATH", data);
     if cx.version.features().snapshots {
-        all.extend(env([(
-            "CORE_LEDGER_SNAPSHOTS_ROOTDIR",
-            format!("{data}/snapshots"),
-        )]));
+        env.set("CORE_LEDGER_SNAPSHOTS_ROOTDIR", format!("{data}/snapshots"));
     }
-    all.extend(state_database::address(database));
-    all.extend(operations::env(operations, Role::Peer, &draft.name));
-    if !matches!(runtime, ChaincodeRuntime::None) && cx.version.features().ccaas_builder {
+    env.extend(state_database::address(peer.database));
+    env.extend(operations::env(common.operations, Role::Peer, &draft.name));
+
+    if !matches!(peer.runtime, ChaincodeRuntime::None) && cx.version.features().ccaas_builder {
         let config = format!("{{\"peername\":\"{}\"}}", draft.name);
-        all.extend(env([("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG", config)]));
+        env.set("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG", config);
     }
-    if let Some(docker) = runtime.docker() {
-        all.extend(env([("CORE_VM_ENDPOINT", docker.endpoint.clone())]));
+    if let Some(docker) = peer.runtime.docker() {
+        env.set("CORE_VM_ENDPOINT", &docker.endpoint);
     }
-    if let ChaincodeRuntime::K8s(builder) = runtime {
-        all.extend(env([
-            ("FABRIC_K8S_BUILDER_NAMESPACE", builder.namespace.clone()),
-            ("FABRIC_K8S_BUILDER_SERVICE_ACCOUNT", builder.name.clone()),
-            (
-                "FABRIC_K8S_BUILDER_OBJECT_NAME_PREFIX",
-                builder.prefix.clone(),
-            ),
-        ]));
+    if let ChaincodeRuntime::K8s(builder) = peer.runtime {
+        env.set("FABRIC_K8S_BUILDER_NAMESPACE", &builder.namespace);
+        env.set("FABRIC_K8S_BUILDER_SERVICE_ACCOUNT", &builder.name);
+        env.set("FABRIC_K8S_BUILDER_OBJECT_NAME_PREFIX", &builder.prefix);
     }
-    all.extend(state_database::credentials(database));
-    all
+    env.extend(state_database::credentials(peer.database));
+    env.0
 }
 
 /// An orderer's variables.
 pub fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
-    let Common {
-        cx,
-        settings,
-        msp_id,
-        draft,
-        operations,
-    } = *common;
-    let (msp, tls, data) = (PATHS.msp, PATHS.tls, PATHS.orderer_data);
-    let (certificate, key, ca) = (
-        format!("{tls}/tls.crt"),
-        format!("{tls}/tls.key"),
-        format!("[{tls}/ca.crt]"),
-    );
-    let features = cx.version.features();
-    let mut all = beginning(settings);
-    all.extend(env([
-        ("ORDERER_GENERAL_LISTENADDRESS", "0.0.0.0".to_owned()),
-        ("ORDERER_GENERAL_LISTENPORT", port::ORDERER_GRPC.to_string()),
-        ("ORDERER_GENERAL_LOCALMSPID", msp_id.to_owned()),
-        ("ORDERER_GENERAL_LOCALMSPDIR", msp.to_owned()),
-        ("ORDERER_GENERAL_TLS_ENABLED", is_on(cx.tls)),
-        ("ORDERER_GENERAL_TLS_CERTIFICATE", certificate.clone()),
-        ("ORDERER_GENERAL_TLS_PRIVATEKEY", key.clone()),
-        ("ORDERER_GENERAL_TLS_ROOTCAS", ca.clone()),
-    ]));
+    let certificate = tls_file("tls.crt");
+    let key = tls_file("tls.key");
+    let ca = format!("[{}/ca.crt]", PATHS.tls);
+    let features = common.cx.version.features();
+
+    let mut env = Env::new(common.settings);
+    env.set("ORDERER_GENERAL_LISTENADDRESS", "0.0.0.0");
+    env.set("ORDERER_GENERAL_LISTENPORT", port::ORDERER_GRPC.to_string());
+    env.set("ORDERER_GENERAL_LOCALMSPID", common.msp_id);
+    env.set("ORDERER_GENERAL_LOCALMSPDIR", PATHS.msp);
+    env.set("ORDERER_GENERAL_TLS_ENABLED", is_on(common.cx.tls));
+    env.set("ORDERER_GENERAL_TLS_CERTIFICATE", &certificate);
+    env.set("ORDERER_GENERAL_TLS_PRIVATEKEY", &key);
+    env.set("ORDERER_GENERAL_TLS_ROOTCAS", &ca);
     if ordering.cluster == ClusterPort::Own
         || (ordering.cluster == ClusterPort::Shared && !features.cluster_shows_server_certificate)
     {
-        all.extend(env([
-            (
-                "ORDERER_GENERAL_CLUSTER_CLIENTCERTIFICATE",
-                certificate.clone(),
-            ),
-            ("ORDERER_GENERAL_CLUSTER_CLIENTPRIVATEKEY", key.clone()),
-            ("ORDERER_GENERAL_CLUSTER_ROOTCAS", ca.clone()),
-        ]));
+        env.set("ORDERER_GENERAL_CLUSTER_CLIENTCERTIFICATE", &certificate);
+        env.set("ORDERER_GENERAL_CLUSTER_CLIENTPRIVATEKEY", &key);
+        env.set("ORDERER_GENERAL_CLUSTER_ROOTCAS", ca);
     }
     if ordering.cluster == ClusterPort::Own {
-        all.extend(env([
-            (
-                "ORDERER_GENERAL_CLUSTER_LISTENADDRESS",
-                "0.0.0.0".to_owned(),
-            ),
-            (
-                "ORDERER_GENERAL_CLUSTER_LISTENPORT",
-                port::ORDERER_CLUSTER.to_string(),
-            ),
-            (
-                "ORDERER_GENERAL_CLUSTER_SERVERCERTIFICATE",
-                certificate.clone(),
-            ),
-            ("ORDERER_GENERAL_CLUSTER_SERVERPRIVATEKEY", key.clone()),
-        ]));
+        let port = port::ORDERER_CLUSTER.to_string();
+        env.set("ORDERER_GENERAL_CLUSTER_LISTENADDRESS", "0.0.0.0");
+        env.set("ORDERER_GENERAL_CLUSTER_LISTENPORT", port);
+        env.set("ORDERER_GENERAL_CLUSTER_SERVERCERTIFICATE", &certificate);
+        env.set("ORDERER_GENERAL_CLUSTER_SERVERPRIVATEKEY", &key);
     }
-    let (method, file) = if features.genesis_method {
+    env.extend(bootstrap(common.cx, ordering));
+    if features.channel_participation {
+        let address = listen_address(port::ORDERER_ADMIN);
+        let admins = format!("[{}/admins.crt]", PATHS.tls);
+        env.set("ORDERER_CHANNELPARTICIPATION_ENABLED", "true");
+        env.set("ORDERER_ADMIN_LISTENADDRESS", address);
+        env.set("ORDERER_ADMIN_TLS_ENABLED", "true");
+        env.set("ORDERER_ADMIN_TLS_CERTIFICATE", certificate);
+        env.set("ORDERER_ADMIN_TLS_PRIVATEKEY", key);
+        env.set("ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED", "true");
+        env.set("ORDERER_ADMIN_TLS_CLIENTROOTCAS", admins);
+    }
+    let name = &common.draft.name;
+    env.extend(operations::env(common.operations, Role::Orderer, name));
+
+    let data = PATHS.orderer_data;
+    env.set("ORDERER_FILELEDGER_LOCATION", data);
+    env.set("ORDERER_CONSENSUS_WALDIR", format!("{data}/etcdraft/wal"));
+    env.set(
+        "ORDERER_CONSENSUS_SNAPDIR",
+        format!("{data}/etcdraft/snapshot"),
+    );
+    env.0
+}
+
+/// The variables that start an orderer with or without the genesis block of a system channel.
+fn bootstrap(cx: &Context<'_>, ordering: &Ordering) -> Vec<EnvVar> {
+    let (method, file) = if cx.version.features().genesis_method {
         (
             "ORDERER_GENERAL_GENESISMETHOD",
             "ORDERER_GENERAL_GENESISFILE",
@@ -196,46 +185,17 @@ pub fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
             "ORDERER_GENERAL_BOOTSTRAPFILE",
         )
     };
-    match &ordering.genesis {
-        Some(_) => all.extend(env([
-            (method, "file".to_owned()),
-            (file, format!("{}/genesis.block", PATHS.genesis)),
-        ])),
-        None => all.extend(env([(method, "none".to_owned())])),
+    if ordering.genesis.is_none() {
+        return vec![EnvVar::plain(method, "none")];
     }
-    if features.channel_participation {
-        all.extend(env([
-            ("ORDERER_CHANNELPARTICIPATION_ENABLED", "true".to_owned()),
-            (
-                "ORDERER_ADMIN_LISTENADDRESS",
-                format!("0.0.0.0:{}", port::ORDERER_ADMIN),
-            ),
-            ("ORDERER_ADMIN_TLS_ENABLED", "true".to_owned()),
-            ("ORDERER_ADMIN_TLS_CERTIFICATE", certificate),
-            ("ORDERER_ADMIN_TLS_PRIVATEKEY", key),
-            ("ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED", "true".to_owned()),
-            (
-                "ORDERER_ADMIN_TLS_CLIENTROOTCAS",
-                format!("[{tls}/admins.crt]"),
-            ),
-        ]));
-    }
-    all.extend(operations::env(operations, Role::Orderer, &draft.name));
-    all.extend(env([
-        ("ORDERER_FILELEDGER_LOCATION", data.to_owned()),
-        ("ORDERER_CONSENSUS_WALDIR", format!("{data}/etcdraft/wal")),
-        (
-            "ORDERER_CONSENSUS_SNAPDIR",
-            format!("{data}/etcdraft/snapshot"),
-        ),
-    ]));
-    all
+    let block = format!("{}/genesis.block", PATHS.genesis);
+    vec![EnvVar::plain(method, "file"), EnvVar::plain(file, block)]
 }
 
 /// The variables for mutual TLS. A node trusts the TLS CAs of its channels, but needs its own
 /// before it joins one. `own` can also ask for client certificates.
 pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> {
-    let ca = format!("{}/ca.crt", PATHS.tls);
+    let ca = tls_file("ca.crt");
     let (required, roots, ca) = match role {
         Role::Peer => (
             "CORE_PEER_TLS_CLIENTAUTHREQUIRED",
@@ -248,7 +208,6 @@ pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> 
             format!("[{ca}]"),
         ),
     };
-    let key = |variable: &'static str| variable.split_once('_').map_or(variable, |(_, key)| key);
     let mut all = Vec::new();
     if cx.has_mutual_tls() && own.get(key(required)).is_none() {
         all.push(EnvVar::plain(required, "true"));
@@ -271,17 +230,19 @@ pub fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> 
     all
 }
 
-/// The first variables of every node.
-fn beginning(settings: &NodeSettings) -> Vec<EnvVar> {
-    let mut all = env([("FABRIC_CFG_PATH", PATHS.config.to_owned())]);
-    all.extend(operations::logging(settings));
-    all
+/// A variable without its prefix, which is its key in [`Overrides`].
+fn key(variable: &str) -> &str {
+    variable.split_once('_').map_or(variable, |(_, key)| key)
 }
 
 fn is_on(tls: Tls) -> String {
     (tls == Tls::On).to_string()
 }
 
-fn env<const N: usize>(pairs: [(&'static str, String); N]) -> Vec<EnvVar> {
-    pairs.map(|(name, value)| EnvVar::plain(name, value)).into()
+fn tls_file(name: &str) -> String {
+    format!("{}/{name}", PATHS.tls)
+}
+
+fn listen_address(port: u16) -> String {
+    format!("0.0.0.0:{port}")
 }

@@ -104,14 +104,9 @@ pub fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Option<FabricCa> {
         (Listener::Https, port::FABRIC_CA),
         (Listener::Operations, port::OPERATIONS),
     ];
+    let of_pod = cx.inputs.values.pod_of(&org.domain, "ca");
     Some(FabricCa {
-        workload: pod::workload(
-            cx,
-            &name,
-            &org.namespace,
-            &cx.inputs.values.pod_of(&org.domain, "ca"),
-            base,
-        ),
+        workload: pod::workload(cx, &name, &org.namespace, &of_pod, base),
         common_name: format!("fabric-ca.{}", org.domain),
         address: format!("{host}:{}", port::FABRIC_CA),
         sans: sans(cx, &name, org),
@@ -154,18 +149,16 @@ fn sans(cx: &Context<'_>, name: &str, org: &OrgDraft) -> Vec<String> {
 /// `fabric-ca-client` (Go's `validUserinfo` in net/url, without `:` and `%`, which have a meaning
 /// there).
 fn user(cx: &Context<'_>, user: &Spanned<String>) -> String {
-    let is_right = |c: char| c.is_ascii_alphanumeric() || "-._~!$&'()*+,;=@".contains(c);
-    if let Some(sign) = user.chars().find(|c| !is_right(*c)) {
+    let invalid = user
+        .chars()
+        .find(|&c| !c.is_ascii_alphanumeric() && !"-._~!$&'()*+,;=@".contains(c));
+    if let Some(sign) = invalid {
         // The message does not show the name: a password may follow a `:`.
         let sign = sign.escape_debug();
         let message =
             format!("invalid character `{sign}` in `ca.user`, the first user of the Fabric CA");
-        let problem = Problem::new(Code::FK0724, message);
-        cx.report(
-            problem
-                .at(&user.place)
-                .help("use letters, digits, `-`, `_` and `.`"),
-        );
+        let help = "use letters, digits, `-`, `_` and `.`";
+        cx.report_at(Code::FK0724, &user.place, message, help);
     }
     settings::needed(cx, user, "ca.user")
 }
@@ -177,11 +170,10 @@ fn check_key(cx: &Context<'_>, org: &OrgDraft, place: &Place) {
             "Fabric CA only supports ECDSA keys, but the CAs of `{}` would have Ed25519 keys",
             org.domain
         );
+        let help = "in crypto-config.yaml, remove `PublicKeyAlgorithm` from `CA`: nodes and users \
+                    can still have Ed25519 keys";
         let problem = Problem::new(Code::FK0721, message).at(place).at(&org.place);
-        cx.report(problem.help(
-            "in crypto-config.yaml, remove `PublicKeyAlgorithm` from `CA`: nodes and users can \
-             still have Ed25519 keys",
-        ));
+        cx.report(problem.help(help));
     }
 }
 
@@ -190,34 +182,27 @@ fn check_config(cx: &Context<'_>, config: &FreeMap) {
     for (key, value) in config.iter() {
         let section = key.value.to_ascii_lowercase();
         if !SECTIONS.contains(&section.as_str()) {
-            let message = format!("unknown key `{}` in `ca.config`", key.value);
+            let message = format!("unknown key `{key}` in `ca.config`");
             let help = match near(&section, SECTIONS) {
                 Some(name) => format!("did you mean `{name}`?"),
                 None => format!("known keys: `{}`", SECTIONS.join("`, `")),
             };
-            cx.report(
-                Problem::new(Code::FK0722, message)
-                    .at(&key.place)
-                    .help(help),
-            );
+            cx.report_at(Code::FK0722, &key.place, message, help);
         }
         refuse_own(cx, &section, &key.place);
         let Free::Map(inner) = &value.value else {
             continue;
         };
-        inner.iter().for_each(|(key, _)| {
-            refuse_own(
-                cx,
-                &format!("{section}.{}", key.value.to_ascii_lowercase()),
-                &key.place,
-            )
-        });
+        for (key, _) in inner.iter() {
+            let path = format!("{section}.{}", key.to_ascii_lowercase());
+            refuse_own(cx, &path, &key.place);
+        }
     }
 }
 
 fn refuse_own(cx: &Context<'_>, path: &str, place: &Place) {
     if let Some((_, remedy)) = OWN.iter().find(|(own, _)| *own == path) {
         let message = format!("`{path}` of fabric-ca-server-config.yaml cannot be set here");
-        cx.report(Problem::new(Code::FK0290, message).at(place).help(*remedy));
+        cx.report_at(Code::FK0290, place, message, *remedy);
     }
 }

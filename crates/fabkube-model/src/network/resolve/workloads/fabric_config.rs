@@ -1,5 +1,5 @@
 //! The user's own settings for core.yaml and orderer.yaml. Each key is checked against fabkube's
-//! own settings, and against the keys of the Fabric version (`fabric_keys`). Values are left to
+//! own settings, and against the keys of the Fabric version (`config_keys`). Values are left to
 //! Fabric.
 
 use crate::diag::{Code, Place, Problem, near};
@@ -20,7 +20,7 @@ pub struct Settings {
 /// the file, if they do.
 pub fn settings(cx: &Context<'_>, own: &FreeMap, role: Role, env: Vec<EnvVar>) -> Settings {
     // Most nodes have no such settings, and the list of keys is long.
-    if own.iter().next().is_none() {
+    if own.is_empty() {
         let config = own.data();
         return Settings { config, env };
     }
@@ -81,8 +81,7 @@ impl Checker<'_> {
         let remedy = own::remedy(&variable, &self.env).or_else(|| own::from_secret(&variable));
         if let Some(remedy) = remedy {
             let message = format!("`{}` of {} cannot be set here", path.join("."), self.file());
-            self.cx
-                .report(Problem::new(Code::FK0290, message).at(place).help(remedy));
+            self.cx.report_at(Code::FK0290, place, message, remedy);
             return;
         }
         match (self.keys.as_ref().map(|keys| keys.fit(path)), value) {
@@ -99,8 +98,7 @@ impl Checker<'_> {
                     "write a map with keys such as `{}`",
                     self.settable(path).join("`, `")
                 );
-                self.cx
-                    .report(Problem::new(Code::FK0103, message).at(place).help(help));
+                self.cx.report_at(Code::FK0103, place, message, help);
             }
         }
     }
@@ -123,16 +121,15 @@ impl Checker<'_> {
         let (Some(keys), Some((word, above))) = (&self.keys, path.split_last()) else {
             return;
         };
-        let (file, FabricVersion { major, minor, .. }) = (self.file(), self.cx.version);
+        let file = self.file();
+        let FabricVersion { major, minor, .. } = self.cx.version;
         let key = path.join(".");
         let message = format!("unknown key `{key}` for {file} of Fabric {major}.{minor}");
         let known = keys.below(above);
         let theirs = self.settable(above);
         let help = if word.contains('.') {
-            let (open, close) = (
-                word.replace('.', ": {"),
-                "}".repeat(word.matches('.').count()),
-            );
+            let open = word.replace('.', ": {");
+            let close = "}".repeat(word.matches('.').count());
             format!("write nested maps: `{open}: …{close}`")
         } else if let Some(name) = near(word, &theirs) {
             format!("did you mean `{name}`?")

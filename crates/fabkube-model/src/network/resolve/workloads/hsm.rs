@@ -1,6 +1,6 @@
 //! The token with a node's signing key. Fabric does not read TLS keys from one.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::given;
 use crate::input::values::HsmSettings;
 use crate::network::resolve::context::Context;
@@ -26,8 +26,8 @@ pub fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
     for (key, _) in keys.iter().filter(|(_, value)| !given(value)) {
         let help = "write `hsm: {library: /usr/lib/softhsm/libsofthsm2.so, label: fabric, \
                     pinSecret: hsm}`";
-        let problem = Problem::new(Code::FK0217, format!("`hsm` needs `{key}`, which is empty"));
-        cx.report(problem.at(&first.place).help(help));
+        let message = format!("`hsm` needs `{key}`, which is empty");
+        cx.report_at(Code::FK0217, &first.place, message, help);
     }
     let help = "write the name of a Secret with the key `pin`";
     settings::check_name(cx, pin_secret, "a Secret", help);

@@ -1,7 +1,7 @@
 //! Monitoring, as far as it is enabled: which nodes Prometheus scrapes, alerts, and the dashboard.
 //! `operations` sets what a node reports.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::MetricsProvider;
 use crate::input::given;
 use crate::input::values::{MonitoringSettings, PrometheusRuleSettings, ServiceMonitorSettings};
@@ -30,8 +30,8 @@ const INSTANCE: &str = "app.kubernetes.io/instance";
 /// Grafana's limit for the uid of a dashboard.
 const UID_LIMIT: usize = 40;
 
-/// The monitoring of the whole network.
-pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitoring {
+/// Reports settings that contradict each other or are out of range.
+fn check(cx: &Context<'_>) {
     let MonitoringSettings {
         service_monitor,
         prometheus_rule,
@@ -42,17 +42,11 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
         ("the dashboard", &dashboard.enabled),
     ] {
         if enabled.value && !service_monitor.enabled.value {
-            cx.report(
-                Problem::new(
-                    Code::FK0741,
-                    format!(
-                        "{what} would have no data: Prometheus scrapes no nodes without a \
-                         ServiceMonitor"
-                    ),
-                )
-                .at(&enabled.place)
-                .help("write `monitoring: {serviceMonitor: {enabled: true}}`"),
+            let message = format!(
+                "{what} would have no data: Prometheus scrapes no nodes without a ServiceMonitor"
             );
+            let help = "write `monitoring: {serviceMonitor: {enabled: true}}`";
+            cx.report_at(Code::FK0741, &enabled.place, message, help);
         }
     }
     let tls = &cx.inputs.values.settings.operations.tls;
@@ -60,27 +54,24 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
         let message = "Prometheus would get the TLS keys of your administrators";
         let help = "give it its own certificate with `operations.tls.clientSecret` (`fabkube \
                     explain monitoring`)";
-        cx.report(
-            Problem::new(Code::FK0746, message)
-                .at(&service_monitor.enabled.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0746, &service_monitor.enabled.place, message, help);
     }
     let days = &prometheus_rule.certificate_days;
     if days.value < 1 {
-        let problem = Problem::new(
-            Code::FK0742,
-            format!(
-                "invalid number of days for certificate alerts: `{}`",
-                days.value
-            ),
-        );
-        cx.report(
-            problem
-                .at(&days.place)
-                .help("write a number of at least 1, such as `30`"),
-        );
+        let message = format!("invalid number of days for certificate alerts: `{days}`");
+        let help = "write a number of at least 1, such as `30`";
+        cx.report_at(Code::FK0742, &days.place, message, help);
     }
+}
+
+/// The monitoring of the whole network.
+pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitoring {
+    check(cx);
+    let MonitoringSettings {
+        prometheus_rule,
+        dashboard,
+        ..
+    } = &cx.inputs.values.settings.monitoring;
     let mut all: Vec<&str> = Vec::new();
     for org in orgs {
         if !all.contains(&org.namespace.as_str()) {
@@ -91,15 +82,9 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
         [one] => format!("namespace=\"{one}\""),
         several => format!("namespace=~\"{}\"", several.join("|")),
     };
-    let labels = |own| {
-        labels(
-            cx,
-            names::labels(&cx.network, "fabric", "network", None),
-            own,
-        )
-    };
-    let (rule_labels, dashboard_labels) =
-        (labels(&prometheus_rule.labels), labels(&dashboard.labels));
+    let base = names::labels(&cx.network, "fabric", "network", None);
+    let rule_labels = labels(cx, base.clone(), &prometheus_rule.labels);
+    let dashboard_labels = labels(cx, base, &dashboard.labels);
     let first = all.first().map_or(String::new(), |name| (*name).to_owned());
     Monitoring {
         matchers: format!("network=\"{}\",{matcher}", cx.network),
@@ -108,7 +93,7 @@ pub fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitor
             name: cx.network.clone(),
             namespace: first.clone(),
             labels: rule_labels,
-            certificate_days: days.value,
+            certificate_days: prometheus_rule.certificate_days.value,
             volumes: kafka
                 .map(|kafka| [&kafka.pods, &kafka.zookeeper.pods].map(volumes).into())
                 .unwrap_or_default(),
@@ -233,23 +218,15 @@ pub fn check_provider(
     provider: &Spanned<Choice<MetricsProvider>>,
     metrics: &Metrics,
 ) {
-    let is_scraped = cx
-        .inputs
-        .values
-        .settings
-        .monitoring
-        .service_monitor
-        .enabled
-        .value;
-    if is_scraped && *metrics != Metrics::Prometheus {
+    let monitor = &cx.inputs.values.settings.monitoring.service_monitor;
+    if monitor.enabled.value && *metrics != Metrics::Prometheus {
         let message = format!(
             "Prometheus would find no metrics: a ServiceMonitor is enabled, but \
              `metrics.provider` is `{provider}`"
         );
         let help = "write `metrics: {provider: prometheus}`, or `monitoring: {serviceMonitor: \
                     {enabled: false}}`";
-        let problem = Problem::new(Code::FK0740, message).at(&provider.place);
-        cx.report(problem.help(help));
+        cx.report_at(Code::FK0740, &provider.place, message, help);
     }
 }
 
@@ -294,15 +271,9 @@ fn namespace(cx: &Context<'_>, setting: &Spanned<String>) -> Option<String> {
         return None;
     }
     if let Err(reason) = names::check_namespace(setting) {
-        let problem = Problem::new(
-            Code::FK0211,
-            format!("invalid namespace `{setting}`: {reason}"),
-        );
-        cx.report(
-            problem
-                .at(&setting.place)
-                .help("write the namespace where Grafana looks for dashboards; it must exist"),
-        );
+        let message = format!("invalid namespace `{setting}`: {reason}");
+        let help = "write the namespace where Grafana looks for dashboards; it must exist";
+        cx.report_at(Code::FK0211, &setting.place, message, help);
     }
     Some(setting.value.clone())
 }

@@ -4,7 +4,7 @@
 use super::build_images::build_images;
 use super::environment::{self, Common};
 use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::{JoinBy, Rollout};
 use crate::input::values::NodeSettings;
 use crate::network::resolve::chaincodes::runtime;
@@ -14,9 +14,11 @@ use crate::network::resolve::pod::{self, settings};
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::placement;
 use crate::network::{
-    Chaincode, ChaincodeRuntime, Channel, Listener, Node, Paths, PodSecurity, Probe, Probes, Reach,
-    Role, Service, ServicePort, StateDatabase, addresses, names,
+    ChaincodeRuntime, EnvVar, Listener, Node, Operations, Overrides, Paths, PodSecurity, Probe,
+    Probes, Reach, Role, Service, ServicePort, StateDatabase, Workload, addresses, names,
 };
+use crate::yaml::Value;
+use std::collections::BTreeMap;
 
 /// Builds the nodes of one org.
 pub struct NodeBuilder<'a> {
@@ -24,6 +26,14 @@ pub struct NodeBuilder<'a> {
     pub plan: &'a Plan<'a>,
     pub org: &'a OrgDraft,
     pub service: Option<&'a Service>,
+}
+
+/// The fields of a [`Node`] that configure Fabric: fabkube's settings merged with the user's.
+struct Configuration {
+    env: Vec<EnvVar>,
+    config: Value,
+    overrides: Overrides,
+    build_images: BTreeMap<&'static str, String>,
 }
 
 impl NodeBuilder<'_> {
@@ -34,79 +44,25 @@ impl NodeBuilder<'_> {
         if !hsm.is_empty() {
             settings.log_spec.value = hsm::log_spec(&settings.log_spec, draft.role);
         }
-        let endpoint = self.plan.endpoints.of(draft.id);
-        let exposure = self.plan.exposures.node(draft.id);
         let secrets = names::node_secrets(&draft.name);
         let state_database = self.state_database(draft, &settings, &secrets.couchdb, databases);
-        let chaincode_runtime = self.plan.runtimes.of(self.org.id);
-        let genesis = self.plan.ordering.genesis.as_ref();
-        let genesis = genesis
-            .filter(|_| draft.role == Role::Orderer)
-            .map(|genesis| genesis.name.clone());
         let operations = operations::operations(self.cx, &settings.metrics);
         monitoring::check_provider(self.cx, &settings.metrics.provider, &operations.metrics);
         operations::check_log_format(self.cx, &settings.log_format);
         if let Some(database) = &state_database {
             operations::check_password(self.cx, &settings.log_spec, database);
         }
-        let common = Common {
-            cx: self.cx,
-            settings: &settings,
-            msp_id: &self.org.msp_id,
-            draft,
-            operations: &operations,
-        };
-        let mut env = match (&state_database, chaincode_runtime) {
-            (Some(database), Some(chaincode_runtime)) => {
-                let chaincode = ServicePort::to(Listener::Chaincode, &endpoint.service_ports)
-                    .unwrap_or(addresses::port::PEER_CHAINCODE);
-                let address = endpoint.address.as_str();
-                let outside = exposure
-                    .and_then(|exposure| exposure.address(Listener::Grpc))
-                    .map(|outside| outside.to_string());
-                let external = outside.as_deref().unwrap_or(&endpoint.discovered);
-                environment::peer(
-                    &common,
-                    &environment::Peer {
-                        address,
-                        external,
-                        bootstrap: self.bootstrap(),
-                        chaincode,
-                        database,
-                        runtime: chaincode_runtime,
-                    },
-                )
-            }
-            _ => environment::orderer(&common, &self.plan.ordering),
-        };
+        let mut env = self.env(draft, &settings, &operations, state_database.as_ref());
         env.extend(hsm.iter().cloned());
-        let fabric_config::Settings {
-            mut config,
-            mut env,
-        } = fabric_config::settings(self.cx, &settings.config, draft.role, env);
-        let own_env = pod::env(self.cx, &settings.extra_env, &env);
-        let written = counterparts::overrides(&settings, draft.role);
-        env.extend(environment::mutual_tls(self.cx, draft.role, &written));
-        let overrides = counterparts::derive(&self.cx.version.features(), written, &mut config);
-        let build_images = chaincode_runtime
-            .and_then(ChaincodeRuntime::docker)
-            .map(|_| build_images(self.cx, &overrides, &own_env, &mut config));
-        env.extend(own_env);
-        settings::check_release(self.cx, &settings.image);
-        let image = settings::image(self.cx, &settings.image, &self.cx.version.to_string());
-        let labels = names::node_labels(&self.cx.network, draft.role, Some(&self.org.name));
-        let base = pod::Base {
-            siblings: Some(self.siblings(draft.role)),
-            mounts: volumes::mounts(draft.role, genesis.as_ref(), chaincode_runtime, &operations),
-            security: chaincode_runtime.map_or(PodSecurity::Restricted, runtime::security),
-            hosts: Some(&self.plan.external.hosts),
-            ..pod::Base::new(labels, image)
-        };
+        let configuration = self.configuration(draft.role, &settings, env);
+
+        let endpoint = self.plan.endpoints.of(draft.id);
+        let chaincode_runtime = self.plan.runtimes.of(self.org.id);
         let client_names = self.client_names();
         Node {
             id: draft.id,
             role: draft.role,
-            workload: pod::workload(self.cx, &draft.name, &draft.namespace, &settings, base),
+            workload: self.workload(draft, &settings, &operations),
             hostname: draft.hostname.clone(),
             common_name: draft.common_name.clone(),
             key_algorithm: draft.key_algorithm,
@@ -120,11 +76,11 @@ impl NodeBuilder<'_> {
             ports: endpoint.ports.clone(),
             service_ports: endpoint.service_ports.clone(),
             client_names,
-            exposure: exposure.cloned(),
-            env,
-            config,
-            overrides,
-            build_images: build_images.unwrap_or_default(),
+            exposure: self.plan.exposures.node(draft.id).cloned(),
+            env: configuration.env,
+            config: configuration.config,
+            overrides: configuration.overrides,
+            build_images: configuration.build_images,
             claims: volumes::claims(
                 settings::storage(self.cx, &settings.storage),
                 state_database.as_ref(),
@@ -135,7 +91,7 @@ impl NodeBuilder<'_> {
             operations,
             state_database,
             chaincode_runtime: chaincode_runtime.cloned(),
-            genesis,
+            genesis: self.genesis(draft.role).cloned(),
             paths: Paths::STANDARD,
             rollout: settings::choice(self.cx, &settings.rollout, "rollout")
                 .unwrap_or(Rollout::Ordered),
@@ -149,6 +105,99 @@ impl NodeBuilder<'_> {
         }
     }
 
+    /// The variables that fabkube sets. Only peers have a `database`.
+    fn env(
+        &self,
+        draft: &NodeDraft,
+        settings: &NodeSettings,
+        operations: &Operations,
+        database: Option<&StateDatabase>,
+    ) -> Vec<EnvVar> {
+        let common = Common {
+            cx: self.cx,
+            settings,
+            msp_id: &self.org.msp_id,
+            draft,
+            operations,
+        };
+        let Some((database, runtime)) = database.zip(self.plan.runtimes.of(self.org.id)) else {
+            return environment::orderer(&common, &self.plan.ordering);
+        };
+        let endpoint = self.plan.endpoints.of(draft.id);
+        let outside = self.plan.exposures.outside(draft.id, Listener::Grpc);
+        let external = outside.map(|address| address.to_string());
+        let peer = environment::Peer {
+            address: &endpoint.address,
+            external: external.as_deref().unwrap_or(&endpoint.discovered),
+            bootstrap: self.bootstrap(),
+            chaincode: ServicePort::to(Listener::Chaincode, &endpoint.service_ports)
+                .unwrap_or(addresses::port::PEER_CHAINCODE),
+            database,
+            runtime,
+        };
+        environment::peer(&common, &peer)
+    }
+
+    /// Adds the user's `config` and `extraEnv` to fabkube's variables, with the settings that
+    /// follow from them.
+    fn configuration(
+        &self,
+        role: Role,
+        settings: &NodeSettings,
+        env: Vec<EnvVar>,
+    ) -> Configuration {
+        let fabric_config::Settings {
+            mut config,
+            mut env,
+        } = fabric_config::settings(self.cx, &settings.config, role, env);
+        let own_env = pod::env(self.cx, &settings.extra_env, &env);
+        let written = counterparts::overrides(settings, role);
+        env.extend(environment::mutual_tls(self.cx, role, &written));
+        let overrides = counterparts::derive(&self.cx.version.features(), written, &mut config);
+        let build_images = match self.plan.runtimes.of(self.org.id) {
+            Some(ChaincodeRuntime::Docker(_)) => {
+                build_images(self.cx, &overrides, &own_env, &mut config)
+            }
+            _ => BTreeMap::new(),
+        };
+        env.extend(own_env);
+        Configuration {
+            env,
+            config,
+            overrides,
+            build_images,
+        }
+    }
+
+    fn workload(
+        &self,
+        draft: &NodeDraft,
+        settings: &NodeSettings,
+        operations: &Operations,
+    ) -> Workload {
+        settings::check_release(self.cx, &settings.image);
+        let image = settings::image(self.cx, &settings.image, &self.cx.version.to_string());
+        let labels = names::node_labels(&self.cx.network, draft.role, Some(&self.org.name));
+        let genesis = self.genesis(draft.role);
+        let chaincode_runtime = self.plan.runtimes.of(self.org.id);
+        let base = pod::Base {
+            siblings: Some(self.siblings(draft.role)),
+            mounts: volumes::mounts(draft.role, genesis, chaincode_runtime, operations),
+            security: chaincode_runtime.map_or(PodSecurity::Restricted, runtime::security),
+            hosts: Some(&self.plan.external.hosts),
+            ..pod::Base::new(labels, image)
+        };
+        pod::workload(self.cx, &draft.name, &draft.namespace, settings, base)
+    }
+
+    /// The Secret with the genesis block that an orderer starts with.
+    fn genesis(&self, role: Role) -> Option<&String> {
+        match role {
+            Role::Orderer => Some(&self.plan.ordering.genesis.as_ref()?.name),
+            Role::Peer => None,
+        }
+    }
+
     /// The seconds that a peer's pod gets to stop, if set. The setting has no effect on orderers,
     /// and is reported there.
     fn grace_period(&self, role: Role, settings: &NodeSettings) -> Option<u64> {
@@ -156,21 +205,17 @@ impl NodeBuilder<'_> {
         if role == Role::Orderer {
             let message =
                 "`terminationGracePeriodSeconds` is set for an orderer, but only works for peers";
-            self.cx.report(
-                Problem::new(Code::FK0297, message)
-                    .at(&seconds.place)
-                    .help("remove it, or move it to a peer"),
-            );
+            let help = "remove it, or move it to a peer";
+            self.cx
+                .report_at(Code::FK0297, &seconds.place, message, help);
             return None;
         }
         let valid = u64::try_from(seconds.value).ok();
         if valid.is_none() {
             let message = format!("invalid `terminationGracePeriodSeconds`: `{seconds}`");
-            self.cx.report(
-                Problem::new(Code::FK0216, message)
-                    .at(&seconds.place)
-                    .help("write a whole number of seconds, 0 or more"),
-            );
+            let help = "write a whole number of seconds, 0 or more";
+            self.cx
+                .report_at(Code::FK0216, &seconds.place, message, help);
         }
         valid
     }
@@ -184,13 +229,15 @@ impl NodeBuilder<'_> {
 
     /// The hosts of the Service over all nodes of the org, inside and outside the cluster.
     fn client_names(&self) -> Vec<String> {
-        let fqdn = |service: &Service| self.cx.service_fqdn(&service.name, &self.org.namespace);
+        let inside = self
+            .service
+            .map(|service| self.cx.service_fqdn(&service.name, &self.org.namespace));
         let outside = self
             .plan
             .exposures
             .gateway(self.org.id)
             .and_then(|exposure| exposure.host.clone());
-        self.service.map(fqdn).into_iter().chain(outside).collect()
+        inside.into_iter().chain(outside).collect()
     }
 
     /// Liveness does not depend on Docker or the state database: a restart of the peer would not
@@ -215,17 +262,20 @@ impl NodeBuilder<'_> {
     /// What a peer must have before it gets clients, as folders of Fabric's data (`ledgermgmt`,
     /// `ccprovider`).
     fn awaited(&self, role: Role) -> Vec<&'static str> {
-        let joins = |channel: &Channel| channel.members.contains(&self.org.id);
-        if role == Role::Orderer || !self.plan.channels.iter().any(joins) {
+        let channels = &self.plan.channels;
+        let joins = channels
+            .iter()
+            .any(|channel| channel.members.contains(&self.org.id));
+        if role == Role::Orderer || !joins {
             return Vec::new();
         }
-        let installs = |chaincode: &Chaincode| {
+        let installs = self.plan.chaincodes.list.iter().any(|chaincode| {
             let mut orgs = chaincode.installs.iter().map(|install| install.org);
             // Peers install nothing for channels that only run chaincodes of Fabric 1.4.
-            orgs.any(|org| org == self.org.id) && chaincode.is_installed(&self.plan.channels)
-        };
+            orgs.any(|org| org == self.org.id) && chaincode.is_installed(channels)
+        });
         let mut awaited = vec!["ledgersData/chains/chains"];
-        if self.plan.chaincodes.list.iter().any(installs) {
+        if installs {
             let has_lifecycle = self.cx.version.features().lifecycle;
             awaited.push(if has_lifecycle {
                 "lifecycle/chaincodes"
@@ -277,12 +327,9 @@ impl NodeBuilder<'_> {
                 .as_ref()
                 .map(|couchdb| ("couchdb", &couchdb.place));
             for (key, place) in written.into_iter().chain(couchdb) {
-                let problem = Problem::new(
-                    Code::FK0297,
-                    format!("`{key}` is set for an orderer, which has no state database"),
-                );
-                self.cx
-                    .report(problem.at(place).help("remove it, or move it to a peer"));
+                let message = format!("`{key}` is set for an orderer, which has no state database");
+                let help = "remove it, or move it to a peer";
+                self.cx.report_at(Code::FK0297, place, message, help);
             }
             return None;
         }
@@ -290,7 +337,7 @@ impl NodeBuilder<'_> {
         let couchdb = values.couchdb(&self.org.domain, &draft.hostname);
         let database = state_database::state_database(self.cx, settings, &couchdb, secret);
         if let StateDatabase::External(_) = database {
-            databases.by(self.cx, &draft.name, &couchdb.external.address);
+            databases.claim(self.cx, &draft.name, &couchdb.external.address);
         }
         Some(database)
     }

@@ -1,6 +1,6 @@
 //! Logs and metrics of a node. `monitoring` builds the objects that watch them.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::MetricsProvider;
 use crate::input::given;
 use crate::input::values::{MetricsSettings, NodeSettings};
@@ -31,15 +31,10 @@ pub fn check(cx: &Context<'_>) {
     let help = "write the name of a Secret that exists in the namespace of every org";
     settings::check_name(cx, secret, "a Secret", help);
     if given(secret) && !tls.enabled {
-        let problem = Problem::new(
-            Code::FK0743,
-            "`operations.tls.clientSecret` has no effect: the operations port uses plain HTTP",
-        );
-        cx.report(
-            problem
-                .at(&secret.place)
-                .help("write `operations: {tls: {enabled: true}}`, or remove `clientSecret`"),
-        );
+        let message =
+            "`operations.tls.clientSecret` has no effect: the operations port uses plain HTTP";
+        let help = "write `operations: {tls: {enabled: true}}`, or remove `clientSecret`";
+        cx.report_at(Code::FK0743, &secret.place, message, help);
     }
 }
 
@@ -67,17 +62,10 @@ fn check_statsd(
     let help = "write the address of StatsD: `metrics: {provider: statsd, statsd: {address: \
                 \"statsd:8125\"}}`";
     if !given(address) {
-        let problem = Problem::new(
-            Code::FK0217,
-            "`provider: statsd` needs `metrics.statsd.address`, which is empty",
-        );
-        cx.report(problem.at(&provider.place).help(help));
+        let message = "`provider: statsd` needs `metrics.statsd.address`, which is empty";
+        cx.report_at(Code::FK0217, &provider.place, message, help);
     } else if let Err(reason) = address.parse::<HostPort>() {
-        cx.report(
-            Problem::new(Code::FK0224, reason)
-                .at(&address.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0224, &address.place, reason, help);
     }
 }
 
@@ -114,12 +102,9 @@ pub fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
             variable("OPERATIONS_TLS_ENABLED", "true"),
             variable("OPERATIONS_TLS_CLIENTAUTHREQUIRED", "false"),
         ]);
-        all.extend(
-            tls_keys
-                .iter()
-                .zip(&values)
-                .map(|(key, value)| variable(&format!("OPERATIONS_TLS_{key}"), value)),
-        );
+        for (key, value) in tls_keys.iter().zip(&values) {
+            all.push(variable(&format!("OPERATIONS_TLS_{key}"), value));
+        }
     }
     all.push(variable("METRICS_PROVIDER", metrics.as_str()));
     if let Metrics::Statsd { address } = metrics {
@@ -133,15 +118,13 @@ pub fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
 
 /// The variables for the log level and, if set, the log format.
 pub fn logging(settings: &NodeSettings) -> Vec<EnvVar> {
-    let format = given(&settings.log_format)
-        .then(|| EnvVar::plain("FABRIC_LOGGING_FORMAT", &settings.log_format.value));
-    [EnvVar::plain(
-        "FABRIC_LOGGING_SPEC",
-        &settings.log_spec.value,
-    )]
-    .into_iter()
-    .chain(format)
-    .collect()
+    let spec = &settings.log_spec.value;
+    let format = &settings.log_format;
+    let mut env = vec![EnvVar::plain("FABRIC_LOGGING_SPEC", spec)];
+    if given(format) {
+        env.push(EnvVar::plain("FABRIC_LOGGING_FORMAT", &format.value));
+    }
+    env
 }
 
 /// Reports a log format that is neither a name that Fabric knows nor a pattern with its verbs
@@ -151,23 +134,18 @@ pub fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
         && !["json", "logfmt"].contains(&format.as_str())
         && !format.contains("%{message}")
     {
-        let problem = Problem::new(Code::FK0212, format!("invalid log format `{format}`"));
-        cx.report(
-            problem
-                .at(&format.place)
-                .help("write `json`, `logfmt`, or a pattern with `%{message}`"),
-        );
+        let message = format!("invalid log format `{format}`");
+        let help = "write `json`, `logfmt`, or a pattern with `%{message}`";
+        cx.report_at(Code::FK0212, &format.place, message, help);
     }
 }
 
 /// Warns if a peer's log would contain the password of its CouchDB.
 pub fn check_password(cx: &Context<'_>, spec: &Spanned<String>, database: &StateDatabase) {
-    let Some(logger) = log_spec::logger_of_password(cx.version)
-        .filter(|_| !matches!(database, StateDatabase::LevelDb))
-    else {
-        return;
-    };
-    if log_spec::prints_debug(spec, logger) {
+    if !matches!(database, StateDatabase::LevelDb)
+        && let Some(logger) = log_spec::logger_of_password(cx.version)
+        && log_spec::prints_debug(spec, logger)
+    {
         let message = format!(
             "with the logging specification `{spec}`, peers print the password of their CouchDB \
              to the log"
@@ -176,7 +154,6 @@ pub fn check_password(cx: &Context<'_>, spec: &Spanned<String>, database: &State
             "write `{}:{logger}=info` to keep the password out of the log",
             spec.replace(&format!(":{logger}=debug"), "")
         );
-        let problem = Problem::new(Code::FK0745, message).at(&spec.place);
-        cx.report(problem.help(help));
+        cx.report_at(Code::FK0745, &spec.place, message, help);
     }
 }

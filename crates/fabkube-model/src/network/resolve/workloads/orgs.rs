@@ -18,8 +18,10 @@ use crate::network::{
 pub fn build(cx: &Context<'_>, plan: &Plan<'_>) -> Vec<Org> {
     operations::check(cx);
     let mut databases = state_database::Taken::default();
-    let orgs = plan.roster.orgs.iter();
-    orgs.map(|draft| org(cx, plan, draft, &mut databases))
+    plan.roster
+        .orgs
+        .iter()
+        .map(|draft| org(cx, plan, draft, &mut databases))
         .collect()
 }
 
@@ -43,9 +45,7 @@ fn org(
         .map(|node| builder.node(node, databases))
         .collect();
     let fabric_ca = fabric_ca::fabric_ca(cx, draft);
-    let has_profile = cx.inputs.values.settings.connection_profile.enabled
-        && draft.kind == OrgKind::Peer
-        && !draft.nodes.is_empty();
+    let has_profile = cx.inputs.values.settings.connection_profile.enabled && draft.has_peers();
     let org = Org {
         id: draft.id,
         kind: draft.kind,
@@ -81,8 +81,8 @@ fn org(
 
 fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
     let settings = &cx.inputs.values.settings;
-    let is_scraped_by_tls =
-        (org.monitoring.service_monitor.iter()).any(|monitor| monitor.tls.is_some());
+    let monitor = org.monitoring.service_monitor.as_ref();
+    let is_scraped_by_tls = monitor.is_some_and(|monitor| monitor.tls.is_some());
     let has_backups = given(&settings.backup.schedule)
         && plan
             .roster
@@ -104,7 +104,9 @@ fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
 
 /// The Service over all nodes of an org.
 fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Option<Service> {
-    org.nodes.first()?;
+    if org.nodes.is_empty() {
+        return None;
+    }
     let name = org.service();
     org.check_name_of(cx, "Service", &name, names::LABEL_LIMIT);
     let outside = exposure.and_then(|exposure| exposure.address(Listener::Grpc));

@@ -1,7 +1,7 @@
 //! The state database of each peer, and the peer's variables for it. `settings` has the settings of
 //! pods.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::choices::{CouchDbLogLevel, DatabaseKind};
 use crate::input::given;
 use crate::input::values::{CouchDbSettings, NodeSettings};
@@ -26,10 +26,9 @@ pub fn state_database(
         let message = format!(
             "`couchdb.external.address` has no effect on a peer with `stateDatabase: {choice}`"
         );
-        cx.report(Problem::new(Code::FK0298, message).at(&address.place).help(
-            "if the peer has never run, write `stateDatabase: external` for it; otherwise remove \
-             the address",
-        ));
+        let help = "if the peer has never run, write `stateDatabase: external` for it; otherwise \
+                    remove the address";
+        cx.report_at(Code::FK0298, &address.place, message, help);
     }
     match kind {
         DatabaseKind::LevelDb => StateDatabase::LevelDb,
@@ -61,15 +60,18 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
     ini += "max_document_size = 4294967296\n";
     // The data of one peer gains nothing from two shards, but each block would write to both.
     ini += "[cluster]\nq = 1\n";
-    let level = Some(&couchdb.log_level).filter(|level| level.is_set());
-    let level = level.and_then(|level| settings::choice(cx, level, "CouchDB log level"));
-    let level = level.unwrap_or(CouchDbLogLevel::Warning).as_str();
+    let chosen = if couchdb.log_level.is_set() {
+        settings::choice(cx, &couchdb.log_level, "CouchDB log level")
+    } else {
+        None
+    };
+    let level = chosen.unwrap_or(CouchDbLogLevel::Warning).as_str();
     ini += &format!("[log]\nlevel = {level}\n");
     for (section, keys) in couchdb.config.iter() {
         let Free::Map(keys) = &keys.value else {
             let message = format!("`couchdb.config.{section}` must be a map of keys and values");
-            let problem = Problem::new(Code::FK0103, message).at(&section.place);
-            cx.report(problem.help("write `config: {couchdb: {max_dbs_open: 1000}}`"));
+            let help = "write `config: {couchdb: {max_dbs_open: 1000}}`";
+            cx.report_at(Code::FK0103, &section.place, message, help);
             continue;
         };
         if section.value == "chttpd" {
@@ -86,8 +88,8 @@ fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
                 ini += &format!("{key} = {text}\n");
             } else if !matches!(value.value, Free::Null) {
                 let message = format!("`couchdb.config.{section}.{key}` must be a single value");
-                let problem = Problem::new(Code::FK0103, message).at(&key.place);
-                cx.report(problem.help("write it as in CouchDB's ini files, in quotes"));
+                let help = "write it as in CouchDB's ini files, in quotes";
+                cx.report_at(Code::FK0103, &key.place, message, help);
             }
         }
     }
@@ -115,11 +117,8 @@ fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
                 "with `{key}: {text}`, CouchDB never becomes ready: its probes connect to \
                  `127.0.0.1:{port}`, without a password"
             );
-            cx.report(
-                Problem::new(Code::FK0774, message)
-                    .at(&key.place)
-                    .help("remove this setting"),
-            );
+            let help = "remove this setting";
+            cx.report_at(Code::FK0774, &key.place, message, help);
         }
     }
 }
@@ -140,11 +139,7 @@ fn check_ini_text(cx: &Context<'_>, key: &Spanned<String>, text: &str, special: 
         key.escape_debug()
     );
     let help = format!("remove {wrong}, which its ini files cannot escape");
-    cx.report(
-        Problem::new(Code::FK0103, message)
-            .at(&key.place)
-            .help(help),
-    );
+    cx.report_at(Code::FK0103, &key.place, message, help);
 }
 
 /// The variables of CouchDB's container.
@@ -183,20 +178,14 @@ fn has_erlang_21(couchdb: &CouchDbSettings) -> bool {
 /// where the image writes it (`docker-entrypoint.sh` of apache/couchdb-docker), and for basic
 /// authentication.
 fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
-    let is_wrong = |c: char| c.is_control() || matches!(c, ':' | '=' | ';');
-    if given.contains(is_wrong) || given.starts_with('[') || given.trim() != given.value {
-        let problem = Problem::new(
-            Code::FK0228,
-            format!(
-                "invalid CouchDB user `{}` (`couchdb.user`)",
-                given.escape_debug()
-            ),
+    let has_invalid_char = given.contains(|c: char| c.is_control() || matches!(c, ':' | '=' | ';'));
+    if has_invalid_char || given.starts_with('[') || given.trim() != given.value {
+        let message = format!(
+            "invalid CouchDB user `{}` (`couchdb.user`)",
+            given.escape_debug()
         );
-        cx.report(
-            problem
-                .at(&given.place)
-                .help("use letters, digits, `-`, `_` and `.`"),
-        );
+        let help = "use letters, digits, `-`, `_` and `.`";
+        cx.report_at(Code::FK0228, &given.place, message, help);
     }
     settings::needed(cx, given, "couchdb.user")
 }
@@ -206,25 +195,24 @@ fn external(
     choice: &Spanned<Choice<DatabaseKind>>,
     couchdb: &CouchDbSettings,
 ) -> ExternalCouchDb {
-    let (address, secret) = (&couchdb.external.address, &couchdb.external.existing_secret);
+    let address = &couchdb.external.address;
+    let secret = &couchdb.external.existing_secret;
     let help = "write for each peer: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: {external: \
                 {address: \"couchdb.example.com:5984\", existingSecret: couchdb-admin}}}}}}`; the \
                 Secret needs the keys `username` and `password`";
     for (setting, what) in [(address, "address"), (secret, "existingSecret")] {
         if !given(setting) {
-            let problem = Problem::new(
-                Code::FK0217,
-                format!(
-                    "`stateDatabase: external` needs `couchdb.external.{what}`, which is empty"
-                ),
+            let message = format!(
+                "`stateDatabase: external` needs `couchdb.external.{what}`, which is empty"
             );
-            cx.report(problem.at(&choice.place).help(help));
+            cx.report_at(Code::FK0217, &choice.place, message, help);
         }
     }
     if given(address)
         && let Err(reason) = address.parse::<HostPort>()
     {
-        let (is_url, has_user) = (address.contains("://"), address.contains('@'));
+        let is_url = address.contains("://");
+        let has_user = address.contains('@');
         let reason = if is_url || has_user {
             format!("`{}` is not `host:port`", without_user(address))
         } else {
@@ -237,11 +225,7 @@ fn external(
         } else {
             "write the address of CouchDB: `couchdb.example.com:5984`"
         };
-        cx.report(
-            Problem::new(Code::FK0224, reason)
-                .at(&address.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0224, &address.place, reason, help);
     }
     let help = "write the name of a Secret that exists in the peer's namespace";
     settings::check_name(cx, secret, "a Secret", help);
@@ -299,25 +283,20 @@ pub struct Taken {
 
 impl Taken {
     /// Reports a CouchDB that another peer already uses.
-    pub fn by(&mut self, cx: &Context<'_>, peer: &str, address: &Spanned<String>) {
+    pub fn claim(&mut self, cx: &Context<'_>, peer: &str, address: &Spanned<String>) {
         let known = self
             .by
             .insert(address.to_ascii_lowercase(), peer.to_owned());
-        if let Some(other) = known.filter(|_| given(address)) {
-            cx.report(
-                Problem::new(
-                    Code::FK0295,
-                    format!(
-                        "`{other}` and `{peer}` would share the CouchDB at `{}`",
-                        without_user(address)
-                    ),
-                )
-                .at(&address.place)
-                .help(
-                    "give each peer its own: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: \
-                     {external: {address: …}}}}}}`",
-                ),
+        if given(address)
+            && let Some(other) = known
+        {
+            let message = format!(
+                "`{other}` and `{peer}` would share the CouchDB at `{}`",
+                without_user(address)
             );
+            let help = "give each peer its own: `orgs: {<Domain>: {nodes: {<Hostname>: {couchdb: \
+                        {external: {address: …}}}}}}`";
+            cx.report_at(Code::FK0295, &address.place, message, help);
         }
     }
 }

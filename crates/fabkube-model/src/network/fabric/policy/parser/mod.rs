@@ -57,9 +57,10 @@ impl Policy {
     /// Whether a signature rule spells a gate `and` or `or`: Fabric 3.x reads these words as
     /// operators and refuses them.
     pub fn has_lower_case_gate(rule: &str) -> bool {
-        let is_one =
-            |token: &Token| matches!(token, Token::Word(word) if word == "and" || word == "or");
-        tokens(rule).is_ok_and(|tokens| tokens.iter().any(is_one))
+        tokens(rule)
+            .unwrap_or_default()
+            .iter()
+            .any(|token| matches!(token, Token::Word(word) if word == "and" || word == "or"))
     }
 }
 
@@ -108,10 +109,9 @@ fn tokens(text: &str) -> Result<Vec<Token>, String> {
                 (Token::Number(number), rest)
             }
             _ if first.is_alphabetic() => {
-                let end = rest
-                    .find(|c: char| !(c.is_alphanumeric() || c == '_' || c == '.'))
-                    .unwrap_or(rest.len());
-                (Token::Word(rest[..end].to_owned()), &rest[end..])
+                let (word, rest) =
+                    split_while(rest, |c| c.is_alphanumeric() || c == '_' || c == '.');
+                (Token::Word(word.to_owned()), rest)
             }
             _ => return Err(format!("unexpected `{first}`")),
         };
@@ -135,28 +135,19 @@ fn quoted(text: &str) -> Result<(Token, &str), String> {
     Err("a quote is not closed".into())
 }
 
+/// Splits text before the first character that does not satisfy `predicate`.
+fn split_while(text: &str, predicate: impl Fn(char) -> bool) -> (&str, &str) {
+    text.split_at(text.find(|c| !predicate(c)).unwrap_or(text.len()))
+}
+
 fn number(text: &str) -> Result<(f64, &str), String> {
-    let (digits, rest, value) = match text.strip_prefix("0x") {
-        Some(hex) => {
-            let (digits, rest) = hex.split_at(
-                hex.find(|c: char| !c.is_ascii_hexdigit())
-                    .unwrap_or(hex.len()),
-            );
-            (
-                digits,
-                rest,
-                u64::from_str_radix(digits, 16)
-                    .ok()
-                    .map(|value| value as f64),
-            )
-        }
-        None => {
-            let (digits, rest) = text.split_at(
-                text.find(|c: char| !(c.is_ascii_digit() || c == '.'))
-                    .unwrap_or(text.len()),
-            );
-            (digits, rest, digits.parse().ok())
-        }
+    let (digits, rest, value) = if let Some(hex) = text.strip_prefix("0x") {
+        let (digits, rest) = split_while(hex, |c| c.is_ascii_hexdigit());
+        let value = u64::from_str_radix(digits, 16).ok();
+        (digits, rest, value.map(|value| value as f64))
+    } else {
+        let (digits, rest) = split_while(text, |c| c.is_ascii_digit() || c == '.');
+        (digits, rest, digits.parse().ok())
     };
     value
         .map(|value| (value, rest))

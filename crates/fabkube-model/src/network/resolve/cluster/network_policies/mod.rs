@@ -1,13 +1,13 @@
 //! Network policies: who can connect to each pod. Outgoing connections are not restricted.
 
-use crate::diag::{Code, Problem};
+use crate::diag::Code;
 use crate::input::given;
 use crate::input::values::NetworkPolicySettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::structures;
 use crate::network::{
     ChaincodeRuntime, DockerHost, DockerServer, FabricCa, Ingress, Kafka, Labels, Listener,
-    Namespace, NetworkPolicy, Node, Org, OrgKind, PodSource, Port, Role, Sources, agent, names,
+    Namespace, NetworkPolicy, Node, Org, PodSet, PodSource, Port, Role, Sources, agent, names,
 };
 use crate::yaml::{FreeMap, Spanned};
 use std::collections::BTreeSet;
@@ -22,10 +22,11 @@ pub fn check(cx: &Context<'_>) {
         chaincodes,
         consenters,
     } = &cx.inputs.values.settings.network_policies;
-    [clients, monitoring, admins, chaincodes, consenters]
-        .into_iter()
-        .flatten()
-        .for_each(|source| structures::check(cx, "NetworkPolicyPeer", source));
+    for sources in [clients, monitoring, admins, chaincodes, consenters] {
+        for source in sources {
+            structures::check(cx, "NetworkPolicyPeer", source);
+        }
+    }
 }
 
 /// Warns of sources if network policies are disabled.
@@ -39,11 +40,12 @@ pub fn warn(cx: &Context<'_>) {
         consenters,
     } = &cx.inputs.values.settings.network_policies;
     let sources = [clients, admins, chaincodes, consenters];
-    if let (false, Some(source)) = (enabled.value, sources.into_iter().flatten().next()) {
+    if !enabled.value
+        && let Some(source) = sources.into_iter().flatten().next()
+    {
         let message = "`networkPolicies` has no effect because it is not enabled";
         let help = "add `enabled: true` to `networkPolicies`, or remove this setting";
-        let problem = Problem::new(Code::FK0105, message).at(&source.place);
-        cx.report(problem.help(help));
+        cx.report_at(Code::FK0105, &source.place, message, help);
     }
 }
 
@@ -68,7 +70,7 @@ impl<'a> Policies<'a> {
     ) -> Self {
         let with_pods = namespaces
             .iter()
-            .filter(|namespace| !namespace.has_jobs_alone());
+            .filter(|namespace| !namespace.has_only_jobs());
         let all = &cx.inputs.values.settings;
         let mut agents = vec![names::FLOW];
         agents.extend(all.operator.enabled.then_some(names::OPERATOR));
@@ -82,39 +84,48 @@ impl<'a> Policies<'a> {
             kafka,
         }
     }
-}
 
-impl Policies<'_> {
     /// The policies of one namespace.
     pub fn of_namespace(&self, namespace: &Namespace) -> Vec<NetworkPolicy> {
-        let own = || {
-            self.orgs
-                .iter()
-                .filter(|org| org.namespace == namespace.name)
-        };
+        let orgs: Vec<&Org> = self
+            .orgs
+            .iter()
+            .filter(|org| org.namespace == namespace.name)
+            .collect();
         // Access to Docker means control of its machine, so it is always protected.
-        let dockers = own().filter_map(|org| Some(self.of_docker(org, org.docker.as_ref()?)));
-        let mut policies: Vec<NetworkPolicy> = dockers.collect();
+        let mut policies: Vec<NetworkPolicy> = orgs
+            .iter()
+            .filter_map(|org| Some(self.of_docker(org, org.docker.as_ref()?)))
+            .collect();
         if !self.settings.enabled.value {
             return policies;
         }
 
-        policies.extend((!namespace.has_jobs_alone()).then(|| self.of_all()));
-        policies.extend(self.of_orderers(&own().collect::<Vec<_>>()));
-        let peers = own().filter(|org| org.kind == OrgKind::Peer && !org.nodes.is_empty());
-        policies.extend(peers.map(|org| self.of_peers(org)));
-        let with_servers = own().filter(|org| !org.chaincodes.is_empty());
-        policies.extend(with_servers.map(|org| self.of_chaincodes(org)));
+        if !namespace.has_only_jobs() {
+            policies.push(self.of_all());
+        }
+        policies.extend(self.of_orderers(&orgs));
+        for org in orgs.iter().filter(|org| org.has_peers()) {
+            policies.push(self.of_peers(org));
+        }
+        for org in orgs.iter().filter(|org| !org.chaincodes.is_empty()) {
+            policies.push(self.of_chaincodes(org));
+        }
         let mut builders = self.orgs.iter().filter_map(Org::k8s_builder);
-        let has_jobs = builders.any(|builder| builder.namespace == namespace.name);
-        policies.extend(has_jobs.then(|| self.of_jobs()));
-        let authorities = own().filter_map(|org| org.fabric_ca.as_ref());
-        policies.extend(authorities.map(|ca| self.of_fabric_ca(ca)));
-        policies.extend(own().next().and_then(|_| self.of_operator()));
-        let kafka = self
-            .kafka
-            .filter(|kafka| kafka.pods.namespace == namespace.name);
-        policies.extend(kafka.into_iter().flat_map(|kafka| self.of_kafka(kafka)));
+        if builders.any(|builder| builder.namespace == namespace.name) {
+            policies.push(self.of_jobs());
+        }
+        for ca in orgs.iter().filter_map(|org| org.fabric_ca.as_ref()) {
+            policies.push(self.of_fabric_ca(ca));
+        }
+        if !orgs.is_empty() {
+            policies.extend(self.of_operator());
+        }
+        if let Some(kafka) = self.kafka
+            && kafka.pods.namespace == namespace.name
+        {
+            policies.extend(self.of_kafka(kafka));
+        }
         policies
     }
 
@@ -135,7 +146,9 @@ impl Policies<'_> {
             .flat_map(|org| &org.nodes)
             .filter(|node| node.role == Role::Orderer)
             .collect();
-        nodes.first()?;
+        if nodes.is_empty() {
+            return None;
+        }
         let NetworkPolicySettings {
             consenters, admins, ..
         } = self.settings;
@@ -287,54 +300,43 @@ impl Policies<'_> {
 
     /// Orderers and other brokers connect to brokers. Brokers and other servers connect to
     /// ZooKeeper's servers.
-    fn of_kafka(
-        &self,
-        Kafka {
-            pods: brokers,
-            zookeeper,
-            port,
-            ..
-        }: &Kafka,
-    ) -> [NetworkPolicy; 2] {
-        let servers = &zookeeper.pods;
+    fn of_kafka(&self, kafka: &Kafka) -> [NetworkPolicy; 2] {
+        let brokers = &kafka.pods;
+        let servers = &kafka.zookeeper.pods;
         let [of_brokers, of_servers] = [brokers, servers].map(|pods| PodSource {
             namespaces: vec![pods.namespace.clone()],
             selector: self.own(pods.selector.clone()),
         });
-        let clients = self
-            .of_components(&["orderer"])
-            .into_iter()
-            .chain([of_brokers.clone()])
-            .collect();
-        let policy = |pods: &crate::network::PodSet, ingress| NetworkPolicy {
+        let mut clients = self.of_components(&["orderer"]);
+        clients.push(of_brokers.clone());
+        let to_brokers = vec![Ingress {
+            ports: vec![kafka.port],
+            from: only(clients, &[]),
+        }];
+        let ports = kafka.zookeeper.ports;
+        let to_servers = vec![
+            Ingress {
+                ports: vec![ports.client],
+                from: only(vec![of_brokers], &[]),
+            },
+            Ingress {
+                ports: vec![ports.peer, ports.election],
+                from: only(vec![of_servers], &[]),
+            },
+        ];
+        [
+            self.of_pod_set(brokers, to_brokers),
+            self.of_pod_set(servers, to_servers),
+        ]
+    }
+
+    fn of_pod_set(&self, pods: &PodSet, ingress: Vec<Ingress>) -> NetworkPolicy {
+        NetworkPolicy {
             name: pods.name.clone(),
             labels: pods.labels.clone(),
             selector: self.own(pods.selector.clone()),
             ingress,
-        };
-        let ports = zookeeper.ports;
-        [
-            policy(
-                brokers,
-                vec![Ingress {
-                    ports: vec![*port],
-                    from: only(clients, &[]),
-                }],
-            ),
-            policy(
-                servers,
-                vec![
-                    Ingress {
-                        ports: vec![ports.client],
-                        from: only(vec![of_brokers], &[]),
-                    },
-                    Ingress {
-                        ports: vec![ports.peer, ports.election],
-                        from: only(vec![of_servers], &[]),
-                    },
-                ],
-            ),
-        ]
+        }
     }
 
     /// An org's pods with one component.
@@ -364,11 +366,13 @@ impl Policies<'_> {
 
     /// The network's pods with one of these components, in all of its namespaces.
     fn of_components(&self, components: &[&str]) -> Vec<PodSource> {
-        let source = |component: &&str| PodSource {
-            namespaces: self.namespaces.clone(),
-            selector: names::component_selector(self.network, component),
-        };
-        components.iter().map(source).collect()
+        components
+            .iter()
+            .map(|component| PodSource {
+                namespaces: self.namespaces.clone(),
+                selector: names::component_selector(self.network, component),
+            })
+            .collect()
     }
 }
 
@@ -386,16 +390,17 @@ fn ingress<'a, const N: usize>(
     rules: [(Listener, Sources); N],
 ) -> Vec<Ingress> {
     let ports: BTreeSet<(&str, u16)> = ports.map(|port| (port.name.as_str(), port.port)).collect();
-    let has_sources = |from: &Sources| !matches!(from, Sources::Only { pods, written } if pods.is_empty() && written.is_empty());
-    let rules = rules
-        .into_iter()
-        .filter(|(_, from)| has_sources(from))
-        .map(|(listener, from)| {
-            let of_listener = ports.iter().filter(|(name, _)| *name == listener.as_str());
-            Ingress {
-                ports: of_listener.map(|(_, port)| *port).collect(),
-                from,
-            }
-        });
-    rules.filter(|rule| !rule.ports.is_empty()).collect()
+    let mut ingress = Vec::new();
+    for (listener, from) in rules {
+        let has_sources = match &from {
+            Sources::Everywhere => true,
+            Sources::Only { pods, written } => !pods.is_empty() || !written.is_empty(),
+        };
+        let of_listener = ports.iter().filter(|(name, _)| *name == listener.as_str());
+        let ports: Vec<u16> = of_listener.map(|(_, port)| *port).collect();
+        if has_sources && !ports.is_empty() {
+            ingress.push(Ingress { ports, from });
+        }
+    }
+    ingress
 }

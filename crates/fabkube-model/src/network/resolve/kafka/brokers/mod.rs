@@ -61,6 +61,49 @@ pub fn asked(
     brokers: &[&Spanned<String>],
     around: Surroundings<'_>,
 ) -> Option<Asked> {
+    let here = local_brokers(cx, brokers, around)?;
+    let (first, broker) = here.first()?;
+    let services = services(&here);
+    let (name, headless, domain, named) = if let Some((set, _)) = &broker.pod {
+        (
+            set.clone(),
+            broker.service.clone(),
+            broker.domain.clone(),
+            Some(counted(cx, set, &here)?),
+        )
+    } else {
+        let name = common_name(&services);
+        let headless = format!("{name}-headless");
+        let domain = addresses::service_fqdn(&headless, &broker.namespace, around.cluster_domain);
+        let named = (services.len() > 1).then_some(services.len());
+        (name, headless, domain, named)
+    };
+    let (service, services) = match services.as_slice() {
+        [only] => (Some(only.clone()), Vec::new()),
+        _ => (None, services),
+    };
+    let asked = Asked {
+        name,
+        headless,
+        namespace: broker.namespace.clone(),
+        port: broker.port,
+        domain,
+        named,
+        service,
+        services,
+        place: first.place.clone(),
+    };
+    note_unknown_namespace(cx, &asked, first, around);
+    Some(asked)
+}
+
+/// Each broker with its meaning, if all are valid and belong to one Kafka cluster that fabkube
+/// runs.
+fn local_brokers<'b>(
+    cx: &Context<'_>,
+    brokers: &[&'b Spanned<String>],
+    around: Surroundings<'_>,
+) -> Option<Vec<(&'b Spanned<String>, Here)>> {
     let mut here: Vec<(&Spanned<String>, Here)> = Vec::new();
     let mut elsewhere: Vec<&Spanned<String>> = Vec::new();
     let mut wrong = false;
@@ -70,79 +113,35 @@ pub fn asked(
             Ok(None) => elsewhere.push(broker),
             Err((reason, help)) => {
                 wrong = true;
-                cx.report(
-                    Problem::new(Code::FK0247, reason)
-                        .at(&broker.place)
-                        .help(help),
-                );
+                cx.report_at(Code::FK0247, &broker.place, reason, help);
             }
         }
     }
-    let Some((first, is)) = here.first() else {
+    let Some((first, first_meaning)) = here.first() else {
         note_elsewhere(cx, &elsewhere);
         return None;
     };
     for other in &elsewhere {
         wrong = true;
         let message = format!("`{first}` is a broker that fabkube runs, but `{other}` is external");
-        cx.report(
-            Problem::new(Code::FK0247, message)
-                .at(&other.place)
-                .at(&first.place)
-                .help(
-                    "list only pods of one StatefulSet; if someone else runs all brokers, write \
-                     `kafka: {create: false}` in values.yaml",
-                ),
-        );
+        let help = "list only pods of one StatefulSet; if someone else runs all brokers, write \
+                    `kafka: {create: false}` in values.yaml";
+        let problem = Problem::new(Code::FK0247, message)
+            .at(&other.place)
+            .at(&first.place);
+        cx.report(problem.help(help));
     }
-    for (other, also) in &here {
-        if let Some((difference, help)) = difference(is, also) {
+    for (other, other_meaning) in &here {
+        if let Some((difference, help)) = difference(first_meaning, other_meaning) {
             wrong = true;
             let message = format!("the brokers `{first}` and `{other}` {difference}");
-            cx.report(
-                Problem::new(Code::FK0247, message)
-                    .at(&other.place)
-                    .at(&first.place)
-                    .help(help),
-            );
+            let problem = Problem::new(Code::FK0247, message)
+                .at(&other.place)
+                .at(&first.place);
+            cx.report(problem.help(help));
         }
     }
-    if wrong {
-        return None;
-    }
-    let services = services(&here);
-    let (name, headless, domain, named) = match &is.pod {
-        Some((set, _)) => (
-            set.clone(),
-            is.service.clone(),
-            is.domain.clone(),
-            Some(counted(cx, set, &here)?),
-        ),
-        None => {
-            let name = common_name(&services);
-            let headless = format!("{name}-headless");
-            let domain = addresses::service_fqdn(&headless, &is.namespace, around.cluster_domain);
-            let named = (services.len() > 1).then_some(services.len());
-            (name, headless, domain, named)
-        }
-    };
-    let (service, services) = match services.as_slice() {
-        [only] => (Some(only.clone()), Vec::new()),
-        _ => (None, services),
-    };
-    let asked = Asked {
-        name,
-        headless,
-        namespace: is.namespace.clone(),
-        port: is.port,
-        domain,
-        named,
-        service,
-        services,
-        place: first.place.clone(),
-    };
-    note_unknown_namespace(cx, &asked, first, around);
-    Some(asked)
+    if wrong { None } else { Some(here) }
 }
 
 /// The Services that the lists name instead of pods, each once, in their order.
@@ -164,8 +163,9 @@ fn common_name(services: &[String]) -> String {
     if others.is_empty() {
         return first.clone();
     }
-    let is_shared = |end: &usize| others.iter().all(|other| other.starts_with(&first[..*end]));
-    let end = (0..=first.len()).rev().find(is_shared).unwrap_or_default();
+    let end = (0..=first.len())
+        .rfind(|end| others.iter().all(|other| other.starts_with(&first[..*end])))
+        .unwrap_or_default();
     let common = first[..end].trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
     if common.is_empty() { "kafka" } else { common }.to_owned()
 }
@@ -212,45 +212,21 @@ fn meaning(broker: &str, around: Surroundings<'_>) -> Result<Option<Here>, (Stri
         ([_, service, namespace], Some(pod)) => (Some(pod), *service, Some(*namespace)),
         _ => return Ok(None),
     };
-    let namespace = match (
-        namespace,
-        around.of_orderers.iter().next(),
-        around.of_orderers.len(),
-    ) {
-        (Some(namespace), ..) => namespace,
-        (None, Some(only), 1) => only,
-        (None, ..) => {
-            let known: Vec<&str> = around.of_orderers.iter().copied().collect();
-            let reason = if known.is_empty() {
-                format!(
-                    "`{broker}` has no namespace, and there are no orderers whose namespace could \
-                     be used"
-                )
-            } else {
-                format!(
-                    "`{broker}` has no namespace, and orderers are in several: `{}`",
-                    known.join("`, `")
-                )
-            };
-            return Err((
-                reason,
-                format!(
-                    "add the namespace: `{host}.{}:{port}`",
-                    known.first().unwrap_or(&"default")
-                ),
-            ));
-        }
+    let namespace = match namespace {
+        Some(namespace) => namespace,
+        None => default_namespace(broker, &host, port, around)?,
     };
-    let shortened = |reason: String| {
-        (
-            format!("invalid broker `{broker}`: {reason}"),
-            HELP.to_owned(),
-        )
-    };
+
     let set = pod.as_ref().map_or(service, |(set, _)| set);
-    names::check_label(set, names::STATEFUL_SET_LIMIT).map_err(shortened)?;
-    names::check_label(service, names::LABEL_LIMIT).map_err(shortened)?;
-    names::check_namespace(namespace).map_err(shortened)?;
+    names::check_label(set, names::STATEFUL_SET_LIMIT)
+        .and_then(|()| names::check_label(service, names::LABEL_LIMIT))
+        .and_then(|()| names::check_namespace(namespace))
+        .map_err(|reason| {
+            (
+                format!("invalid broker `{broker}`: {reason}"),
+                HELP.to_owned(),
+            )
+        })?;
     let domain = host
         .split_once('.')
         .map_or("", |(_, domain)| domain)
@@ -262,6 +238,29 @@ fn meaning(broker: &str, around: Surroundings<'_>) -> Result<Option<Here>, (Stri
         domain,
         port,
     }))
+}
+
+/// The namespace of a broker that names none: that of the orderers, if they all share one.
+fn default_namespace<'a>(
+    broker: &str,
+    host: &str,
+    port: u16,
+    around: Surroundings<'a>,
+) -> Result<&'a str, (String, String)> {
+    let known: Vec<&str> = around.of_orderers.iter().copied().collect();
+    let reason = match known[..] {
+        [only] => return Ok(only),
+        [] => format!(
+            "`{broker}` has no namespace, and there are no orderers whose namespace could be used"
+        ),
+        _ => format!(
+            "`{broker}` has no namespace, and orderers are in several: `{}`",
+            known.join("`, `")
+        ),
+    };
+    let example = known.first().unwrap_or(&"default");
+    let help = format!("add the namespace: `{host}.{example}:{port}`");
+    Err((reason, help))
 }
 
 /// `kafka-0`: the name of a StatefulSet and the number of a pod, as Kubernetes writes them.
@@ -276,15 +275,14 @@ fn numbered(label: &str) -> Option<(String, usize)> {
 
 /// Why two brokers belong to different Kafka clusters, and the help.
 fn difference(one: &Here, other: &Here) -> Option<(String, String)> {
-    let set = |here: &Here| here.pod.as_ref().map(|(set, _)| set.clone());
-    let what = match (set(one), set(other)) {
+    let what = match (&one.pod, &other.pod) {
         (Some(_), None) | (None, Some(_)) => {
             return Some((
                 "cannot be mixed: one is a pod, the other a Service".to_owned(),
                 "list either all pods, or only their Service".to_owned(),
             ));
         }
-        (one, other) if one != other => "StatefulSet",
+        (Some((set, _)), Some((other_set, _))) if set != other_set => "StatefulSet",
         (Some(_), _) if one.service != other.service => "Service",
         _ if one.namespace != other.namespace => "namespace",
         _ if one.port != other.port => "port",
@@ -315,11 +313,7 @@ fn counted(cx: &Context<'_>, set: &str, here: &[(&Spanned<String>, Here)]) -> Op
         let help = format!(
             "add the pod `{set}-{missing}`: a StatefulSet numbers its pods from 0 without a gap"
         );
-        cx.report(
-            Problem::new(Code::FK0247, message)
-                .at(&broker.place)
-                .help(help),
-        );
+        cx.report_at(Code::FK0247, &broker.place, message, help);
     }
     None
 }
@@ -329,20 +323,13 @@ fn note_elsewhere(cx: &Context<'_>, brokers: &[&Spanned<String>]) {
     if let Some(first) = brokers.first() {
         let names: BTreeSet<&str> = brokers.iter().map(|broker| broker.as_str()).collect();
         let names: Vec<&str> = names.into_iter().collect();
-        cx.report(
-            Problem::new(
-                Code::FK0248,
-                format!(
-                    "no Kafka is rendered, because the brokers are external: `{}`",
-                    names.join("`, `")
-                ),
-            )
-            .at(&first.place)
-            .help(
-                "if someone else runs these brokers, ignore this note; to let fabkube run Kafka, \
-                 write `Kafka: {Brokers: [kafka:9092]}`",
-            ),
+        let message = format!(
+            "no Kafka is rendered, because the brokers are external: `{}`",
+            names.join("`, `")
         );
+        let help = "if someone else runs these brokers, ignore this note; to let fabkube run \
+                    Kafka, write `Kafka: {Brokers: [kafka:9092]}`";
+        cx.report_at(Code::FK0248, &first.place, message, help);
     }
 }
 
@@ -363,8 +350,8 @@ fn note_unknown_namespace(
         let message = format!(
             "`{first}` is treated as a pod, so Kafka is rendered in the namespace `{namespace}`"
         );
-        cx.report(Problem::new(Code::FK0248, message).at(&first.place).help(
-            "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml",
-        ));
+        let help =
+            "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
+        cx.report_at(Code::FK0248, &first.place, message, help);
     }
 }

@@ -10,7 +10,8 @@ fn read(brokers: &[&str]) -> Result<Option<Asked>, Vec<String>> {
         .iter()
         .map(|broker| Spanned::nowhere((*broker).to_owned()))
         .collect();
-    let (namespaces, of_orderers) = (BTreeSet::from(["ord", "org1"]), BTreeSet::from(["ord"]));
+    let namespaces = BTreeSet::from(["ord", "org1"]);
+    let of_orderers = BTreeSet::from(["ord"]);
     let around = Surroundings {
         cluster_domain: "cluster.local",
         namespaces: &namespaces,

@@ -1,6 +1,6 @@
 //! Checks single settings of `expose` against the rules of Kubernetes and Fabric.
 
-use crate::diag::{Code, Place, Problem};
+use crate::diag::{Code, Place};
 use crate::input::choices::TrafficPolicy;
 use crate::input::given;
 use crate::input::values::RouteParentSettings;
@@ -14,18 +14,9 @@ use std::net::IpAddr;
 pub fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
     let port = u16::try_from(setting.value);
     if port.is_err() {
-        let problem = Problem::new(
-            Code::FK0224,
-            format!(
-                "invalid port `{}`: use a number from 1 to 65535",
-                setting.value
-            ),
-        );
-        cx.report(
-            problem
-                .at(&setting.place)
-                .help("to let fabkube choose, write 0 or remove it"),
-        );
+        let message = format!("invalid port `{setting}`: use a number from 1 to 65535");
+        let help = "to let fabkube choose, write 0 or remove it";
+        cx.report_at(Code::FK0224, &setting.place, message, help);
     }
     port.ok().filter(|port| *port > 0)
 }
@@ -111,12 +102,9 @@ pub fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> 
             .split_once('/')
             .and_then(|(ip, bits)| Some((ip.parse::<IpAddr>().ok()?, bits.parse::<u8>().ok()?)));
         if parts.is_none_or(|(ip, bits)| bits > if ip.is_ipv4() { 32 } else { 128 }) {
-            let problem = Problem::new(Code::FK0224, format!("invalid address range `{range}`"));
-            cx.report(
-                problem
-                    .at(&range.place)
-                    .help("write a CIDR such as `192.0.2.0/24`"),
-            );
+            let message = format!("invalid address range `{range}`");
+            let help = "write a CIDR such as `192.0.2.0/24`";
+            cx.report_at(Code::FK0224, &range.place, message, help);
         }
     }
     list.iter().map(|range| range.value.clone()).collect()
@@ -130,11 +118,10 @@ pub fn parent(cx: &Context<'_>, settings: &RouteParentSettings, place: &Place) -
         section_name,
     } = settings;
     if !given(gateway) {
-        let problem = Problem::new(Code::FK0707, "`type: tlsRoute` needs a Gateway");
-        cx.report(problem.at(place).help(
-            "write `gateway: {name: …}` next to `type`; `kubectl get gateways -A` lists the \
-             Gateways",
-        ));
+        let message = "`type: tlsRoute` needs a Gateway";
+        let help = "write `gateway: {name: …}` next to `type`; `kubectl get gateways -A` lists the \
+                    Gateways";
+        cx.report_at(Code::FK0707, place, message, help);
     }
     RouteParent {
         name: name(cx, gateway, "Gateway", names::check_subdomain(gateway)).unwrap_or_default(),
@@ -159,22 +146,15 @@ fn name(
     what: &str,
     checked: Result<(), String>,
 ) -> Option<String> {
-    if let (true, Err(reason)) = (given(setting), checked) {
-        let problem = Problem::new(
-            Code::FK0211,
-            format!("invalid {what} name `{setting}`: {reason}"),
-        );
-        cx.report(
-            problem
-                .at(&setting.place)
-                .help(format!("write the name that the {what} has in the cluster")),
-        );
+    if !given(setting) {
+        return None;
     }
-    text(setting)
-}
-
-fn text(setting: &Spanned<String>) -> Option<String> {
-    given(setting).then(|| setting.value.clone())
+    if let Err(reason) = checked {
+        let message = format!("invalid {what} name `{setting}`: {reason}");
+        let help = format!("write the name that the {what} has in the cluster");
+        cx.report_at(Code::FK0211, &setting.place, message, help);
+    }
+    Some(setting.value.clone())
 }
 
 #[cfg(test)]

@@ -10,9 +10,7 @@ use super::ordering::Ordering;
 use crate::input::choices::ExposeType;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
-    AllottedPort, ExposedPort, Exposure, HostPort, Listener, NodeId, OrgId, OrgKind,
-};
+use crate::network::{AllottedPort, Exposure, HostPort, Listener, NodeId, OrgId};
 use std::collections::BTreeMap;
 use target::Target;
 
@@ -83,7 +81,7 @@ impl Exposures {
                 )
             });
             let mut targets: Vec<_> = nodes.collect();
-            if org.kind == OrgKind::Peer && !org.nodes.is_empty() {
+            if org.has_peers() {
                 let settings = values.gateway(&org.domain).expose;
                 let target = Target::gateway(cx, org);
                 targets.push((Owner::Service(org.id), target, settings));
@@ -133,14 +131,12 @@ impl Exposures {
         let mut addresses = Vec::new();
         for (owner, exposure) in &self.all {
             let Owner::Node(node) = *owner else { continue };
-            let outside = |port: &ExposedPort| {
-                Some(Outside {
-                    node,
-                    listener: port.name,
-                    at: exposure.address(port.name)?,
-                })
-            };
-            addresses.extend(exposure.ports.iter().filter_map(outside));
+            for port in &exposure.ports {
+                let listener = port.name;
+                if let Some(at) = exposure.address(listener) {
+                    addresses.push(Outside { node, listener, at });
+                }
+            }
         }
         addresses
     }

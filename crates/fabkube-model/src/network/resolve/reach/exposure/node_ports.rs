@@ -39,21 +39,20 @@ pub fn allot<'a>(
     let mut ports = Ports::new();
     let mut owners: BTreeMap<u16, &WantedPort> = BTreeMap::new();
     let range_of_ports = read_range(cx, range);
-    let had = |port: &WantedPort| {
-        known
-            .get(&port.folder)?
-            .get(port.listener.as_str())
-            .copied()
-    };
-    let port_of = |port: &WantedPort| port.declared.or_else(|| had(port));
-    let (mut assigned, new): (Vec<_>, Vec<_>) =
-        wanted.iter().partition(|port| port_of(port).is_some());
+    let mut assigned = Vec::new();
+    let mut new = Vec::new();
+    for wanted in wanted {
+        let locked = known
+            .get(&wanted.folder)
+            .and_then(|ports| ports.get(wanted.listener.as_str()));
+        match wanted.declared.or(locked.copied()) {
+            Some(port) => assigned.push((wanted, port)),
+            None => new.push(wanted),
+        }
+    }
     // Declared ports take precedence over those in the lock file.
-    assigned.sort_by_key(|port| port.declared.is_none());
-    for (wanted, port) in assigned
-        .into_iter()
-        .filter_map(|wanted| Some((wanted, port_of(wanted)?)))
-    {
+    assigned.sort_by_key(|(wanted, _)| wanted.declared.is_none());
+    for (wanted, port) in assigned {
         let is_usual = USUAL_NODE_PORTS.contains(&port) || range_of_ports.contains(&port);
         if wanted.declared.is_some() && !is_usual {
             cx.report(unusual(port, &wanted.place));
@@ -61,16 +60,15 @@ pub fn allot<'a>(
         take(cx, wanted, port, &mut owners);
         ports.insert((&wanted.folder, wanted.listener.as_str()), port);
     }
+
     let reserved: BTreeSet<u16> = known
         .values()
         .flat_map(|ports| ports.values())
         .copied()
         .collect();
     let is_range = !range_of_ports.is_empty();
-    let mut free = range_of_ports
-        .filter(|port| !reserved.contains(port) && !owners.contains_key(port))
-        .collect::<Vec<_>>()
-        .into_iter();
+    let mut free =
+        range_of_ports.filter(|port| !reserved.contains(port) && !owners.contains_key(port));
     let mut allotted = Vec::new();
     for wanted in new {
         match free.next() {
@@ -86,18 +84,7 @@ pub fn allot<'a>(
             }
             // An invalid range is already reported.
             None if !is_range => {}
-            None => {
-                let message = format!("no free port in `nodePorts.range` for `{}`", wanted.name);
-                cx.report(
-                    Problem::new(Code::FK0702, message)
-                        .at(&wanted.place)
-                        .at(&range.place)
-                        .help(
-                            "extend the range; or remove nodes that no longer exist from \
-                             `nodePorts` in fabkube.lock",
-                        ),
-                );
-            }
+            None => cx.report(exhausted(wanted, &range.place)),
         }
     }
     (ports, allotted)
@@ -132,12 +119,20 @@ fn take<'a>(
                       render` chooses another port for that node"
             .to_owned(),
     };
-    cx.report(
-        Problem::new(Code::FK0701, message)
-            .at(&other.place)
-            .at(&wanted.place)
-            .help(help),
-    );
+    let problem = Problem::new(Code::FK0701, message)
+        .at(&other.place)
+        .at(&wanted.place);
+    cx.report(problem.help(help));
+}
+
+fn exhausted(wanted: &WantedPort, range: &Place) -> Problem {
+    let message = format!("no free port in `nodePorts.range` for `{}`", wanted.name);
+    let help = "extend the range; or remove nodes that no longer exist from `nodePorts` in \
+                fabkube.lock";
+    Problem::new(Code::FK0702, message)
+        .at(&wanted.place)
+        .at(range)
+        .help(help)
 }
 
 fn unusual(port: u16, place: &Place) -> Problem {
@@ -162,12 +157,9 @@ fn read_range(cx: &Context<'_>, range: &Spanned<String>) -> RangeInclusive<u16> 
     match ends {
         Some((first, last)) if 0 < first && first <= last => first..=last,
         _ => {
-            let problem = Problem::new(Code::FK0702, format!("invalid port range `{range}`"));
-            cx.report(
-                problem
-                    .at(&range.place)
-                    .help("write the first and the last port: `30000-32767`"),
-            );
+            let message = format!("invalid port range `{range}`");
+            let help = "write the first and the last port: `30000-32767`";
+            cx.report_at(Code::FK0702, &range.place, message, help);
             #[expect(clippy::reversed_empty_ranges, reason = "nothing is in it")]
             (1..=0)
         }

@@ -37,12 +37,6 @@ type Names<'a> = BTreeMap<String, Vec<Held<'a>>>;
 /// All names of all nodes and of the Services for them.
 fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
     let mut all = Names::new();
-    let mut add = |name: &str, held: Held<'a>| {
-        let known = all.entry(addresses::plain(name)).or_default();
-        if !known.iter().any(|other| other.by == held.by) {
-            known.push(held);
-        }
-    };
     for org in orgs {
         for node in &org.nodes {
             let held = |kind| Held {
@@ -52,13 +46,12 @@ fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
                 place: &node.place,
             };
             let services = cx.service_names(&node.name, &node.namespace);
-            services
-                .iter()
-                .chain([&node.common_name, &node.hostname])
-                .for_each(|name| add(name, held(Kind::Own)));
-            node.cryptogen_sans
-                .iter()
-                .for_each(|name| add(name, held(Kind::San)));
+            for name in services.iter().chain([&node.common_name, &node.hostname]) {
+                add(&mut all, name, held(Kind::Own));
+            }
+            for name in &node.cryptogen_sans {
+                add(&mut all, name, held(Kind::San));
+            }
         }
         let service = org.service();
         if !org.nodes.is_empty() {
@@ -69,11 +62,19 @@ fn names_of<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> Names<'a> {
                     called: format!("the Service `{service}`"),
                     place: &org.place,
                 };
-                add(&name, held);
+                add(&mut all, &name, held);
             }
         }
     }
     all
+}
+
+/// Records the owner of a name, unless it already has that name.
+fn add<'a>(all: &mut Names<'a>, name: &str, held: Held<'a>) {
+    let known = all.entry(addresses::plain(name)).or_default();
+    if !known.iter().any(|other| other.by == held.by) {
+        known.push(held);
+    }
 }
 
 /// A declared host is added to the certificate of one node, or of all peers behind a gateway. A
@@ -95,35 +96,30 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
             },
             Owner::Node(_) => None,
         };
-        let is_own = |one: &Held| one.by == *owner || Some(one.by) == only_peer;
+        let is_own = held
+            .iter()
+            .any(|name| name.by == *owner || Some(name.by) == only_peer);
         // A SAN that several nodes share, such as their machine or gateway, identifies none of
         // them. Neither does a SAN of a node that is exposed at this host itself.
-        let is_exposed_here = |one: &Held| {
-            exposures
-                .all
-                .get(&one.by)
-                .is_some_and(|other| other.is_at(host))
-        };
-        let is_shared = held
-            .iter()
-            .all(|one| one.kind == Kind::San && (held.len() > 1 || is_exposed_here(one)));
+        let is_shared = held.iter().all(|name| {
+            let exposure = exposures.all.get(&name.by);
+            let is_exposed_here = exposure.is_some_and(|other| other.is_at(host));
+            name.kind == Kind::San && (held.len() > 1 || is_exposed_here)
+        });
         let Some(other) = held.first() else { continue };
-        if is_shared || held.iter().any(is_own) {
+        if is_shared || is_own {
             continue;
         }
         let message = format!(
             "`{}` cannot have the host `{host}`, which already belongs to {}",
             exposure.name, other.called
         );
-        cx.report(
-            Problem::new(Code::FK0709, message)
-                .at(&exposure.place)
-                .at(other.place)
-                .help(
-                    "set a `host` that no other node has: nodes with the same host in their \
-                     certificates could impersonate each other",
-                ),
-        );
+        let help = "set a `host` that no other node has: nodes with the same host in their \
+                    certificates could impersonate each other";
+        let problem = Problem::new(Code::FK0709, message)
+            .at(&exposure.place)
+            .at(other.place);
+        cx.report(problem.help(help));
     }
 }
 
@@ -203,14 +199,11 @@ fn report_two(cx: &Context<'_>, one: &Exposure, other: &Exposure, address: &str)
         "`{}` and `{}` have the same external address `{address}`",
         one.name, other.name
     );
-    cx.report(
-        Problem::new(Code::FK0701, message)
-            .at(&other.place)
-            .at(&one.place)
-            .help(
-                "set a different `host` for each node \
-                 (`orgs.<Domain>.nodes.<Hostname>.expose.host`), or set `domain` instead, which \
-                 gives each node its own host",
-            ),
-    );
+    let help = "set a different `host` for each node \
+                (`orgs.<Domain>.nodes.<Hostname>.expose.host`), or set `domain` instead, which \
+                gives each node its own host";
+    let problem = Problem::new(Code::FK0701, message)
+        .at(&other.place)
+        .at(&one.place);
+    cx.report(problem.help(help));
 }

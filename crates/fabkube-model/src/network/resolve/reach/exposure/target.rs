@@ -6,7 +6,6 @@ use crate::diag::{Code, Place, Problem};
 use crate::input::choices::ExposeType;
 use crate::input::given;
 use crate::input::values::ExposureSettings;
-use crate::lock;
 use crate::network::addresses::port;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
@@ -59,11 +58,7 @@ impl Target {
         labels.extend(selector.clone());
         let listeners = ports::listeners(cx, node.role, ordering);
         Self {
-            folder: format!(
-                "{}/{role}s/{}",
-                lock::key(&org.kind.dir(&org.domain)),
-                node.common_name
-            ),
+            folder: format!("{}/{role}s/{}", org.folder(), node.common_name),
             service: node.name.clone(),
             namespace: node.namespace.clone(),
             common_name: Some(node.common_name.clone()),
@@ -84,7 +79,7 @@ impl Target {
 
     pub fn gateway(cx: &Context<'_>, org: &OrgDraft) -> Self {
         Self {
-            folder: lock::key(&org.kind.dir(&org.domain)),
+            folder: org.folder(),
             service: org.service(),
             namespace: org.namespace.clone(),
             common_name: None,
@@ -97,13 +92,14 @@ impl Target {
         }
     }
 
-    /// Its exposure, if any. Node ports, and ports that follow from them, are still 0.
-    pub fn exposure(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<Exposure> {
+    /// The kind of exposure with its own settings; `None` if it is not exposed.
+    fn exposed_by(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<ExposedBy> {
         let kind = &settings.kind;
         let chosen = settings::choice(cx, kind, "expose type");
         let traffic_policy = checks::traffic_policy(cx, &settings.external_traffic_policy);
-        let (behind, session_affinity) = (self.behind, self.session_affinity);
-        let by = match chosen? {
+        let behind = self.behind;
+        let session_affinity = self.session_affinity;
+        Some(match chosen? {
             ExposeType::NodePort => ExposedBy::NodePort {
                 behind,
                 session_affinity,
@@ -128,24 +124,26 @@ impl Target {
                 backend: self.backend()?,
             },
             ExposeType::None => return None,
-        };
-        if let (Some(range), false) = (
-            settings.load_balancer_source_ranges.first(),
-            matches!(by, ExposedBy::LoadBalancer { .. }),
-        ) {
+        })
+    }
+
+    /// Its exposure, if any. Node ports, and ports that follow from them, are still 0.
+    pub fn exposure(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<Exposure> {
+        let kind = &settings.kind;
+        let by = self.exposed_by(cx, settings)?;
+        if let Some(range) = settings.load_balancer_source_ranges.first()
+            && !matches!(by, ExposedBy::LoadBalancer { .. })
+        {
             let message = format!(
                 "`loadBalancerSourceRanges` has no effect with `type: {kind}`: every address \
                  could connect"
             );
-            cx.report(
-                Problem::new(Code::FK0705, message)
-                    .at(&range.place)
-                    .at(&kind.place)
-                    .help(
-                        "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next \
-                         to `type`, and limit access with `networkPolicies.clients` or a firewall",
-                    ),
-            );
+            let help = "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next to \
+                        `type`, and limit access with `networkPolicies.clients` or a firewall";
+            let problem = Problem::new(Code::FK0705, message)
+                .at(&range.place)
+                .at(&kind.place);
+            cx.report(problem.help(help));
         }
         let by_name = match by {
             ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => ByName::No,
@@ -153,12 +151,11 @@ impl Target {
         };
         if by_name == ByName::Yes && cx.tls == Tls::Off {
             let message = format!(
-                "`type: {}` selects nodes by TLS host name, but TLS is off in this network",
-                kind.value
+                "`type: {kind}` selects nodes by TLS host name, but TLS is off in this network"
             );
-            cx.report(Problem::new(Code::FK0706, message).at(&kind.place).help(
-                "write `tlsEnabled: true` in network.yaml; or use `nodePort` or `loadBalancer`",
-            ));
+            let help =
+                "write `tlsEnabled: true` in network.yaml; or use `nodePort` or `loadBalancer`";
+            cx.report_at(Code::FK0706, &kind.place, message, help);
         }
         let mut annotations = pod::texts(&settings.annotations);
         if let ExposedBy::Ingress { .. } = by {
@@ -197,19 +194,15 @@ impl Target {
             return Vec::new();
         };
         let declared = checks::port(cx, &settings.node_port);
-        let listeners = self.listeners.iter().map(|(listener, _)| *listener);
-        let wanted = listeners.map(|listener| {
-            let declared = declared.filter(|_| listener == Listener::Grpc);
-            let place = if declared.is_some() {
-                &settings.node_port.place
-            } else {
-                &self.place
+        let wanted = self.listeners.iter().map(|&(listener, _)| {
+            let (declared, place) = match declared {
+                Some(port) if listener == Listener::Grpc => (Some(port), &settings.node_port.place),
+                _ => (None, &self.place),
             };
-            let (folder, name) = (self.folder.clone(), exposure.name.clone());
             WantedPort {
-                folder,
+                folder: self.folder.clone(),
                 listener,
-                name,
+                name: exposure.name.clone(),
                 declared,
                 place: place.clone(),
             }
@@ -219,23 +212,15 @@ impl Target {
 
     fn name(&self, cx: &Context<'_>) -> String {
         let name = names::external(&self.service);
-        let service_is_right = names::check_label(&self.service, names::LABEL_LIMIT).is_ok();
-        if let (true, Err(reason)) = (
-            service_is_right,
-            names::check_label(&name, names::LABEL_LIMIT),
-        ) {
-            let problem = Problem::new(
-                Code::FK0204,
-                format!(
-                    "invalid name `{name}` for the object that exposes `{}`: {reason}",
-                    self.service
-                ),
+        if names::check_label(&self.service, names::LABEL_LIMIT).is_ok()
+            && let Err(reason) = names::check_label(&name, names::LABEL_LIMIT)
+        {
+            let message = format!(
+                "invalid name `{name}` for the object that exposes `{}`: {reason}",
+                self.service
             );
-            cx.report(
-                problem
-                    .at(&self.place)
-                    .help("give the org a shorter name in values.yaml: `orgs.<Domain>.name`"),
-            );
+            let help = "give the org a shorter name in values.yaml: `orgs.<Domain>.name`";
+            cx.report_at(Code::FK0204, &self.place, message, help);
         }
         name
     }
@@ -259,18 +244,16 @@ impl Target {
                 self.listeners.get(..1).unwrap_or_default()
             }
         };
-        let usual = |service_port: u16| match by {
-            ExposedBy::NodePort { .. } => 0,
-            ExposedBy::LoadBalancer { .. } => service_port,
-            ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. } => HTTPS,
-        };
         let exposed = listeners.iter().map(|(name, service_port)| ExposedPort {
             name: *name,
             service_port: *service_port,
             node_port: None,
-            port: declared
-                .filter(|_| *name == Listener::Grpc)
-                .unwrap_or(usual(*service_port)),
+            port: match (declared, by) {
+                (Some(port), _) if *name == Listener::Grpc => port,
+                (_, ExposedBy::NodePort { .. }) => 0,
+                (_, ExposedBy::LoadBalancer { .. }) => *service_port,
+                (_, ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. }) => HTTPS,
+            },
         });
         exposed.collect()
     }
@@ -284,33 +267,24 @@ impl Target {
     ) -> Option<Spanned<String>> {
         let kind = &settings.kind;
         let Some(host) = declared_host(settings, &self.service, self.common_name.as_deref()) else {
-            let message = "`expose` has no `host`: certificates and channels will contain no \
-                           external address";
-            let advice = "when you know the address, set `host` or `domain` next to `type`, if \
-                          possible before you create channels. If other companies use fabkube \
-                          too, you can add `--node-ip IP` or `--services FILE` to `fabkube \
-                          export` instead (`fabkube explain parties`)";
-            let (code, message, help) = match by_name {
-                ByName::No => (Code::FK0703, message.to_owned(), advice),
-                ByName::Yes => {
-                    let message = format!("`type: {kind}` needs a `host`");
-                    (
-                        Code::FK0704,
-                        message,
-                        "set `host` or `domain` next to `type`",
-                    )
-                }
-            };
-            cx.report(Problem::new(code, message).at(&kind.place).help(help));
+            if by_name == ByName::Yes {
+                let message = format!("`type: {kind}` needs a `host`");
+                let help = "set `host` or `domain` next to `type`";
+                cx.report_at(Code::FK0704, &kind.place, message, help);
+            } else {
+                let message = "`expose` has no `host`: certificates and channels will contain no \
+                               external address";
+                let advice = "when you know the address, set `host` or `domain` next to `type`, if \
+                              possible before you create channels. If other companies use fabkube \
+                              too, you can add `--node-ip IP` or `--services FILE` to `fabkube \
+                              export` instead (`fabkube explain parties`)";
+                cx.report_at(Code::FK0703, &kind.place, message, advice);
+            }
             return None;
         };
         if let Err((reason, help)) = checks::host(&host, by_name) {
             let message = format!("invalid external host `{host}`: {reason}");
-            cx.report(
-                Problem::new(Code::FK0704, message)
-                    .at(&host.place)
-                    .help(help),
-            );
+            cx.report_at(Code::FK0704, &host.place, message, help);
             return None;
         }
         Some(host)
@@ -336,8 +310,8 @@ pub fn declared_host(
             domain.place.clone(),
         ));
     }
-    let by_name = kind.is(ExposeType::Ingress) || kind.is(ExposeType::TlsRoute);
-    common_name
-        .filter(|_| by_name)
-        .map(|name| Spanned::new(name.to_owned(), kind.place.clone()))
+    if kind.is(ExposeType::Ingress) || kind.is(ExposeType::TlsRoute) {
+        return Some(Spanned::new(common_name?.to_owned(), kind.place.clone()));
+    }
+    None
 }
