@@ -99,7 +99,7 @@ impl ExternalNode {
                 Err("channels contain its IP address, which cannot be redirected".to_owned())
             }
             // A line in the hosts file would redirect a Service without `namespaces.partners`.
-            _ if host.ends_with(".svc") || host.ends_with(&format!(".{cluster_domain}")) => {
+            _ if addresses::is_in(&host, "svc") || addresses::is_in(&host, cluster_domain) => {
                 Err("its host is a name in this cluster, but not that of a Service".to_owned())
             }
             Some(_) if at.port != address.port => Err(ports_differ()),

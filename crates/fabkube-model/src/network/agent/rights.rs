@@ -94,7 +94,7 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
     let namespace = &*agent.workload.namespace;
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let of_nodes = nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
-    let notes = network.channels.iter().flat_map(|channel| {
+    let records = network.channels.iter().flat_map(|channel| {
         [names::record, names::signatures].map(|name| name(&network.name, &channel.name))
     });
 
@@ -106,7 +106,7 @@ pub(super) fn of_engine(network: &Network, agent: &Agent) -> Vec<Grant> {
         Rule::new("", "secrets", "get").only(roots(network.orgs_in(namespace)).chain(of_nodes)),
         Rule::new("", "pods", "delete").only(nodes().map(|node| format!("{}-0", node.name))),
         Rule::new("", "configmaps", "create patch")
-            .only(notes.chain([names::history(&network.name)])),
+            .only(records.chain([names::history(&network.name)])),
         // Restarts the nodes that an interrupted backup has stopped.
         Rule::new("apps", "statefulsets/scale", "patch").only(stateful.cloned()),
     ]);

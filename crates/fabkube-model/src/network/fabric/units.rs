@@ -95,6 +95,10 @@ pub fn duration(text: &str) -> Result<i64, String> {
     if total > i64::MAX as f64 {
         Err(reason())
     } else {
+        #[expect(
+            clippy::cast_possible_truncation,
+            reason = "it is rounded and in range"
+        )]
         Ok((sign * total).round() as i64)
     }
 }

@@ -314,9 +314,9 @@ fn span(table: &[(&str, Span)], name: &str) -> Option<Span> {
 
 /// The release to recommend for some features: the default if possible, else the newest. `None` if
 /// no release has them all.
-pub fn with_all(asked: impl Iterator<Item = Span> + Clone) -> Option<FabricVersion> {
+pub fn with_all(asked: &[Span]) -> Option<FabricVersion> {
     let mut candidates = [DEFAULT].into_iter().chain(NEWEST.iter().rev().copied());
-    candidates.find(|version| asked.clone().all(|span| span.has(*version)))
+    candidates.find(|version| asked.iter().all(|span| span.has(*version)))
 }
 
 /// The release for files that need Fabric 3.
@@ -379,7 +379,7 @@ mod tests {
             (vec![resources, v2_0], None),
             (vec![kafka, bft], None),
         ] {
-            assert_eq!(with_all(asked.iter().copied()), advised, "{asked:?}");
+            assert_eq!(with_all(&asked), advised, "{asked:?}");
         }
     }
 

@@ -57,6 +57,12 @@ pub fn service_names(service: &str, namespace: &str, cluster_domain: &str) -> [S
     ]
 }
 
+/// Whether a host ends with a dot and this domain.
+pub fn is_in(host: &str, domain: &str) -> bool {
+    host.strip_suffix(domain)
+        .is_some_and(|rest| rest.ends_with('.'))
+}
+
 /// Whether a host is the full name of a Service.
 pub fn is_service(host: &str) -> bool {
     host.contains(".svc.")

@@ -6,7 +6,7 @@ use super::consenters::check_duplicate;
 use super::orderer::{duration, number};
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{self, SmartBft};
-use crate::input::{given, given_text};
+use crate::input::given;
 use crate::network::fabric::units;
 use crate::network::resolve::context::Context;
 use crate::network::{BftConsenter, BftOptions, Consensus, LeaderRotation};
@@ -133,15 +133,15 @@ struct Section<'a> {
 }
 
 impl Section<'_> {
-    fn duration(&mut self, key: &'static str, text: &Option<Spanned<String>>) -> String {
-        let Some(text) = given_text(text) else {
+    fn duration(&mut self, key: &'static str, text: Option<&Spanned<String>>) -> String {
+        let Some(text) = text.filter(|text| !text.is_empty()) else {
             self.missing.push(key);
             return String::new();
         };
         duration(self.cx, key, text, "`2s` or `500ms`")
     }
 
-    fn amount(&mut self, key: &'static str, text: &Option<Spanned<String>>) -> u64 {
+    fn amount(&mut self, key: &'static str, text: Option<&Spanned<String>>) -> u64 {
         let amount = number(self.cx, text);
         if amount == 0 {
             self.missing.push(key);
@@ -158,40 +158,50 @@ fn written(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
         cx,
         missing: Vec::new(),
     };
-    let flag = |flag: &Option<Spanned<bool>>| flag.as_ref().is_some_and(|flag| flag.value);
     let options = BftOptions {
-        request_batch_max_count: number(cx, &given.request_batch_max_count),
-        request_batch_max_bytes: number(cx, &given.request_batch_max_bytes),
-        request_batch_max_interval: section
-            .duration("RequestBatchMaxInterval", &given.request_batch_max_interval),
+        request_batch_max_count: number(cx, given.request_batch_max_count.as_ref()),
+        request_batch_max_bytes: number(cx, given.request_batch_max_bytes.as_ref()),
+        request_batch_max_interval: section.duration(
+            "RequestBatchMaxInterval",
+            given.request_batch_max_interval.as_ref(),
+        ),
         incoming_message_buffer_size: section.amount(
             "IncomingMessageBufferSize",
-            &given.incoming_message_buffer_size,
+            given.incoming_message_buffer_size.as_ref(),
         ),
-        request_pool_size: section.amount("RequestPoolSize", &given.request_pool_size),
-        request_forward_timeout: section
-            .duration("RequestForwardTimeout", &given.request_forward_timeout),
-        request_complain_timeout: section
-            .duration("RequestComplainTimeout", &given.request_complain_timeout),
+        request_pool_size: section.amount("RequestPoolSize", given.request_pool_size.as_ref()),
+        request_forward_timeout: section.duration(
+            "RequestForwardTimeout",
+            given.request_forward_timeout.as_ref(),
+        ),
+        request_complain_timeout: section.duration(
+            "RequestComplainTimeout",
+            given.request_complain_timeout.as_ref(),
+        ),
         request_auto_remove_timeout: section.duration(
             "RequestAutoRemoveTimeout",
-            &given.request_auto_remove_timeout,
+            given.request_auto_remove_timeout.as_ref(),
         ),
-        request_max_bytes: number(cx, &given.request_max_bytes),
+        request_max_bytes: number(cx, given.request_max_bytes.as_ref()),
         view_change_resend_interval: section.duration(
             "ViewChangeResendInterval",
-            &given.view_change_resend_interval,
+            given.view_change_resend_interval.as_ref(),
         ),
-        view_change_timeout: section.duration("ViewChangeTimeout", &given.view_change_timeout),
-        leader_heartbeat_timeout: section
-            .duration("LeaderHeartbeatTimeout", &given.leader_heartbeat_timeout),
-        leader_heartbeat_count: section
-            .amount("LeaderHeartbeatCount", &given.leader_heartbeat_count),
-        collect_timeout: section.duration("CollectTimeout", &given.collect_timeout),
-        sync_on_start: flag(&given.sync_on_start),
-        speed_up_view_change: flag(&given.speed_up_view_change),
-        leader_rotation: leader_rotation(cx, &given.leader_rotation),
-        decisions_per_leader: number(cx, &given.decisions_per_leader),
+        view_change_timeout: section
+            .duration("ViewChangeTimeout", given.view_change_timeout.as_ref()),
+        leader_heartbeat_timeout: section.duration(
+            "LeaderHeartbeatTimeout",
+            given.leader_heartbeat_timeout.as_ref(),
+        ),
+        leader_heartbeat_count: section.amount(
+            "LeaderHeartbeatCount",
+            given.leader_heartbeat_count.as_ref(),
+        ),
+        collect_timeout: section.duration("CollectTimeout", given.collect_timeout.as_ref()),
+        sync_on_start: given.sync_on_start.as_deref() == Some(&true),
+        speed_up_view_change: given.speed_up_view_change.as_deref() == Some(&true),
+        leader_rotation: leader_rotation(cx, given.leader_rotation.as_ref()),
+        decisions_per_leader: number(cx, given.decisions_per_leader.as_ref()),
     };
     let place = &given.place;
     let missing = section.missing;
@@ -247,8 +257,8 @@ fn check_order(cx: &Context<'_>, options: &BftOptions, place: &Place) {
     }
 }
 
-fn leader_rotation(cx: &Context<'_>, text: &Option<Spanned<String>>) -> LeaderRotation {
-    let Some(text) = given_text(text) else {
+fn leader_rotation(cx: &Context<'_>, text: Option<&Spanned<String>>) -> LeaderRotation {
+    let Some(text) = text.filter(|text| !text.is_empty()) else {
         return LeaderRotation::Unspecified;
     };
     match units::integer(text) {

@@ -51,7 +51,7 @@ impl Reader<'_> {
         match section
             .kafka
             .as_ref()
-            .and_then(|kafka| self.given_list(&kafka.brokers))
+            .and_then(|kafka| self.given_list(kafka.brokers.as_deref()))
         {
             Some(brokers) => self.own_brokers(brokers),
             None => self
@@ -141,10 +141,10 @@ fn raft_options(
             Some(text) => duration(cx, "TickInterval", text, "`500ms`"),
         },
         // Fabric reads each of these 32-bit numbers as a size, too.
-        election_tick: size(cx, &given.election_tick, 10),
-        heartbeat_tick: size(cx, &given.heartbeat_tick, 1),
-        max_inflight_blocks: size(cx, &given.max_inflight_blocks, 5),
-        snapshot_interval_size: size(cx, &given.snapshot_interval_size, default_snapshot),
+        election_tick: size(cx, given.election_tick.as_ref(), 10),
+        heartbeat_tick: size(cx, given.heartbeat_tick.as_ref(), 1),
+        max_inflight_blocks: size(cx, given.max_inflight_blocks.as_ref(), 5),
+        snapshot_interval_size: size(cx, given.snapshot_interval_size.as_ref(), default_snapshot),
     };
     if options.election_tick <= options.heartbeat_tick {
         let place = given

@@ -210,7 +210,7 @@ impl Reader<'_> {
     fn certificate_elsewhere(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         let is_reported = self.in_store(path).is_some_and(|InStore { rest, .. }| {
             let name = rest.split('/').nth(1);
-            (rest.starts_with("orderers/") && self.known == Known::Partial)
+            (rest.starts_with("orderers/") && self.known == Known::Some)
                 || name.is_some_and(|name| self.is_orderer_among_peers(name))
         });
         (!is_reported).then(|| CertificateSource::File(self.path(path)))

@@ -26,7 +26,7 @@ impl Reader<'_> {
         place: &Place,
     ) -> bool {
         if self.cx.purpose == Purpose::ChannelsAsWritten
-            || self.known == Known::Partial
+            || self.known == Known::Some
             || !matches!(
                 self.hosts.meaning_of_host(host, role),
                 Meaning::External | Meaning::Unknown
@@ -52,7 +52,7 @@ impl Reader<'_> {
     /// organization uses that folder.
     pub fn is_misspelt_dir(&self, organization: &Organization) -> bool {
         let dir = &organization.msp_dir;
-        if self.known == Known::Partial || self.in_store(dir).is_some_and(|found| found.is_msp()) {
+        if self.known == Known::Some || self.in_store(dir).is_some_and(|found| found.is_msp()) {
             return false;
         }
         let written = dir.replace('\\', "/");
@@ -148,7 +148,7 @@ impl Reader<'_> {
             return;
         };
         let is_solo = self.cx.purpose.is_deployment() && channel.orderer_type() == Some("solo");
-        if self.cx.purpose == Purpose::ChannelsAsWritten || self.known == Known::Partial {
+        if self.cx.purpose == Purpose::ChannelsAsWritten || self.known == Known::Some {
             return;
         }
         let of_orgs = section

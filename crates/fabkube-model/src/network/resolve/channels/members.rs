@@ -130,7 +130,7 @@ impl Reader<'_> {
             msp_id: &org.id,
             admin,
         };
-        self.policies(&org.policies, &whose, group, place)
+        self.policies(org.policies.as_ref(), &whose, group, place)
     }
 
     /// Where `SkipAsForeign` is set, if it is. It leaves out the org's definition: an update keeps

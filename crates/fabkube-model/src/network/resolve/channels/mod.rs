@@ -270,7 +270,7 @@ impl Reader<'_> {
                 None
             }
             // It may be one of the nodes that were left out.
-            Meaning::Unknown if self.known == Known::Partial => None,
+            Meaning::Unknown if self.known == Known::Some => None,
             Meaning::Unknown
                 if role == Role::Orderer && self.is_orderer_among_peers(&written.host) =>
             {

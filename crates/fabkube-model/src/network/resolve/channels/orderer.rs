@@ -29,9 +29,14 @@ impl Reader<'_> {
             addresses,
             batch_timeout: batch_timeout(self.cx, section),
             batch_size: batch_size(self.cx, section),
-            max_channels: number(self.cx, &section.max_channels),
-            capabilities: self.capabilities(Level::Orderer, &section.capabilities),
-            policies: self.policies(&section.policies, &whose, Group::Orderer, &section.place),
+            max_channels: number(self.cx, section.max_channels.as_ref()),
+            capabilities: self.capabilities(Level::Orderer, section.capabilities.as_ref()),
+            policies: self.policies(
+                section.policies.as_ref(),
+                &whose,
+                Group::Orderer,
+                &section.place,
+            ),
             orgs: self.member_orgs(&section.organizations, Section::Orderer),
             consensus: consensus?,
         };
@@ -43,7 +48,7 @@ impl Reader<'_> {
     /// `Addresses`, or the default of this version's configtxgen: a loopback address, which is
     /// useless in a deployment.
     fn channel_wide_addresses(&self, section: &Spanned<configtx::Orderer>) -> Vec<Spanned<String>> {
-        match self.given_list(&section.addresses) {
+        match self.given_list(section.addresses.as_deref()) {
             Some(addresses) => addresses.to_vec(),
             None if self.cx.purpose != Purpose::ChannelsAsWritten => Vec::new(),
             None => self
@@ -59,11 +64,10 @@ impl Reader<'_> {
     /// missing.
     pub fn given_list<'a>(
         &self,
-        list: &'a Option<Vec<Spanned<String>>>,
+        list: Option<&'a [Spanned<String>]>,
     ) -> Option<&'a [Spanned<String>]> {
         let empty_lists = self.configtxgen().empty_lists;
-        list.as_deref()
-            .filter(|list| !list.is_empty() || empty_lists == EmptyLists::Count)
+        list.filter(|list| !list.is_empty() || empty_lists == EmptyLists::Count)
     }
 
     /// Reads the `host:port` of an ordering endpoint. Its node belongs to one of `orgs`.
@@ -162,8 +166,8 @@ impl Reader<'_> {
 }
 
 /// A whole number, or 0 if it is missing.
-pub fn number(cx: &Context<'_>, given: &Option<Spanned<String>>) -> u64 {
-    let Some(text) = given_text(given) else {
+pub fn number(cx: &Context<'_>, given: Option<&Spanned<String>>) -> u64 {
+    let Some(text) = given.filter(|text| !text.is_empty()) else {
         return 0;
     };
     units::integer(text).unwrap_or_else(|| {
@@ -184,8 +188,8 @@ pub fn duration(cx: &Context<'_>, key: &str, text: &Spanned<String>, example: &s
 }
 
 /// A size, or the default if it is missing or 0.
-pub fn size(cx: &Context<'_>, given: &Option<Spanned<String>>, default: u32) -> u32 {
-    let Some(text) = given_text(given) else {
+pub fn size(cx: &Context<'_>, given: Option<&Spanned<String>>, default: u32) -> u32 {
+    let Some(text) = given.filter(|text| !text.is_empty()) else {
         return default;
     };
     match units::size(text) {
@@ -201,9 +205,9 @@ pub fn size(cx: &Context<'_>, given: &Option<Spanned<String>>, default: u32) -> 
 fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> BatchSize {
     let given = &section.batch_size;
     let size = BatchSize {
-        max_message_count: size(cx, &given.max_message_count, 500),
-        absolute_max_bytes: size(cx, &given.absolute_max_bytes, 10 << 20),
-        preferred_max_bytes: size(cx, &given.preferred_max_bytes, 2 << 20),
+        max_message_count: size(cx, given.max_message_count.as_ref(), 500),
+        absolute_max_bytes: size(cx, given.absolute_max_bytes.as_ref(), 10 << 20),
+        preferred_max_bytes: size(cx, given.preferred_max_bytes.as_ref(), 2 << 20),
     };
     if size.preferred_max_bytes > size.absolute_max_bytes {
         let place = given

@@ -92,12 +92,12 @@ impl Reader<'_> {
     /// Reads the policies of the group `whose`, and reports missing and invalid ones.
     pub fn policies(
         &self,
-        specs: &Option<Ordered<PolicySpec>>,
+        specs: Option<&Ordered<PolicySpec>>,
         whose: &str,
         group: Group<'_>,
         place: &Place,
     ) -> Vec<(String, Policy)> {
-        let written = specs.as_ref().map_or(&[][..], |specs| specs.as_slice());
+        let written = specs.map_or(&[][..], |specs| specs.as_slice());
         let fills_in = self.configtxgen().policies == DefaultPolicies::FilledIn;
         if fills_in && written.is_empty() {
             return group.defaults();

@@ -30,8 +30,13 @@ impl Reader<'_> {
         self.check_sections(wanted)?;
         let before = self.cx.mark();
         self.check_orderer_support(wanted);
-        let capabilities = self.capabilities(Level::Channel, &profile.capabilities);
-        let policies = self.policies(&profile.policies, &whose, Group::Section, &profile.place);
+        let capabilities = self.capabilities(Level::Channel, profile.capabilities.as_ref());
+        let policies = self.policies(
+            profile.policies.as_ref(),
+            &whose,
+            Group::Section,
+            &profile.place,
+        );
         let orderer = profile
             .orderer
             .as_ref()
@@ -181,9 +186,9 @@ impl Reader<'_> {
         begins_with: Beginning,
     ) -> ApplicationConfig {
         let whose = format!("the Application section of `{profile}`");
-        let capabilities = self.capabilities(Level::Application, &application.capabilities);
+        let capabilities = self.capabilities(Level::Application, application.capabilities.as_ref());
         let policies = self.policies(
-            &application.policies,
+            application.policies.as_ref(),
             &whose,
             Group::Section,
             &application.place,
@@ -229,8 +234,8 @@ impl Reader<'_> {
     }
 
     /// The enabled capabilities. Reports those that the Fabric version does not have.
-    pub fn capabilities(&self, level: Level, given: &Option<Ordered<bool>>) -> Capabilities {
-        let given = given.as_ref().filter(|map| !map.is_empty())?;
+    pub fn capabilities(&self, level: Level, given: Option<&Ordered<bool>>) -> Capabilities {
+        let given = given.filter(|map| !map.is_empty())?;
         let version = self.cx.version;
         let known = if version.major < 2 { "V1_4_2" } else { "V2_0" };
         for (name, on) in given.iter() {
@@ -238,15 +243,12 @@ impl Reader<'_> {
             if !on || releases.is_some_and(|releases| releases.has(version)) {
                 continue;
             }
-            let problem = Problem::new(
-                Code::FK0235,
-                format!("Fabric {version} has no {level:?} capability `{name}`"),
-            );
-            let problem = problem.at(&name.place);
-            self.cx.report(problem.help(match releases {
+            let message = format!("Fabric {version} has no {level:?} capability `{name}`");
+            let help = match releases {
                 Some(_) => self.asked.remedy(),
                 None => format!("write `{known}` instead: nodes refuse unknown capabilities"),
-            }));
+            };
+            self.cx.report_at(Code::FK0235, &name.place, message, help);
         }
         Some(
             given

@@ -4,9 +4,10 @@
 use super::Reader;
 use crate::diag::{Code, Place};
 use crate::network::resolve::roster::orgs::Known;
-use crate::network::{HostPort, NodeId, Role};
+use crate::network::{HostPort, NodeId, Role, addresses};
 
 /// How the host of a Service that does not exist is treated.
+#[derive(Clone, Copy)]
 pub(super) enum TakenFor {
     /// As the node with this name in another namespace.
     Ours,
@@ -47,7 +48,7 @@ impl Reader<'_> {
         let near = self
             .orgs
             .iter()
-            .find(|org| org.role() == role && host.ends_with(&format!(".{}", org.domain)));
+            .find(|org| org.role() == role && addresses::is_in(host, &org.domain));
         if let Some(org) = near
             && self.known == Known::All
         {

@@ -155,10 +155,6 @@ fn check_services(cx: &Context<'_>, own: &Overrides) {
 }
 
 /// How a peer gets blocks and passes them on, with the defaults of its Fabric version.
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "independent settings of core.yaml"
-)]
 struct Gossip {
     leads: bool,
     elects: bool,

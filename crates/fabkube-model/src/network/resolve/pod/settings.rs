@@ -200,7 +200,7 @@ pub fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String>>, ima
 
 /// A smaller size is a number without its unit. It must be found early, because a StatefulSet's
 /// claim cannot be changed later.
-const SMALLEST_VOLUME: f64 = 1048576.0;
+const SMALLEST_VOLUME: f64 = 1_048_576.0;
 
 /// A volume claim.
 pub fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
@@ -297,7 +297,7 @@ mod tests {
         for (text, number) in [
             ("500m", 0.5),
             ("2", 2.0),
-            ("1Gi", 1073741824.0),
+            ("1Gi", 1_073_741_824.0),
             ("1e3", 1000.0),
             (".5", 0.5),
             ("1E", 1e18),

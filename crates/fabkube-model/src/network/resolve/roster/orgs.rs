@@ -19,7 +19,7 @@ use crate::yaml::Spanned;
 pub enum Known {
     All,
     /// Some were left out after a reported problem.
-    Partial,
+    Some,
 }
 
 /// Problems that leave out an org or a node.
@@ -79,7 +79,7 @@ pub fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Kn
     }
     let errors = cx.errors_since(before);
     let left_out = errors.iter().any(|code| LEFT_OUT.contains(code));
-    (orgs, if left_out { Known::Partial } else { Known::All })
+    (orgs, if left_out { Known::Some } else { Known::All })
 }
 
 pub(super) struct Expansion<'a> {

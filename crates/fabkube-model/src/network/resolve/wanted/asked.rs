@@ -50,8 +50,9 @@ impl Asked {
     /// Help for the user: the version that supports everything, or two features that exclude each
     /// other.
     pub fn remedy(&self) -> String {
-        if let Some(version) = versions::with_all(self.0.iter().map(|(_, span)| *span)) {
-            let upgrade = if self.0.iter().any(|(_, span)| span.until.is_some()) {
+        let spans: Vec<Span> = self.0.iter().map(|(_, span)| *span).collect();
+        if let Some(version) = versions::with_all(&spans) {
+            let upgrade = if spans.iter().any(|span| span.until.is_some()) {
                 "; to upgrade a running network, follow the steps of `fabkube explain upgrade`"
             } else {
                 ""

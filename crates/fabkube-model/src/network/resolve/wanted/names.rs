@@ -63,7 +63,7 @@ impl Names<'_> {
                 "several profiles could belong to the existing channel `{DEFAULT_CHANNEL}`"
             );
             let mut others = names.clone();
-            others[0] = DEFAULT_CHANNEL.to_owned();
+            DEFAULT_CHANNEL.clone_into(&mut others[0]);
             let help = format!(
                 "choose the profile in network.yaml, for example `{}`",
                 self.network(&others)

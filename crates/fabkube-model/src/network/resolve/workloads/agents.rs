@@ -182,11 +182,9 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
     ];
     stores.retain(|(setting, _)| input::given(setting));
     if stores.len() > 1 {
-        let problem = Problem::new(
-            Code::FK0763,
-            "`backup` names several stores, but backups go to only one",
-        );
-        let problem = problem.at_all(stores.iter().map(|(setting, _)| setting.place.clone()));
+        let message = "`backup` names several stores, but backups go to only one";
+        let places = stores.iter().map(|(setting, _)| setting.place.clone());
+        let problem = Problem::new(Code::FK0763, message).at_all(places);
         cx.report(problem.help("keep one of `folder`, `claim`, `s3` and `azure`"));
     }
     stores.pop().map_or(of_folder, |(_, store)| store)

@@ -182,8 +182,11 @@ pub fn put(config: &mut Value, key: &str, value: Value) {
     let mut at = config;
     for word in key.split('.') {
         let Value::Mapping(map) = at else { return };
-        let known = map.keys().filter_map(Value::as_str);
-        let known = known.filter(|name| name.eq_ignore_ascii_case(word)).last();
+        let known = map
+            .keys()
+            .filter_map(Value::as_str)
+            .filter(|name| name.eq_ignore_ascii_case(word))
+            .last();
         let name = Value::from(known.unwrap_or(word));
         at = map.entry(name).or_insert(yaml::Mapping::new().into());
     }

@@ -87,7 +87,7 @@ impl Checker<'_> {
         match (self.keys.as_ref().map(|keys| keys.fit(path)), value) {
             (Some(Fit::Unknown), _) => self.unknown(path, place),
             (Some(Fit::Section) | None, Free::Map(inner)) => self.map(path, inner),
-            (Some(Fit::Key), _) | (Some(Fit::Section), Free::Null) | (None, _) => {}
+            (Some(Fit::Key) | None, _) | (Some(Fit::Section), Free::Null) => {}
             (Some(Fit::Section), _) => {
                 let message = format!(
                     "`{}` must be a map, because it is a section of {}",

@@ -131,9 +131,9 @@ pub fn of_org(
     if nodes.is_empty() && fabric_ca.is_none() {
         return OrgMonitoring::default();
     }
-    let role = org.role();
-    let made = names::node_labels(&cx.network, role, Some(&org.name));
-    let name = names::nodes(&org.name, role);
+
+    let base = names::node_labels(&cx.network, org.role(), Some(&org.name));
+    let name = names::nodes(&org.name, org.role());
     let PrometheusRuleSettings {
         enabled,
         labels: of_rule,
@@ -141,7 +141,7 @@ pub fn of_org(
     } = &cx.inputs.values.settings.monitoring.prometheus_rule;
     let rule = enabled.value.then(|| OrgRule {
         name: name.clone(),
-        labels: labels(cx, made.clone(), of_rule),
+        labels: labels(cx, base.clone(), of_rule),
         claims: claims(nodes, fabric_ca),
     });
     let service_monitor = nodes.first().and_then(|first| {
@@ -158,7 +158,7 @@ pub fn of_org(
                     ca_secret: own,
                 }
             });
-        self::service_monitor(cx, name, tls, made)
+        self::service_monitor(cx, name, tls, base)
     });
     OrgMonitoring {
         service_monitor,
@@ -169,22 +169,22 @@ pub fn of_org(
 /// The ServiceMonitor of an org's Fabric CA. Its operations port always uses plain HTTP, even if
 /// those of nodes use TLS.
 pub fn of_fabric_ca(cx: &Context<'_>, org: &OrgDraft, name: &str) -> Option<ServiceMonitor> {
-    let made = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
-    service_monitor(cx, name.to_owned(), None, made)
+    let base = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
+    service_monitor(cx, name.to_owned(), None, base)
 }
 
-/// The ServiceMonitor of the operators, whose objects have the labels `made`.
-pub fn of_operator(cx: &Context<'_>, made: Labels) -> Option<ServiceMonitor> {
-    service_monitor(cx, names::operator(&cx.network), None, made)
+/// The ServiceMonitor of the operators, whose objects have the labels `base`.
+pub fn of_operator(cx: &Context<'_>, base: Labels) -> Option<ServiceMonitor> {
+    service_monitor(cx, names::operator(&cx.network), None, base)
 }
 
 /// The ServiceMonitor of an org's nodes or of its Fabric CA, if it is enabled. Their Services have
-/// the labels `made`.
+/// the labels `base`.
 fn service_monitor(
     cx: &Context<'_>,
     name: String,
     tls: Option<ScrapeTls>,
-    made: Labels,
+    base: Labels,
 ) -> Option<ServiceMonitor> {
     let ServiceMonitorSettings {
         enabled,
@@ -192,11 +192,11 @@ fn service_monitor(
         interval,
         scrape_timeout,
     } = &cx.inputs.values.settings.monitoring.service_monitor;
-    let mut selector = made.clone();
+    let mut selector = base.clone();
     selector.retain(|label, _| ["org", COMPONENT, INSTANCE].contains(&label.as_str()));
     enabled.then(|| ServiceMonitor {
         name,
-        labels: labels(cx, made, own),
+        labels: labels(cx, base, own),
         selector,
         node_label: names::NODE_LABEL.to_owned(),
         interval: given(interval).then(|| interval.value.clone()),
@@ -231,10 +231,10 @@ pub fn check_provider(
 }
 
 /// The labels of an object, with the user's own.
-fn labels(cx: &Context<'_>, mut made: Labels, own: &Ordered<Spanned<String>>) -> Labels {
-    let own = pod::own_labels(cx, own, &made);
-    made.extend(own);
-    made
+fn labels(cx: &Context<'_>, mut base: Labels, own: &Ordered<Spanned<String>>) -> Labels {
+    let own = pod::own_labels(cx, own, &base);
+    base.extend(own);
+    base
 }
 
 /// Prometheus's name for a label of a Service (`discovery/kubernetes`, `SanitizeLabelName`).

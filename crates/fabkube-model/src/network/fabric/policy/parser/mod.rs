@@ -279,6 +279,11 @@ fn checked(wanted: f64, of: usize) -> Result<u32, String> {
     if !(0.0..=of as f64 + 1.0).contains(&wanted) {
         return Err(format!("`OutOf` asks for {wanted} of {of}"));
     }
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the range is checked above"
+    )]
     Ok(wanted as u32)
 }
 

@@ -341,7 +341,8 @@ fn note_unknown_namespace(
     around: Surroundings<'_>,
 ) {
     let namespace = asked.namespace.as_str();
-    let in_full = asked.domain.ends_with(".svc") || asked.domain.ends_with(around.cluster_domain);
+    let in_full =
+        addresses::is_in(&asked.domain, "svc") || asked.domain.ends_with(around.cluster_domain);
     if asked.named.is_some()
         && !in_full
         && namespace != "default"

@@ -85,7 +85,7 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
         let Some(host) = exposure.host.as_deref() else {
             continue;
         };
-        let Some(held) = names.get(&addresses::plain(host)) else {
+        let Some(holders) = names.get(&addresses::plain(host)) else {
             continue;
         };
         // A gateway may have the host of the only peer behind it.
@@ -96,17 +96,19 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
             },
             Owner::Node(_) => None,
         };
-        let is_own = held
+        let is_own = holders
             .iter()
             .any(|name| name.by == *owner || Some(name.by) == only_peer);
         // A SAN that several nodes share, such as their machine or gateway, identifies none of
         // them. Neither does a SAN of a node that is exposed at this host itself.
-        let is_shared = held.iter().all(|name| {
+        let is_shared = holders.iter().all(|name| {
             let exposure = exposures.all.get(&name.by);
             let is_exposed_here = exposure.is_some_and(|other| other.is_at(host));
-            name.kind == Kind::San && (held.len() > 1 || is_exposed_here)
+            name.kind == Kind::San && (holders.len() > 1 || is_exposed_here)
         });
-        let Some(other) = held.first() else { continue };
+        let Some(other) = holders.first() else {
+            continue;
+        };
         if is_shared || is_own {
             continue;
         }
