@@ -77,6 +77,7 @@ mod samples;
 mod sealing;
 mod schema;
 mod schemas;
+mod scripts;
 mod state_databases;
 mod text;
 mod trust;

@@ -21,8 +21,7 @@ fn rendered(values: &str) -> (Project, String) {
         .stdout;
     let lines = stream
         .lines()
-        .filter(|line| !line.trim_start().starts_with("checksum/material:"))
-        .filter(|line| !line.contains("SERVERHOSTOVERRIDE"));
+        .filter(|line| !line.trim_start().starts_with("checksum/material:"));
     let stream = lines.map(|line| format!("{line}\n")).collect();
     (project, stream)
 }
@@ -68,6 +67,8 @@ fn objects_and_addresses_use_per_org_namespaces() {
         + value: org1-peer0.org1.svc.cluster.local:7051
         - value: org1-peer0.fabric.svc.cluster.local:7051
         + value: org1-peer0.org1.svc.cluster.local:7051
+        - - org1-peer0.fabric.svc.cluster.local
+        + - org1-peer0.org1.svc.cluster.local
         StatefulSet/org1-peer1
         - namespace: fabric
         + namespace: org1
@@ -79,6 +80,8 @@ fn objects_and_addresses_use_per_org_namespaces() {
         + value: org1-peer0.org1.svc.cluster.local:7051
         - value: org1-peer1.fabric.svc.cluster.local:7051
         + value: org1-peer1.org1.svc.cluster.local:7051
+        - - org1-peer1.fabric.svc.cluster.local
+        + - org1-peer1.org1.svc.cluster.local
         StatefulSet/org2-peer0
         - namespace: fabric
         + namespace: 2nd
@@ -90,6 +93,8 @@ fn objects_and_addresses_use_per_org_namespaces() {
         + value: org2-peer0.2nd.svc.cluster.local:7051
         - value: org2-peer0.fabric.svc.cluster.local:7051
         + value: org2-peer0.2nd.svc.cluster.local:7051
+        - - org2-peer0.fabric.svc.cluster.local
+        + - org2-peer0.2nd.svc.cluster.local
         StatefulSet/org2-peer1
         - namespace: fabric
         + namespace: 2nd
@@ -101,6 +106,8 @@ fn objects_and_addresses_use_per_org_namespaces() {
         + value: org2-peer0.2nd.svc.cluster.local:7051
         - value: org2-peer1.fabric.svc.cluster.local:7051
         + value: org2-peer1.2nd.svc.cluster.local:7051
+        - - org2-peer1.fabric.svc.cluster.local
+        + - org2-peer1.2nd.svc.cluster.local
         Namespace/ord Namespace/org1 Namespace/2nd
         (new)
         ",

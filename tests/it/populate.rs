@@ -72,17 +72,6 @@ fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
     scripts.iter().for_each(|script| check_syntax(script));
 }
 
-#[test]
-#[ignore = "needs shellcheck"]
-fn job_scripts_are_clean_with_shellcheck() {
-    let mut scripts = BTreeSet::new();
-    for project in projects_with_all_scripts() {
-        scripts.extend(populated(&project, &[]).of_kind("Job").map(script));
-    }
-    assert_eq!(scripts.len(), 4);
-    scripts.iter().for_each(|script| shellcheck(script));
-}
-
 fn check_syntax(script: &str) {
     let read = Command::new("sh")
         .args(["-n", "-c", script])
@@ -92,24 +81,6 @@ fn check_syntax(script: &str) {
         read.status.success(),
         "{}\n{script}",
         String::from_utf8_lossy(&read.stderr)
-    );
-}
-
-fn shellcheck(script: &str) {
-    let dir = tempfile::tempdir().unwrap();
-    let file = dir.path().join("script.sh");
-    std::fs::write(&file, script).unwrap();
-    let output = Command::new("shellcheck")
-        .args(["-s", "sh"])
-        // Separate loops use the same name for their variable, and none reads that of another.
-        .arg("--exclude=SC2030,SC2031")
-        .arg(&file)
-        .output()
-        .unwrap();
-    assert!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stdout)
     );
 }
 

@@ -7,7 +7,7 @@ use crate::variants::{expect, parsed, with_values};
 fn without_removals(changes: &str) -> String {
     changes
         .lines()
-        .filter(|line| !line.starts_with("- ") && !line.ends_with("exec peer node start"))
+        .filter(|line| !line.starts_with("- "))
         .map(|line| format!("{line}\n"))
         .collect()
 }
@@ -70,12 +70,14 @@ fn external_couchdb_uses_an_existing_secret() {
         StatefulSet/org2-peer0
         + checksum/config
         + checksum/material
+        + - rebuild-on-request
         + value: couchdb0.example.com:5984
         + name: couchdb-admin
         + name: couchdb-admin
         StatefulSet/org2-peer1
         + checksum/config
         + checksum/material
+        + - rebuild-on-request
         + value: couchdb1.example.com:5984
         + name: other
         + name: other
@@ -105,6 +107,6 @@ fn a_peer_empties_an_external_couchdb_only_on_request() {
     let external =
         "{stateDatabase: external, couchdb: {external: {address: 'db:5984', existingSecret: db}}}";
     let values = format!("orgs: {{org2.example.com: {{nodes: {{peer1: {external}}}}}}}");
-    assert!(of_node("org2-peer0", &values).contains("if ! ls -d "));
-    assert!(of_node("org2-peer1", &values).contains("/rebuild ]; then"));
+    assert!(of_node("org2-peer0", &values).contains("- rebuild-if-empty\n"));
+    assert!(of_node("org2-peer1", &values).contains("- rebuild-on-request\n"));
 }

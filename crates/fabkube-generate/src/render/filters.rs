@@ -1,9 +1,11 @@
-//! How templates write values, and their own filters and tests.
+//! How templates write values, and their own functions, filters and tests.
 
+use super::Templates;
 use super::overlay::overlay;
 use fabkube_model::yaml;
 use minijinja::value::Value;
 use minijinja::{Error, ErrorKind, Output, State};
+use std::collections::BTreeMap;
 
 /// Jinja's own test, but an undefined value is an error.
 pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
@@ -33,6 +35,28 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
         out.write_str(&json[written..])?;
     }
     Ok(())
+}
+
+/// The function `script(name)`, which returns the text of a script.
+pub(super) fn script(templates: &Templates) -> impl Fn(&str) -> Result<Value, Error> + use<> {
+    let scripts: BTreeMap<String, Value> = templates
+        .iter()
+        .filter(|file| file.is_script())
+        .map(|file| (file.name.clone(), without_comments(&file.text).into()))
+        .collect();
+    move |name| match scripts.get(name) {
+        Some(script) => Ok(script.clone()),
+        None => Err(refused(format!("unknown script `{name}`"))),
+    }
+}
+
+/// Every node would repeat the comments of its scripts, and restart when one is reworded.
+fn without_comments(script: &str) -> String {
+    script
+        .lines()
+        .filter(|line| !line.trim_start().starts_with('#'))
+        .flat_map(|line| [line, "\n"])
+        .collect()
 }
 
 /// `text | canonical`: formats YAML text in its canonical form, without comments.

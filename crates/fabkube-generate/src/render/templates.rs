@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../templates");
 
-/// The extension of templates. Other files in a user's folder are ignored.
+/// The extension of templates. Other files in a user's folder are ignored, except for scripts.
 const ENDING: &str = ".j2";
 
 /// Where a template comes from.
@@ -42,14 +42,27 @@ pub struct Template {
 impl Template {
     /// A partial has a leading `_` in its name. It renders no object of its own.
     pub fn is_partial(&self) -> bool {
-        let file_name = self.name.rsplit('/').next();
-        file_name.is_some_and(|name| name.starts_with('_'))
+        is_partial(&self.name)
+    }
+
+    /// A script is a partial with plain shell commands, such as `peer/_start.sh`.
+    pub fn is_script(&self) -> bool {
+        is_script(&self.name)
     }
 
     /// The scope in which it is rendered, from its folder.
     pub fn scope(&self) -> Option<ScopeKind> {
         ScopeKind::of_template(&self.name)
     }
+}
+
+fn is_partial(name: &str) -> bool {
+    let file_name = name.rsplit('/').next();
+    file_name.is_some_and(|name| name.starts_with('_'))
+}
+
+fn is_script(name: &str) -> bool {
+    is_partial(name) && Path::new(name).extension() == Some("sh".as_ref())
 }
 
 /// All templates.
@@ -96,7 +109,7 @@ impl Templates {
         }
         for below in opened.walk(Path::new(""))? {
             let name = below.to_string_lossy().replace('\\', "/");
-            if !name.ends_with(ENDING) {
+            if !name.ends_with(ENDING) && !is_script(&name) {
                 continue;
             }
             let path = dir.join(&below);
@@ -177,16 +190,10 @@ mod tests {
     fn every_embedded_template_is_a_partial_or_has_a_scope() {
         let templates = Templates::built_in();
         assert!(templates.iter().count() > 10);
-        assert!(
-            templates
-                .iter()
-                .all(|template| template.is_partial() || template.scope().is_some())
-        );
-        assert!(
-            templates
-                .iter()
-                .all(|template| template.name.ends_with(ENDING))
-        );
+        for template in templates.iter() {
+            assert!(template.is_partial() || template.scope().is_some());
+            assert!(template.is_script() || template.name.ends_with(ENDING));
+        }
     }
 
     #[test]
@@ -196,6 +203,7 @@ mod tests {
             ("peer/service.yaml.j2", "one"),
             ("peer/own.yaml.j2", "two"),
             ("README.md", "three"),
+            ("deploy.sh", "four"),
         ] {
             fs::named::write(&dir.path().join(name), text.as_bytes(), fs::Mode::Public).unwrap();
         }

@@ -64,7 +64,16 @@ spec:
             - /bin/sh
             - -c
           args:
-            - mkdir -p /var/lib/zookeeper/data && echo $((${POD_NAME##*-} + 1)) > /var/lib/zookeeper/data/myid && exec /opt/kafka/bin/zookeeper-server-start.sh /etc/zookeeper-config/zookeeper.properties
+            - |
+              set -e
+              config=$1 data=$2
+              ordinal=$(echo "$POD_NAME" | sed 's/.*-//')
+              mkdir -p "$data"
+              echo $((ordinal + 1)) >"$data/myid"
+              exec /opt/kafka/bin/zookeeper-server-start.sh "$config/zookeeper.properties"
+            - sh
+            - /etc/zookeeper-config
+            - /var/lib/zookeeper/data
           env:
             - name: POD_NAME
               valueFrom:

@@ -65,7 +65,16 @@ spec:
             - /bin/sh
             - -c
           args:
-            - exec /opt/kafka/bin/kafka-server-start.sh /etc/kafka-config/server.properties --override "broker.id=${POD_NAME##*-}" --override "advertised.listeners=PLAINTEXT://$POD_NAME.kafka-headless.default:9092"
+            - |
+              config=$1 domain=$2 port=$3
+              ordinal=$(echo "$POD_NAME" | sed 's/.*-//')
+              exec /opt/kafka/bin/kafka-server-start.sh "$config/server.properties" \
+                --override "broker.id=$ordinal" \
+                --override "advertised.listeners=PLAINTEXT://$POD_NAME.$domain:$port"
+            - sh
+            - /etc/kafka-config
+            - kafka-headless.default
+            - "9092"
           env:
             - name: POD_NAME
               valueFrom:

@@ -161,7 +161,29 @@ spec:
           command:
             - sh
             - -c
-            - trap 'kill $!; wait $!; sleep 8; exit 0' TERM; orderer & wait $!
+            - |
+              data=$1
+
+              remove_old_logs() {
+                [ -d "$data/chains" ] || return
+                for folder in "$data"/etcdraft/*/; do
+                  cd "$folder" 2>/dev/null || continue
+                  for log in *; do
+                    if [ ! -e "$log" ] || [ -d "$data/chains/$log" ]; then continue; fi
+                    [ -d "$data/chains/$(basename "$log" .tmp)" ] || rm -rf "./$log"
+                  done
+                done
+              }
+
+              if [ "$2" = remove-old-logs ]; then
+                while sleep 1; do remove_old_logs; done &
+              fi
+
+              trap 'kill $!; wait $!; sleep 8; exit 0' TERM
+              orderer &
+              wait $!
+            - sh
+            - /var/hyperledger/production/orderer
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

@@ -71,7 +71,12 @@ spec:
             - /bin/sh
             - -c
           args:
-            - for ca in ca tlsca; do mkdir -p $DATA/$ca/msp/keystore && ln -sf $CONFIG/$ca.yaml $DATA/$ca/fabric-ca-server-config.yaml || exit 1; done; exec fabric-ca-server start --home $DATA/ca
+            - |
+              for ca in ca tlsca; do
+                mkdir -p "$DATA/$ca/msp/keystore" || exit
+                ln -sf "$CONFIG/$ca.yaml" "$DATA/$ca/fabric-ca-server-config.yaml" || exit
+              done
+              exec fabric-ca-server start --home "$DATA/ca"
           env:
             - name: CONFIG
               value: /etc/hyperledger/config

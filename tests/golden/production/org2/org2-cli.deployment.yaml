@@ -65,7 +65,12 @@ spec:
             - /bin/sh
             - -c
           args:
-            - trap 'exit 0' TERM INT; while :; do sleep 3600 & wait $!; done
+            - |
+              trap 'exit 0' TERM INT
+              while :; do
+                sleep 3600 &
+                wait $!
+              done
           workingDir: /work
           env:
             - name: FABRIC_CFG_PATH

@@ -4,7 +4,7 @@
 #[cfg(test)]
 mod tests;
 
-use super::filters::{canonical, is_none, overlaid, properties, write_value};
+use super::filters::{canonical, is_none, overlaid, properties, script, write_value};
 use super::{Object, Scope, Template, Templates, openshift, place};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -36,6 +36,7 @@ impl<'a> Engine<'a> {
         // `None` would write the output of macros as quoted text.
         environment.set_auto_escape_callback(|_| AutoEscape::Custom("yaml".into()));
         environment.set_formatter(write_value);
+        environment.add_function("script", script(templates));
         environment.add_test("none", is_none);
         environment.add_filter("canonical", canonical);
         // Most nodes have the same settings.
@@ -60,7 +61,7 @@ impl<'a> Engine<'a> {
 
     /// Compiles the user's templates and reports those that fail.
     pub fn check(&self, problems: &mut Problems) {
-        for template in self.templates.users() {
+        for template in self.templates.users().filter(|file| !file.is_script()) {
             if let Err(error) = self.environment.get_template(&template.name) {
                 problems.push(report(&error, template, self.templates));
             }

@@ -88,7 +88,12 @@ spec:
               command:
                 - /bin/bash
                 - -c
-                - exec 3<>/dev/tcp/127.0.0.1/5984 && printf 'GET /_up HTTP/1.0\r\n\r\n' >&3 && read -t 3 -r _ code _ <&3 && [ "$code" = 200 ]
+                - |
+                  exec 3<>"/dev/tcp/127.0.0.1/$1" || exit
+                  printf 'GET /_up HTTP/1.0\r\n\r\n' >&3
+                  read -t 3 -r _ status _ <&3 && [ "$status" = 200 ]
+                - bash
+                - "5984"
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 60
@@ -97,7 +102,12 @@ spec:
               command:
                 - /bin/bash
                 - -c
-                - exec 3<>/dev/tcp/127.0.0.1/5984 && printf 'GET /_up HTTP/1.0\r\n\r\n' >&3 && read -t 3 -r _ code _ <&3 && [ "$code" = 200 ]
+                - |
+                  exec 3<>"/dev/tcp/127.0.0.1/$1" || exit
+                  printf 'GET /_up HTTP/1.0\r\n\r\n' >&3
+                  read -t 3 -r _ status _ <&3 && [ "$status" = 200 ]
+                - bash
+                - "5984"
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -121,7 +131,33 @@ spec:
           command:
             - sh
             - -c
-            - if ! ls -d /var/hyperledger/production/ledgersData/chains/chains/* >/dev/null 2>&1; then mkdir -p /var/hyperledger/production/ledgersData/chains/chains; peer node rebuild-dbs || exit; fi; find /var/hyperledger/production/unjoin -type f -mmin +3 -delete 2>/dev/null; for file in /var/hyperledger/production/unjoin/*; do [ ! -e "$file" ] || { peer node unjoin -c "${file##*/}"; rm "$file"; }; done; exec peer node start
+            - |
+              chains=$1/ledgersData/chains/chains rebuild_file=$2 unjoin_folder=$3
+              shift 3
+
+              rebuild() { mkdir -p "$chains"; peer node rebuild-dbs || exit; }
+
+              for step; do
+                case $step in
+                  rebuild-if-empty) ls -d "$chains"/* >/dev/null 2>&1 || rebuild ;;
+                  rebuild-on-request) if [ -e "$rebuild_file" ]; then rebuild; rm "$rebuild_file"; fi ;;
+                  upgrade) peer node upgrade-dbs ;;
+                  unjoin)
+                    find "$unjoin_folder" -type f -mmin +3 -delete 2>/dev/null
+                    for file in "$unjoin_folder"/*; do
+                      [ -e "$file" ] || continue
+                      peer node unjoin -c "$(basename "$file")"
+                      rm "$file"
+                    done ;;
+                esac
+              done
+              exec peer node start
+            - sh
+            - /var/hyperledger/production
+            - /var/hyperledger/production/rebuild
+            - /var/hyperledger/production/unjoin
+            - rebuild-if-empty
+            - unjoin
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
@@ -200,7 +236,21 @@ spec:
               command:
                 - sh
                 - -c
-                - while read -r folder; do ls -d /var/hyperledger/production/"$folder"/* >/dev/null 2>&1 || exit 1; done </etc/hyperledger/config/awaited; CORE_PEER_ADDRESS=127.0.0.1:7051 CORE_PEER_TLS_SERVERHOSTOVERRIDE=harbor-peer1.fabric.svc.cluster.local CORE_PEER_TLS_CLIENTCERT_FILE=$CORE_PEER_TLS_CERT_FILE CORE_PEER_TLS_CLIENTKEY_FILE=$CORE_PEER_TLS_KEY_FILE CORE_PEER_CLIENT_CONNTIMEOUT=30s FABRIC_LOGGING_SPEC=error exec peer channel list
+                - |
+                  host=$1 port=$2 data=$3 awaited=$4
+                  if [ -e "$awaited" ]; then
+                    while read -r folder; do ls -d "$data/$folder"/* >/dev/null 2>&1 || exit 1; done <"$awaited"
+                  fi
+                  export CORE_PEER_ADDRESS="127.0.0.1:$port" CORE_PEER_TLS_SERVERHOSTOVERRIDE="$host"
+                  export CORE_PEER_TLS_CLIENTCERT_FILE="$CORE_PEER_TLS_CERT_FILE"
+                  export CORE_PEER_TLS_CLIENTKEY_FILE="$CORE_PEER_TLS_KEY_FILE"
+                  export CORE_PEER_CLIENT_CONNTIMEOUT=30s FABRIC_LOGGING_SPEC=error
+                  exec peer channel list
+                - sh
+                - harbor-peer1.fabric.svc.cluster.local
+                - "7051"
+                - /var/hyperledger/production
+                - /etc/hyperledger/config/awaited
             periodSeconds: 2
             timeoutSeconds: 90
             failureThreshold: 1000000000

@@ -138,7 +138,30 @@ spec:
           command:
             - sh
             - -c
-            - (cd /var/hyperledger/production/orderer && while sleep 1; do for log in etcdraft/*/*; do blocks=chains/${log##*/}; [ ! -e "$log" ] || [ ! -d chains ] || [ -d "$blocks" ] || [ -d "${blocks%.tmp}" ] || rm -rf "$log"; done; done) & trap 'kill $!; wait $!; sleep 8; exit 0' TERM; orderer & wait $!
+            - |
+              data=$1
+
+              remove_old_logs() {
+                [ -d "$data/chains" ] || return
+                for folder in "$data"/etcdraft/*/; do
+                  cd "$folder" 2>/dev/null || continue
+                  for log in *; do
+                    if [ ! -e "$log" ] || [ -d "$data/chains/$log" ]; then continue; fi
+                    [ -d "$data/chains/$(basename "$log" .tmp)" ] || rm -rf "./$log"
+                  done
+                done
+              }
+
+              if [ "$2" = remove-old-logs ]; then
+                while sleep 1; do remove_old_logs; done &
+              fi
+
+              trap 'kill $!; wait $!; sleep 8; exit 0' TERM
+              orderer &
+              wait $!
+            - sh
+            - /var/hyperledger/production/orderer
+            - remove-old-logs
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

@@ -1,5 +1,6 @@
-# Writes the hosts file of a pod: its original lines, and a line with the Service address of each host in the network.
-# With `once`, ends when all hosts are resolved. Otherwise, updates the file as long as the pod runs.
+# Writes the hosts file of a pod: its original lines, and a line with the Service address of each
+# host in the network. With `once`, ends when all hosts are resolved. Otherwise, updates the file as
+# long as the pod runs.
 trap 'exit 0' TERM
 # BusyBox has no getent.
 command -v getent >/dev/null || getent() { nslookup "$2" | sed -n '/^Name:/,$s/^Address: //p' | grep -m 1 .; }
@@ -9,8 +10,8 @@ while :; do
   {
     cat /etc/hosts
     while read -r host service; do
-      if address=$(getent hosts "$service"); then
-        echo "${address%% *} $host"
+      if answer=$(getent hosts "$service"); then
+        echo "$answer" | { read -r address _; echo "$address $host"; }
       else
         # If DNS is down, keep the old address.
         grep -s " $host\$" hosts || missing="$missing $host"

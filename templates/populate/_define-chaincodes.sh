@@ -1,9 +1,12 @@
-# Installs chaincodes on an org's peers, approves new definitions, and commits those that this org must commit.
-# INSTALLS: a line for each package and peer, `id file host:port`. SERVERS: one for each chaincode server, `name version host:port`.
-# PEERS: one for each org, `org MSP-ID root host:port...`. DEFINITIONS: see the loop at the end. `init`: the orgs that endorse the first
-# call, if there is one. `endorsers`: if this org commits, an expression that is 1 if enough orgs endorse; `@MSP-ID ` is 1 or 0.
-{% include "populate/_begin.sh.j2" %}
-{% include "populate/_peer.sh.j2" %}
+# Installs chaincodes on an org's peers, approves new definitions, and commits those that this org
+# must commit.
+# INSTALLS: a line for each package and peer, `id file host:port`.
+# SERVERS: a line for each chaincode server, `name version host:port`.
+# PEERS: a line for each org, `org MSP-ID root host:port...`.
+# DEFINITIONS: a line for each definition, with the fields of the loop at the end. Among them:
+#   init: the orgs that endorse the first call, if there is one.
+#   endorsers: if this org commits, an expression that is 1 if enough orgs endorse. In it,
+#     `@MSP-ID ` stands for 1 or 0.
 
 installs() {
   by_peer "$address" lifecycle chaincode queryinstalled || return 1
@@ -18,8 +21,12 @@ says() { case $found in *"$1"*) ;; *) return 1 ;; esac; }
 with() {
   how=$1
   shift
-  "$how" lifecycle chaincode "$@" -C "$channel" -n "$name" -v "$version" --sequence "$next" ${kind:+"$kind" "$policy"} \
-    ${init:+--init-required} ${endorsement:+-E "$endorsement"} ${validation:+-V "$validation"} ${file:+--collections-config "$FILES/$file"}
+  [ -z "$kind" ] || set -- "$@" "$kind" "$policy"
+  [ -z "$init" ] || set -- "$@" --init-required
+  [ -z "$endorsement" ] || set -- "$@" -E "$endorsement"
+  [ -z "$validation" ] || set -- "$@" -V "$validation"
+  [ -z "$file" ] || set -- "$@" --collections-config "$FILES/$file"
+  "$how" lifecycle chaincode "$@" -C "$channel" -n "$name" -v "$version" --sequence "$next"
 }
 
 # Sets `committed` to the sequence of the channel's definition, or to 0.
@@ -35,8 +42,10 @@ look() {
 is_served() {
   for address in $(printf '%s\n' "$SERVERS" | grep -F "$name $version " | grep "^$name " | cut -d ' ' -f 3); do
     why="no chaincode server accepts connections at $address yet"
-    timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "${address%:*}" "${address##*:}" 2>"$work/log" ||
-      nc -z -w 5 "${address%:*}" "${address##*:}" 2>"$work/log" || return 1
+    host=$(echo "$address" | sed 's/:[^:]*$//') port=$(echo "$address" | sed 's/.*://')
+    # shellcheck disable=SC2016 # bash expands its own arguments.
+    timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "$port" 2>"$work/log" ||
+      nc -z -w 5 "$host" "$port" 2>"$work/log" || return 1
   done
 }
 
@@ -47,11 +56,14 @@ approves() {
   waits=true
   if [ "$next" != "$committed" ]; then :
   elif ask lifecycle chaincode queryapproved -C "$channel" -n "$name" --sequence "$next"; then
-    says "\"${package:-Unavailable}\"" || refuse "$what: the organization runs another package"
+    if [ -n "$package" ]; then expected=$package; else expected=Unavailable; fi
+    says "\"$expected\"" || refuse "$what: the organization runs another package"
     # The same approval writes nothing, so its transaction is invalid. Only the endorsement matters.
     waits=false
   else case $why in *"could not fetch approved"* | *"public hash"*) ;; *) return 1 ;; esac; fi
-  with by_orderer approveformyorg --waitForEvent=$waits ${package:+--package-id "$package"} && return 0
+  set -- --waitForEvent=$waits
+  [ -z "$package" ] || set -- "$@" --package-id "$package"
+  with by_orderer approveformyorg "$@" && return 0
   case $why in
     *"different parameters"* | *"existing collection"*) refuse "$what: the channel has another definition" ;;
     *"unchanged content"* | *"redefine the current committed sequence"*) ;;
@@ -59,7 +71,8 @@ approves() {
   esac
 }
 
-# Sets `endorsing` to one peer of each org in $1 for which a command succeeds, and `chosen` to these orgs: choose ORGS COMMAND
+# Sets `endorsing` to one peer of each org in $1 for which a command succeeds, and `chosen` to
+# these orgs: choose ORGS COMMAND
 choose() {
   endorsing='' chosen=''
   while read -r org msp root addresses; do
@@ -84,7 +97,8 @@ commits() {
   why="no organization has committed it yet"
   [ -n "$endorsers" ] || return 1
   choose "$endorsers" has_approval
-  sum=$endorsers why="too few organizations have approved it:${chosen:- none}"
+  sum=$endorsers why="too few organizations have approved it:$chosen"
+  [ -n "$chosen" ] || why="$why none"
   for msp in $chosen; do sum=$(printf '%s' "$sum" | sed "s/@$msp /1/g"); done
   [ $(($(printf '%s' "$sum" | sed 's/@[^ ]* /0/g'))) = 1 ] && with by_orderer commit $endorsing
 }
@@ -96,9 +110,16 @@ initializes() {
     case $why in *"already initialized"*) ;; *) return 1 ;; esac
 }
 
-{% include "populate/_installs.sh.j2" %}
-while IFS='|' read -r channel name version sequence init arguments endorsement validation file package endorsers kind policy; do
+while read -r id package address; do
+  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
+done <<END
+$INSTALLS
+END
+
+while IFS='|' read -r channel name version sequence init arguments \
+  endorsement validation file package endorsers kind policy; do
   [ -n "$channel" ] || continue
+  [ -n "$sequence" ] || sequence=0
   what="$channel: $name $version"
   await "$what: no peer returned the channel's definition" look
   [ "$committed" != 0 ] || await "$what: did not start" is_served
@@ -107,7 +128,7 @@ while IFS='|' read -r channel name version sequence init arguments endorsement v
   while next=$((next + 1)); do
     await "$what: could not approve it" approves
     await "$what: was not committed" commits
-    [ "$next" -lt "${sequence:-0}" ] || break
+    [ "$next" -lt "$sequence" ] || break
   done
   [ -z "$init" ] || [ -z "$endorsers" ] || await "$what: could not initialize it" initializes
   say "$what is ready (sequence $next)"

@@ -1,11 +1,11 @@
 # Installs chaincodes on an org's peers of Fabric 1.4, and instantiates new ones.
-# INSTALLS: a line for each package and peer, `name:version file host:port`. DEFINITIONS: see the loop at the end.
-{% include "populate/_begin.sh.j2" %}
-{% include "populate/_peer.sh.j2" %}
+# INSTALLS: a line for each package and peer, `name:version file host:port`.
+# DEFINITIONS: see the loop at the end.
 
 installs() {
   by_peer "$address" chaincode list --installed || return 1
-  grep -qF "Name: ${id%%:*}, Version: ${id#*:}, " "$work/said" || by_peer "$address" chaincode install "$FILES/$package"
+  listed="Name: $(echo "$id" | sed 's/:/, Version: /'), "
+  grep -qF "$listed" "$work/said" || by_peer "$address" chaincode install "$FILES/$package"
 }
 
 # Sends the transaction again after 60 seconds, because peers may have rejected it.
@@ -15,12 +15,21 @@ runs() {
   if grep -qF "Name: $name, " "$work/said"; then refuse "$channel: the channel has another version of $name"; fi
   why="the transaction is not in the channel yet"
   [ "$role" = instantiates ] && [ $(($(date +%s) - sent)) -ge 60 ] || return 1
-  by_orderer chaincode instantiate -C "$channel" -n "$name" -v "$version" -l "$language" -c "$arguments" ${policy:+-P "$policy"} \
-    ${endorsement:+-E "$endorsement"} ${validation:+-V "$validation"} ${file:+--collections-config "$FILES/$file"} && sent=$(date +%s)
+  set -- -C "$channel" -n "$name" -v "$version" -l "$language" -c "$arguments"
+  [ -z "$policy" ] || set -- "$@" -P "$policy"
+  [ -z "$endorsement" ] || set -- "$@" -E "$endorsement"
+  [ -z "$validation" ] || set -- "$@" -V "$validation"
+  [ -z "$file" ] || set -- "$@" --collections-config "$FILES/$file"
+  by_orderer chaincode instantiate "$@" && sent=$(date +%s)
   return 1
 }
 
-{% include "populate/_installs.sh.j2" %}
+while read -r id package address; do
+  [ -z "$id" ] || await "the peer at $address did not install the package $id" installs
+done <<END
+$INSTALLS
+END
+
 while IFS='|' read -r channel name version language arguments endorsement validation file role policy; do
   [ -n "$channel" ] || continue
   sent=0

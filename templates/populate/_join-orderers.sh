@@ -1,13 +1,14 @@
 # Joins an org's orderers to new channels.
-# JOINS: a line for each channel and orderer, `channel host:port`, with the admin port. METRICS: URLs of some nodes' metrics.
-{% include "populate/_begin.sh.j2" %}
+# JOINS: a line for each channel and orderer, `channel host:port`, with the admin port.
+# METRICS: URLs of some nodes' metrics.
 
 # Sends a request as the administrator, and sets `status`: ask ADDRESS PATH OPTION...
 ask() {
   url=https://$1/participation/v1/channels$2
   shift 2
-  status=$(curl --silent --show-error --max-time 60 --output "$work/answer" --write-out '%{http_code}' "$@" "$url" 2>"$work/log" \
-    --cacert "$CORE_PEER_TLS_ROOTCERT_FILE" --cert "$CORE_PEER_TLS_CLIENTCERT_FILE" --key "$CORE_PEER_TLS_CLIENTKEY_FILE") ||
+  status=$(curl --silent --show-error --max-time 60 --output "$work/answer" --write-out '%{http_code}' \
+    --cacert "$CORE_PEER_TLS_ROOTCERT_FILE" --cert "$CORE_PEER_TLS_CLIENTCERT_FILE" \
+    --key "$CORE_PEER_TLS_CLIENTKEY_FILE" "$@" "$url" 2>"$work/log") ||
     { why=$(cat "$work/log"); return 1; }
   why="it responded with HTTP $status: $(cat "$work/answer")"
 }
@@ -37,7 +38,9 @@ for url in $METRICS; do
   sed -n '/ [01]$/!s/^ledger_blockchain_height{channel="\(.*\)"}.*/\1/p' "$work/answer" >>"$work/used"
 done
 while read -r channel address; do
-  if grep -qxF "$channel" "$work/used"; then refuse "$channel: the channel is in use, but the orderer at $address lacks it"; fi
+  if grep -qxF "$channel" "$work/used"; then
+    refuse "$channel: the channel is in use, but the orderer at $address lacks it"
+  fi
 done <"$work/empty"
 
 while read -r channel address; do

@@ -1,0 +1,121 @@
+//! The shell scripts among the templates.
+
+use crate::support::{Project, root};
+use fabkube_generate::render::{Template, Templates};
+use std::process::Command;
+
+fn scripts() -> Vec<Template> {
+    let templates = Templates::built_in();
+    let scripts: Vec<_> = templates
+        .iter()
+        .filter(|file| file.is_script())
+        .cloned()
+        .collect();
+    assert!(scripts.len() > 10);
+    scripts
+}
+
+fn text(name: &str) -> String {
+    std::fs::read_to_string(root().join("templates").join(name)).unwrap()
+}
+
+#[test]
+#[ignore = "needs shellcheck"]
+fn scripts_are_clean_with_shellcheck() {
+    // These are checked as the beginning of each Job's script.
+    let shared = ["populate/_begin.sh", "populate/_peer.sh"];
+    let folder = Project::empty();
+    let mut shellcheck = Command::new("shellcheck");
+    for mut script in scripts() {
+        if shared.contains(&script.name.as_str()) {
+            continue;
+        }
+        if script.name.starts_with("populate/") {
+            script.text.insert_str(0, &shared.map(text).concat());
+        }
+        folder.write(&script.name, &script.text);
+        shellcheck.arg(script.name);
+    }
+    folder.write(".shellcheckrc", "shell=sh\n");
+
+    let output = shellcheck.current_dir(folder.path()).output().unwrap();
+    let findings = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{findings}");
+}
+
+/// Flux replaces `${name}`, Kubernetes replaces `$(NAME)`, and both replace `$$`.
+#[test]
+fn kubernetes_and_flux_find_nothing_to_substitute() {
+    for Template { name, text, .. } in scripts() {
+        assert!(!text.contains("${") && !text.contains("$$"), "{name}");
+        for rest in text.split("$(").skip(1) {
+            if let Some((command, _)) = rest.split_once(')') {
+                assert!(command.contains(' '), "{name}: $({command})");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_users_script_is_inserted_without_comments_and_without_jinja() {
+    let project = Project::sample_with_stores();
+    project.write("own/peer/_start.sh", "# a remark\necho '{{'\n");
+    let run = project.run(&["render", "--frozen", "--templates", "own"]);
+    let manifests = run.ok().stdout;
+    assert!(manifests.contains(" echo '{{'\n") && !manifests.contains("a remark"));
+}
+
+/// Runs a script in a folder after `stubs`, which replace programs, and returns its output.
+fn run(folder: &Project, stubs: &str, name: &str, arguments: &[&str]) -> String {
+    // `exec` cannot call a function.
+    let script = format!("{stubs}\n{}", text(name).replace("\nexec ", "\n"));
+    let output = Command::new("sh")
+        .args(["-c", &script, "sh"])
+        .args(arguments)
+        .current_dir(folder.path())
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn a_peer_rebuilds_and_leaves_channels_only_when_it_must() {
+    let volume = Project::empty();
+    let start = |step: &str| {
+        let arguments = [".", "rebuild", "unjoin", step];
+        run(
+            &volume,
+            "peer() { shift; echo $*; }",
+            "peer/_start.sh",
+            &arguments,
+        )
+    };
+    assert_eq!(start("rebuild-if-empty"), "rebuild-dbs\nstart\n");
+    volume.write("ledgersData/chains/chains/trade/block", "");
+    assert_eq!(start("rebuild-if-empty"), "start\n");
+
+    volume.write("rebuild", "");
+    assert_eq!(start("rebuild-on-request"), "rebuild-dbs\nstart\n");
+    assert_eq!(start("rebuild-on-request"), "start\n");
+
+    volume.write("unjoin/trade", "");
+    assert_eq!(start("unjoin"), "unjoin -c trade\nstart\n");
+    assert_eq!(start("unjoin"), "start\n");
+}
+
+#[test]
+fn an_orderer_removes_only_the_logs_of_channels_that_it_has_left() {
+    let volume = Project::empty();
+    volume.write("chains/trade/block", "");
+    for log in ["trade", "trade.tmp", "old", "old.tmp"] {
+        volume.write(&format!("etcdraft/wal/{log}/log"), "");
+    }
+    let stubs = "orderer() { :; }; sleep() { [ -z \"$slept\" ] && slept=once; }";
+    let arguments = [volume.path().to_str().unwrap(), "remove-old-logs"];
+    run(&volume, stubs, "orderer/_start.sh", &arguments);
+
+    let logs = volume.path().join("etcdraft/wal");
+    assert!(logs.join("trade").exists() && logs.join("trade.tmp").exists());
+    assert!(!logs.join("old").exists() && !logs.join("old.tmp").exists());
+}
