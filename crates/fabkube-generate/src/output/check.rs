@@ -1,6 +1,6 @@
 //! Compares a folder of manifests with what would be rendered now. Writes nothing.
 
-use super::directory::{KUSTOMIZATION, files, kustomization, stale};
+use super::directory::{KUSTOMIZATION, files, kustomization, read_text, stale};
 use super::stream::document;
 use crate::render::{Object, REDACTED, Secrets};
 use fabkube_model::fs::{self, Dir};
@@ -23,12 +23,9 @@ pub struct Differences {
 pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differences, fs::Error> {
     let wanted = files(objects);
     let mut differences = Differences::default();
-    let read = |path: &Path| {
-        let bytes = dir.read(path)?.unwrap_or_default();
-        Ok::<_, fs::Error>(String::from_utf8_lossy(&bytes).into_owned())
-    };
     for (path, object) in &wanted {
-        let (old, new) = (read(path)?, document(object));
+        let old = read_text(dir, path)?;
+        let new = document(object);
         if old != new {
             let content = Content::of(secrets, &old, Some(object));
             differences.add(&dir.path(path), &old, &new, content);
@@ -41,10 +38,8 @@ pub fn compare(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Differ
     differences.stale = stale.len();
     let stale: Vec<_> = stale.into_keys().collect();
     if let Some(new) = kustomization(objects, &stale, dir, secrets)? {
-        let (path, old) = (
-            dir.path(KUSTOMIZATION.as_ref()),
-            read(KUSTOMIZATION.as_ref())?,
-        );
+        let path = dir.path(KUSTOMIZATION.as_ref());
+        let old = read_text(dir, KUSTOMIZATION.as_ref())?;
         if old != new {
             differences.add(&path, &old, &new, Content::of(secrets, &old, None));
         }
@@ -60,8 +55,8 @@ enum Content {
 }
 
 impl Content {
-    /// Secrets are hidden, unless both texts are redacted. The folder may have been rendered with
-    /// other options, and others may choose the new text, so that says nothing about the old one.
+    /// Secrets are hidden, unless both texts are redacted. The old text is checked separately: it
+    /// may have been rendered with other options, or from other templates.
     fn of(secrets: Secrets, old: &str, new: Option<&Object>) -> Self {
         let was_secret = old.lines().any(|line| line == "kind: Secret");
         let is_secret = was_secret || new.is_some_and(Object::is_secret);
@@ -78,11 +73,8 @@ impl Differences {
     fn add(&mut self, path: &Path, old: &str, new: &str, content: Content) {
         self.files += 1;
         let name = path.display().to_string();
-        let (from, to) = match (old.is_empty(), new.is_empty()) {
-            (true, _) => ("/dev/null".to_owned(), name),
-            (_, true) => (name, "/dev/null".to_owned()),
-            _ => (name.clone(), name),
-        };
+        let from = if old.is_empty() { "/dev/null" } else { &name };
+        let to = if new.is_empty() { "/dev/null" } else { &name };
         self.diff.push_str(&match content {
             Content::Hidden => {
                 format!("--- {from}\n+++ {to}\n# a Secret: its content is not shown\n")
@@ -90,7 +82,7 @@ impl Differences {
             Content::Shown => TextDiff::from_lines(old, new)
                 .unified_diff()
                 .context_radius(3)
-                .header(&from, &to)
+                .header(from, to)
                 .to_string(),
         });
     }

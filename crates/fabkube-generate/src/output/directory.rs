@@ -44,9 +44,7 @@ pub fn files(objects: &[Object]) -> BTreeMap<PathBuf, &Object> {
 fn path(object: &Object) -> PathBuf {
     let kind = object.kind.to_lowercase();
     match &object.namespace {
-        Some(namespace) => [namespace.as_str(), &format!("{}.{kind}.yaml", object.name)]
-            .iter()
-            .collect(),
+        Some(namespace) => Path::new(namespace).join(format!("{}.{kind}.yaml", object.name)),
         None => PathBuf::from(format!("00-{}.{kind}.yaml", object.name)),
     }
 }
@@ -73,32 +71,36 @@ pub fn write(objects: &[Object], dir: &Dir, secrets: Secrets) -> Result<Written,
 }
 
 /// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
-/// the user's own. It also lists the `stale` files: Argo CD and Flux would delete their objects, which
-/// may still be in use. Secrets from a run with other options may be outdated, and git ignores them.
+/// the user's own. It also lists the `stale` files, because Argo CD and Flux would otherwise delete
+/// objects that may still be in use.
 pub(super) fn kustomization(
     objects: &[Object],
     stale: &[PathBuf],
     dir: &Dir,
     secrets: Secrets,
 ) -> Result<Option<String>, fs::Error> {
-    let is_users = |text: Vec<u8>| !text.starts_with(HEADER.as_bytes());
-    if matches!(secrets, Secrets::Redact | Secrets::Only)
-        || dir.read(KUSTOMIZATION.as_ref())?.is_some_and(is_users)
-    {
+    if matches!(secrets, Secrets::Redact | Secrets::Only) {
         return Ok(None);
     }
-    let is_listed = |path: &&PathBuf| {
+    let existing = dir.read(KUSTOMIZATION.as_ref())?;
+    if existing.is_some_and(|text| !text.starts_with(HEADER.as_bytes())) {
+        return Ok(None);
+    }
+
+    // Secrets from a run with other options may be outdated, and git ignores them.
+    let listed_stale = stale.iter().filter(|path| {
         secrets == Secrets::Include || !path.to_string_lossy().ends_with(".secret.yaml")
-    };
-    let paths = objects
+    });
+    let paths: BTreeSet<_> = objects
         .iter()
         .map(path)
-        .chain(stale.iter().filter(is_listed).cloned());
-    let paths: BTreeSet<_> = paths.map(|path| fs::slashed(&path)).collect();
-    let resources: String = paths
-        .iter()
-        .map(|path| format!("- {}\n", json!(path)))
+        .chain(listed_stale.cloned())
+        .map(|path| fs::slashed(&path))
         .collect();
+    let mut resources = String::new();
+    for path in paths {
+        resources.push_str(&format!("- {}\n", json!(path)));
+    }
     Ok(Some(format!(
         "{HEADER}apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -123,11 +125,17 @@ pub fn stale(
         let is_manifest =
             path.extension().is_some_and(|ending| ending == "yaml") && !wanted.contains_key(&path);
         if is_manifest {
-            let text = String::from_utf8_lossy(&dir.read(&path)?.unwrap_or_default()).into_owned();
+            let text = read_text(dir, &path)?;
             if text.starts_with(MARK) {
                 stale.insert(path, text);
             }
         }
     }
     Ok(stale)
+}
+
+/// The text of a file, which is empty if the file does not exist.
+pub(super) fn read_text(dir: &Dir, path: &Path) -> Result<String, fs::Error> {
+    let bytes = dir.read(path)?.unwrap_or_default();
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }

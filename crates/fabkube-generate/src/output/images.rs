@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 /// The images of all containers, sorted and without duplicates.
 pub fn images(objects: &[Object]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    objects
-        .iter()
-        .for_each(|object| collect(&object.value(), &mut found));
+    for object in objects {
+        collect(&object.value(), &mut found);
+    }
     found
 }
 

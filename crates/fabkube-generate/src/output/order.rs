@@ -32,13 +32,10 @@ const KINDS: &[&str] = &[
 
 /// Objects by kind; within a kind, in the order of the model. Unknown kinds come last.
 pub fn ordered(objects: &[Object]) -> Vec<&Object> {
-    let rank = |object: &&Object| {
-        KINDS
-            .iter()
-            .position(|kind| *kind == object.kind)
-            .unwrap_or(KINDS.len())
-    };
     let mut ordered: Vec<&Object> = objects.iter().collect();
-    ordered.sort_by_cached_key(rank);
+    ordered.sort_by_cached_key(|object| {
+        let rank = KINDS.iter().position(|kind| *kind == object.kind);
+        rank.unwrap_or(KINDS.len())
+    });
     ordered
 }

@@ -4,7 +4,7 @@
 use super::Object;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::ExternalSecrets;
-use fabkube_model::yaml::{self, Value};
+use fabkube_model::yaml;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
@@ -30,11 +30,8 @@ pub fn replace(
 
 fn external(secret: &Object, settings: &ExternalSecrets) -> Result<Object, String> {
     let data = secret.value();
-    let labels = data.get("metadata").and_then(|data| data.get("labels"));
-    let annotations = data
-        .get("metadata")
-        .and_then(|data| data.get("annotations"));
-    let mut annotations = json!(annotations.and_then(Value::as_mapping));
+    let labels = &data["metadata"]["labels"];
+    let mut annotations = json!(data["metadata"]["annotations"].as_mapping());
     // The operator reads the store again when this changes.
     annotations["checksum/data"] = json!(hex::encode(Sha256::digest(secret.text())));
     let external = json!({
@@ -46,10 +43,11 @@ fn external(secret: &Object, settings: &ExternalSecrets) -> Result<Object, Strin
         },
         "spec": {
             "secretStoreRef": { "name": settings.store, "kind": settings.kind },
-            "target": { "template": { "type": data.get("type"), "metadata": { "labels": labels } } },
+            "target": { "template": { "type": data["type"], "metadata": { "labels": labels } } },
             // With the defaults of older versions: Argo CD would otherwise always see a change.
             "dataFrom": [{ "extract": {
-                "key": key(secret, settings), "decodingStrategy": "Base64", "conversionStrategy": "Default", "metadataPolicy": "None",
+                "key": key(secret, settings), "decodingStrategy": "Base64",
+                "conversionStrategy": "Default", "metadataPolicy": "None",
             } }],
         },
     });
@@ -59,9 +57,8 @@ fn external(secret: &Object, settings: &ExternalSecrets) -> Result<Object, Strin
 
 /// The entry of a Secret in the store: its key, and its data as JSON in one line.
 pub fn entry(secret: &Object, settings: &ExternalSecrets) -> String {
-    let data = secret.value();
-    let data = data.get("data").unwrap_or(&Value::Null);
-    format!("{} {}\n", key(secret, settings), json!(data))
+    let data = json!(secret.value()["data"]);
+    format!("{} {data}\n", key(secret, settings))
 }
 
 fn key(secret: &Object, settings: &ExternalSecrets) -> String {

@@ -76,50 +76,45 @@ pub(super) fn overlaid(text: &str, over: &Value) -> Result<String, Error> {
 
 /// `map | properties`: the content of a Java properties file (`java.util.Properties.load`).
 pub(super) fn properties(map: &Value) -> Result<String, Error> {
-    let escaped = |text: &str, special: &[char]| -> String {
-        let mut escaped = String::new();
-        for (i, c) in text.chars().enumerate() {
-            match c {
-                '\\' => escaped.push_str("\\\\"),
-                '\n' => escaped.push_str("\\n"),
-                '\r' => escaped.push_str("\\r"),
-                '\t' => escaped.push_str("\\t"),
-                ' ' if i == 0 => escaped.push_str("\\ "),
-                c if special.contains(&c) => escaped.extend(['\\', c]),
-                // Java reads these files as Latin-1, and skips a leading form feed.
-                c if !c.is_ascii() || c.is_control() => {
-                    let mut units = [0; 2];
-                    c.encode_utf16(&mut units)
-                        .iter()
-                        .for_each(|unit| escaped.push_str(&format!("\\u{unit:04x}")));
+    let mut file = String::new();
+    for key in map.try_iter()? {
+        let value = escape_property(&map.get_item(&key)?.to_string(), &[]);
+        let key = escape_property(&key.to_string(), &[' ', '=', ':', '#', '!']);
+        file.push_str(&format!("{key}={value}\n"));
+    }
+    Ok(file)
+}
+
+fn escape_property(text: &str, special: &[char]) -> String {
+    let mut escaped = String::new();
+    for (i, c) in text.chars().enumerate() {
+        match c {
+            '\\' => escaped.push_str("\\\\"),
+            '\n' => escaped.push_str("\\n"),
+            '\r' => escaped.push_str("\\r"),
+            '\t' => escaped.push_str("\\t"),
+            ' ' if i == 0 => escaped.push_str("\\ "),
+            c if special.contains(&c) => escaped.extend(['\\', c]),
+            // Java reads these files as Latin-1, and skips a leading form feed.
+            c if !c.is_ascii() || c.is_control() => {
+                for unit in c.encode_utf16(&mut [0; 2]) {
+                    escaped.push_str(&format!("\\u{unit:04x}"));
                 }
-                c => escaped.push(c),
             }
+            c => escaped.push(c),
         }
-        escaped
-    };
-    let pairs = map.try_iter()?.map(|key| {
-        let value = map.get_item(&key)?;
-        Ok(format!(
-            "{}={}\n",
-            escaped(&key.to_string(), &[' ', '=', ':', '#', '!']),
-            escaped(&value.to_string(), &[])
-        ))
-    });
-    pairs.collect()
+    }
+    escaped
 }
 
 /// Parses a text with exactly one YAML document.
-pub(super) fn document(text: &str, filter: &str) -> Result<yaml::Value, Error> {
-    let wrong = |reason: String| refused(format!("`{filter}` needs valid YAML: {reason}"));
-    let mut documents =
-        yaml::documents(text).map_err(|(line, reason)| wrong(format!("line {line}: {reason}")))?;
-    match (documents.pop(), documents.is_empty()) {
-        (Some(document), true) => Ok(document),
-        _ => Err(wrong(
-            "the text must contain exactly one document".to_owned(),
-        )),
-    }
+fn document(text: &str, filter: &str) -> Result<yaml::Value, Error> {
+    let reason = match yaml::documents(text) {
+        Ok(mut documents) if documents.len() == 1 => return Ok(documents.remove(0)),
+        Ok(_) => "the text must contain exactly one document".to_owned(),
+        Err((line, reason)) => format!("line {line}: {reason}"),
+    };
+    Err(refused(format!("`{filter}` needs valid YAML: {reason}")))
 }
 
 fn refused(message: String) -> Error {

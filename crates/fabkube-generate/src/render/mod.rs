@@ -75,9 +75,7 @@ const LARGEST_SIZE: usize = 1024 * 1024;
 
 /// All objects of the network, scope by scope in the order of the model.
 pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Object>, Stop> {
-    let Request {
-        network, secrets, ..
-    } = *request;
+    let secrets = request.secrets;
     let shown = Shown::from(secrets);
     let mut objects = match (shown, request.templates.users().next()) {
         (Shown::Values, Some(template)) => render_twice(request, template, problems)?,
@@ -89,7 +87,7 @@ pub fn render(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Obje
         Secrets::Only => object.is_secret(),
     });
     if secrets == Secrets::External {
-        external_secrets::replace(&mut objects, &network.external_secrets, problems)?;
+        external_secrets::replace(&mut objects, &request.network.external_secrets, problems)?;
     }
     Ok(objects)
 }
@@ -103,10 +101,10 @@ fn render_twice(
 ) -> Result<Vec<Object>, Stop> {
     let public = render_showing(request, Shown::Digests, problems)?;
     let objects = render_showing(request, Shown::Values, &mut Problems::new()).unwrap_or_default();
-    let differs = |(index, object): &(usize, &Object)| {
+    let first_changed = public.iter().enumerate().find(|(index, object)| {
         objects.get(*index).map(Object::public_text) != Some(object.public_text())
-    };
-    let place = match public.iter().enumerate().find(differs) {
+    });
+    let place = match first_changed {
         None if objects.len() == public.len() => return Ok(objects),
         Some((_, object)) if !objects.is_empty() => object.place.clone(),
         _ => place(template, 0),
@@ -132,7 +130,7 @@ fn render_showing(
         (objects, found)
     });
     let mut objects = Vec::new();
-    for (some, found) in rendered {
+    for (of_scope, found) in rendered {
         for problem in found.iter() {
             // The same error of a template can occur in every scope. Report it once.
             if !problems
@@ -142,7 +140,7 @@ fn render_showing(
                 problems.push(problem.clone());
             }
         }
-        objects.extend(some);
+        objects.extend(of_scope);
     }
     check(&objects, problems)?;
     Ok(objects)
@@ -172,68 +170,50 @@ fn check(objects: &[Object], problems: &mut Problems) -> Result<(), Stop> {
 }
 
 fn check_unique(objects: &[Object], problems: &mut Problems) {
-    let mut known: BTreeMap<(&str, Option<&str>, &str), &Object> = BTreeMap::new();
+    let mut known = BTreeMap::new();
     for object in objects {
-        let key = (
-            object.name.as_str(),
-            object.namespace.as_deref(),
-            object.kind.as_str(),
-        );
+        let key = (&object.name, &object.namespace, &object.kind);
         if let Some(other) = known.insert(key, object) {
-            let (message, help) = if object.place == other.place {
-                // The folder of a template has the name of its variable.
-                let variable = object.template.split('/').next().unwrap_or_default();
-                (
-                    "the template renders more than one",
-                    format!(
-                        "the template is rendered once for each {variable}: give each object its \
-                         own name, such as `name: {{{{ {variable}.name ~ \"-note\" }}}}`"
-                    ),
-                )
-            } else {
-                (
-                    "two templates render the",
-                    "rename one of them, or the second replaces the first".to_owned(),
-                )
-            };
-            problems.push(
-                Problem::new(
-                    Code::FK0505,
-                    format!("{message} {} `{}`", object.kind, object.name),
-                )
-                .at(&object.place)
-                .at(&other.place)
-                .help(help),
-            );
+            problems.push(duplicate(object, other).at(&object.place).at(&other.place));
         }
     }
+}
+
+fn duplicate(object: &Object, other: &Object) -> Problem {
+    let Object { kind, name, .. } = object;
+    if object.place != other.place {
+        let message = format!("two templates render the {kind} `{name}`");
+        let help = "rename one of them, or the second replaces the first";
+        return Problem::new(Code::FK0505, message).help(help);
+    }
+
+    // The folder of a template has the name of its variable.
+    let variable = object.template.split('/').next().unwrap_or_default();
+    let message = format!("the template renders more than one {kind} `{name}`");
+    Problem::new(Code::FK0505, message).help(format!(
+        "the template is rendered once for each {variable}: give each object its own name, such \
+         as `name: {{{{ {variable}.name ~ \"-note\" }}}}`"
+    ))
 }
 
 fn check_sizes(objects: &[Object], problems: &mut Problems) {
     for object in objects {
         let size = object.text().len();
-        let (code, effect, help) = if size > LARGEST_SIZE {
-            (
-                Code::FK0507,
-                "but Kubernetes accepts at most 1024",
-                "make it smaller, or split it into several objects",
-            )
-        } else if size > NOTED_SIZE {
-            (
-                Code::FK0506,
-                "so a plain `kubectl apply` may refuse it",
-                "use `kubectl apply --server-side`, which accepts larger objects",
-            )
-        } else {
+        if size <= NOTED_SIZE {
             continue;
+        }
+        let Object { kind, name, .. } = object;
+        let fact = format!("the {kind} `{name}` has {} KiB", size / 1024);
+        let problem = if size > LARGEST_SIZE {
+            let message = format!("{fact}, but Kubernetes accepts at most 1024");
+            let help = "make it smaller, or split it into several objects";
+            Problem::new(Code::FK0507, message).help(help)
+        } else {
+            let message = format!("{fact}, so a plain `kubectl apply` may refuse it");
+            let help = "use `kubectl apply --server-side`, which accepts larger objects";
+            Problem::new(Code::FK0506, message).help(help)
         };
-        let message = format!(
-            "the {} `{}` has {} KiB, {effect}",
-            object.kind,
-            object.name,
-            size / 1024
-        );
-        problems.push(Problem::new(code, message).at(&object.place).help(help));
+        problems.push(problem.at(&object.place));
     }
 }
 

@@ -1,9 +1,10 @@
 //! A Kubernetes object with its name and namespace. Its text is canonical YAML.
 
 use fabkube_model::diag::Place;
-use fabkube_model::yaml::{self, Value};
+use fabkube_model::yaml::{self, Mapping, Value};
 use sha2::{Digest, Sha256};
 
+/// A rendered Kubernetes object.
 #[derive(Clone, Debug)]
 pub struct Object {
     pub kind: String,
@@ -19,12 +20,11 @@ pub struct Object {
 
 /// Identifies rendered objects. It is the same for all `--secrets`, and with `--populate`.
 pub fn digest(objects: &[Object]) -> String {
-    let counts = |object: &&Object| {
-        !object.kind.ends_with("Secret") && !object.template.starts_with("populate/")
-    };
     let mut hash = Sha256::new();
-    for object in objects.iter().filter(counts) {
-        hash.update(object.text());
+    for object in objects {
+        if !object.kind.ends_with("Secret") && !object.template.starts_with("populate/") {
+            hash.update(object.text());
+        }
     }
     hex::encode(&hash.finalize()[..8])
 }
@@ -32,11 +32,7 @@ pub fn digest(objects: &[Object]) -> String {
 impl Object {
     /// Creates an object from a rendered document, or returns why it is not an object.
     pub fn new(value: &Value, template: String, place: Place) -> Result<Self, String> {
-        let field = |value: &Value, key: &str| {
-            let text = value.get(key)?.as_str()?;
-            (!text.is_empty()).then(|| text.to_owned())
-        };
-        let metadata = value.get("metadata").unwrap_or(&Value::Null);
+        let metadata = &value["metadata"];
         field(value, "apiVersion").ok_or("it has no `apiVersion`")?;
         let kind = field(value, "kind").ok_or("it has no `kind`")?;
         let name = field(metadata, "name").ok_or("it has no `metadata.name`")?;
@@ -57,6 +53,7 @@ impl Object {
         })
     }
 
+    /// Whether it is a Secret.
     pub fn is_secret(&self) -> bool {
         self.kind == "Secret"
     }
@@ -78,16 +75,14 @@ impl Object {
     /// Adds annotations to the object itself.
     pub fn annotate(&mut self, annotations: &[(&str, &str)]) {
         self.edit("metadata", |value| {
-            let metadata = value.get_mut("metadata").and_then(Value::as_mapping_mut);
-            let new = || Value::Mapping(Default::default());
-            let all =
-                metadata.map(|metadata| metadata.entry("annotations".into()).or_insert_with(new));
-            if let Some(all) = all.and_then(Value::as_mapping_mut) {
-                all.extend(
-                    annotations
-                        .iter()
-                        .map(|&(key, text)| (key.into(), text.into())),
-                );
+            let Value::Mapping(metadata) = &mut value["metadata"] else {
+                return;
+            };
+            let entry = metadata.entry("annotations".into());
+            if let Value::Mapping(all) = entry.or_insert(Mapping::new().into()) {
+                for &(key, text) in annotations {
+                    all.insert(key.into(), text.into());
+                }
             }
         });
     }
@@ -122,12 +117,18 @@ impl Object {
         yaml::to_text(&value)
     }
 
-    /// The object as data, read from its text: as data, all objects of a large network take ten
-    /// times the memory.
+    /// The object as data, parsed on each call. Only the text is stored, because data takes ten
+    /// times as much memory.
     pub fn value(&self) -> Value {
         let mut documents = yaml::documents(&self.text).unwrap_or_default();
         documents.pop().unwrap_or_default()
     }
+}
+
+/// The text of a field, unless it is missing or empty.
+fn field(map: &Value, key: &str) -> Option<String> {
+    let text = map.get(key)?.as_str()?;
+    (!text.is_empty()).then(|| text.to_owned())
 }
 
 /// Checks characters that Kubernetes refuses in every name (apimachinery

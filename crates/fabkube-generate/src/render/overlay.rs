@@ -11,14 +11,13 @@ pub fn overlay(base: &mut Value, over: Value) {
         (Value::Mapping(base), Value::Mapping(over)) => {
             for (key, value) in over {
                 let known = base.keys().find(|known| alike(known, &key)).cloned();
-                match known.and_then(|known| base.get_mut(&known)) {
-                    Some(old) => overlay(old, value),
-                    None => {
-                        // The user can also set one key in two spellings, at two levels.
-                        let mut made = Value::Mapping(Mapping::new());
-                        overlay(&mut made, value);
-                        base.insert(key, made);
-                    }
+                if let Some(old) = known.and_then(|known| base.get_mut(&known)) {
+                    overlay(old, value);
+                } else {
+                    // A new map can also have one key in two spellings, which this merges.
+                    let mut new = Value::Mapping(Mapping::new());
+                    overlay(&mut new, value);
+                    base.insert(key, new);
                 }
             }
         }

@@ -8,6 +8,9 @@ use std::collections::BTreeMap;
 /// A variable of templates. Its clones share their data.
 pub type Variable = Value;
 
+/// Variables with their names.
+pub type Variables = Vec<(&'static str, Variable)>;
+
 /// Turns data into a variable.
 pub fn variable(value: impl Serialize) -> Variable {
     Value::from(Serde(value))
@@ -72,11 +75,11 @@ impl ScopeKind {
 
     /// The scope of a template, by its path.
     pub fn of_template(name: &str) -> Option<Self> {
-        let is_in = |folder: &str| {
-            name.strip_prefix(folder)
-                .is_some_and(|rest| rest.starts_with('/'))
-        };
-        Self::ALL.iter().copied().find(|kind| is_in(kind.folder()))
+        let (folder, _) = name.split_once('/')?;
+        Self::ALL
+            .iter()
+            .copied()
+            .find(|kind| kind.folder() == folder)
     }
 }
 

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../templates");
 
 /// The extension of templates. Other files in a user's folder are ignored, except for scripts.
-const ENDING: &str = ".j2";
+const EXTENSION: &str = ".j2";
 
 /// Where a template comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,14 +81,8 @@ impl Templates {
             for file in folder.files() {
                 let name = file.path().to_string_lossy().replace('\\', "/");
                 let text = file.contents_utf8().unwrap_or_default().to_owned();
-                files.insert(
-                    name.clone(),
-                    Template {
-                        origin: Origin::BuiltIn(name.clone()),
-                        name,
-                        text,
-                    },
-                );
+                let origin = Origin::BuiltIn(name.clone());
+                files.insert(name.clone(), Template { name, text, origin });
             }
         }
         Self { files }
@@ -109,7 +103,7 @@ impl Templates {
         }
         for below in opened.walk(Path::new(""))? {
             let name = below.to_string_lossy().replace('\\', "/");
-            if !name.ends_with(ENDING) && !is_script(&name) {
+            if !name.ends_with(EXTENSION) && !is_script(&name) {
                 continue;
             }
             let path = dir.join(&below);
@@ -133,22 +127,7 @@ impl Templates {
                 origin: Origin::User(path.clone()),
             };
             if template.scope().is_none() && !template.is_partial() {
-                let known: Vec<&str> = ScopeKind::ALL.iter().map(|kind| kind.folder()).collect();
-                problems.push(
-                    Problem::new(
-                        Code::FK0504,
-                        format!(
-                            "the template `{name}` is never rendered, because it is not in a \
-                             known folder"
-                        ),
-                    )
-                    .at(&Place::file(&path))
-                    .help(format!(
-                        "move it to one of the folders `{}`, or start its name with `_` if other \
-                         templates include it",
-                        known.join("`, `")
-                    )),
-                );
+                problems.push(never_rendered(&name).at(&Place::file(&path)));
             }
             templates.files.insert(name, template);
         }
@@ -182,6 +161,17 @@ impl Templates {
     }
 }
 
+fn never_rendered(name: &str) -> Problem {
+    let folders: Vec<&str> = ScopeKind::ALL.iter().map(|kind| kind.folder()).collect();
+    let message =
+        format!("the template `{name}` is never rendered, because it is not in a known folder");
+    Problem::new(Code::FK0504, message).help(format!(
+        "move it to one of the folders `{}`, or start its name with `_` if other templates \
+         include it",
+        folders.join("`, `")
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -192,7 +182,7 @@ mod tests {
         assert!(templates.iter().count() > 10);
         for template in templates.iter() {
             assert!(template.is_partial() || template.scope().is_some());
-            assert!(template.is_script() || template.name.ends_with(ENDING));
+            assert!(template.is_script() || template.name.ends_with(EXTENSION));
         }
     }
 

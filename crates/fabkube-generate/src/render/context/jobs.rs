@@ -1,6 +1,6 @@
 //! The variables of pods that act as administrators: agents, and the Jobs of `render --populate`.
 
-use super::{View, scope, shared};
+use super::View;
 use crate::render::scope::variable;
 use crate::render::{Scope, ScopeKind};
 use fabkube_model::network::agent::{Agent, KEYS};
@@ -10,18 +10,18 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// The most bytes of a bundle in one ConfigMap. `kubectl apply` copies it into an annotation.
-const PART: usize = 100 * 1024;
+const PART_SIZE: usize = 100 * 1024;
 
 impl View<'_> {
     /// The scope of an agent, which gets the bundle with this text and checksum.
     pub fn agent(&self, agent: &Agent, bundle: &str, checksum: &str) -> Scope {
-        let (mut rest, mut parts) = (bundle, Vec::new());
+        let mut rest = bundle;
+        let mut parts = Vec::new();
         while !rest.is_empty() {
-            let end = (0..=PART.min(rest.len())).rfind(|index| rest.is_char_boundary(*index));
+            let end = (0..=PART_SIZE.min(rest.len())).rfind(|index| rest.is_char_boundary(*index));
             let (text, after) = rest.split_at(end.unwrap_or(rest.len()));
-            parts.push(
-                json!({"name": names::bundle_part(&agent.account, parts.len()), "text": text}),
-            );
+            let name = names::bundle_part(&agent.account, parts.len());
+            parts.push(json!({"name": name, "text": text}));
             rest = after;
         }
         let admins: Vec<_> = agent
@@ -37,8 +37,7 @@ impl View<'_> {
                 variable(json!({"checksum": checksum, "parts": parts})),
             ),
         ];
-        let (pod, shared) = (&agent.workload, &shared(self.network));
-        scope(ScopeKind::Agent, &pod.name, &pod.namespace, own, shared)
+        self.workload_scope(ScopeKind::Agent, &agent.workload, own)
     }
 
     /// The scope of `render --populate`.
@@ -58,13 +57,7 @@ impl View<'_> {
             ("files", variable(files)),
         ];
         let namespace = namespaces.first().copied().unwrap_or_default();
-        scope(
-            ScopeKind::Populate,
-            &account,
-            namespace,
-            own,
-            &shared(self.network),
-        )
+        self.scope(ScopeKind::Populate, &account, namespace, own)
     }
 
     fn mounted_admin(&self, org: OrgId) -> Value {

@@ -1,28 +1,25 @@
-//! The variables of an org's Fabric CA, CLI pod and chaincodes, and of a namespace.
+//! The scopes of an org's Fabric CA, CLI pod, Docker and chaincodes, and of a namespace.
 
 use super::View;
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Usage};
-use crate::render::scope::{Variable, variable};
-use fabkube_model::network::{ChaincodeServer, Cli, FabricCa, Namespace, Org, OrgRoot};
+use crate::render::scope::{Scope, ScopeKind, Variable, variable};
+use fabkube_model::network::{Cli, Namespace, Org, OrgRoot};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 impl View<'_> {
     /// Includes the genesis block if its orderers start with one.
-    pub(super) fn namespace(
-        &self,
-        namespace: &Namespace,
-        artifacts: &Artifacts,
-    ) -> Vec<(&'static str, Variable)> {
+    pub(super) fn namespace(&self, namespace: &Namespace, artifacts: &Artifacts) -> Scope {
         let mut variables = vec![("namespace", variable(namespace))];
         if namespace.hosts.is_some() {
-            let hosts = self.network.hosts_to_resolve().into_iter();
-            // The dot at the end prevents DNS from searching other domains.
-            let lines =
-                hosts.map(|(host, node)| format!("{host} {}.\n", self.network.service_fqdn(node)));
-            variables.push(("hosts", variable(lines.collect::<String>())));
+            let mut lines = String::new();
+            for (host, node) in self.network.hosts_to_resolve() {
+                // The dot at the end prevents DNS from searching other domains.
+                lines.push_str(&format!("{host} {}.\n", self.network.service_fqdn(node)));
+            }
+            variables.push(("hosts", variable(lines)));
         }
         if let Some(genesis) = &namespace.genesis {
             let block = artifacts
@@ -35,44 +32,45 @@ impl View<'_> {
                 .collect();
             variables.push(("genesis", variable(json!({ "data": data }))));
         }
-        variables
+        let name = &namespace.name;
+        self.scope(ScopeKind::Namespace, name, name, variables)
     }
 
     /// The administrator's files, and the root certificates of all nodes that the pod connects to.
-    pub(super) fn cli(&self, org: &Org, cli: &Cli) -> Vec<(&'static str, Variable)> {
-        vec![
+    pub(super) fn cli(&self, org: &Org, cli: &Cli) -> Scope {
+        let own = vec![
             ("org", self.summary(org)),
             ("cli", variable(cli)),
             ("admin", variable(self.administrator(org))),
             ("roots", self.roots(&cli.roots)),
-        ]
+        ];
+        self.workload_scope(ScopeKind::Cli, cli, own)
     }
 
     /// How a pod mounts the MSP of an org's administrator.
     pub(super) fn administrator(&self, org: &Org) -> Value {
-        let admin = org.users.iter().position(|user| user.admin);
-        let admin = admin.map(|admin| {
-            self.msp(
-                &self.material.public().org(org.id).users[admin].msp,
-                Some(self.material.user_keys(org.id, admin)),
-            )
-        });
-        json!({ "msp": { "items": admin.unwrap_or_default().items } })
+        let Some(admin) = org.users.iter().position(|user| user.admin) else {
+            return json!({ "msp": { "items": [] } });
+        };
+        let msp = &self.material.public().org(org.id).users[admin].msp;
+        let keys = self.material.user_keys(org.id, admin);
+        json!({ "msp": { "items": self.msp(msp, Some(keys)).items } })
     }
 
     /// The TLS root certificates of orgs, as `data` of a Secret.
-    pub(super) fn roots(&self, roots: &[OrgRoot]) -> Variable {
-        let root = |of: &OrgRoot| self.public(&self.material.public().org(of.org).tls_roots());
-        let data: BTreeMap<&str, String> = roots
-            .iter()
-            .map(|of| (of.file.as_str(), root(of)))
-            .collect();
+    fn roots(&self, roots: &[OrgRoot]) -> Variable {
+        let mut data = BTreeMap::new();
+        for root in roots {
+            let pem = self.material.public().org(root.org).tls_roots();
+            data.insert(root.file.as_str(), self.public(&pem));
+        }
         variable(json!({ "data": data }))
     }
 
     /// The certificates and settings of a Fabric CA. Its first user has the same password for both
     /// CAs.
-    pub(super) fn ca(&self, org: &Org, ca: &FabricCa) -> Option<Vec<(&'static str, Variable)>> {
+    pub(super) fn ca(&self, org: &Org) -> Option<Scope> {
+        let ca = org.fabric_ca.as_ref()?;
         let public = self.material.public().org(org.id);
         let keys = self.material.fabric_ca_keys(org.id)?;
         let tls = public.fabric_ca.as_ref()?;
@@ -80,6 +78,7 @@ impl View<'_> {
             Some(text) => crypto::Secret::given(text, &ca.name),
             None => crypto::password(&public.ca, &keys.ca, &format!("fabric-ca {}", ca.name)),
         };
+
         let authorities = [
             ("ca", public.ca_chain(), &keys.ca),
             ("tlsca", public.tlsca_chain(), &keys.tlsca),
@@ -102,53 +101,48 @@ impl View<'_> {
             tls.ca.clone(),
             keys.tls.digest().as_bytes().to_vec(),
         ]);
-        let bootstrap = [
+
+        let login = BTreeMap::from([
             ("username", self.public(ca.user.as_bytes())),
             ("password", self.secret(&password)),
-        ];
+        ]);
+        let bootstrap = json!({ "data": login, "password": self.secret_text(&password) });
+
         // A new CA starts with empty databases. Whoever has the old key can derive the registrar's
         // old password, and may have registered users.
         let mut former = public.former.iter();
-        let database = match former.any(|former| former.usage == Usage::Identity) {
-            true => format!("fabric-ca-server-{:.8}.db", keys.ca.digest()),
-            false => "fabric-ca-server.db".to_owned(),
+        let database = if former.any(|former| former.usage == Usage::Identity) {
+            format!("fabric-ca-server-{:.8}.db", keys.ca.digest())
+        } else {
+            "fabric-ca-server.db".to_owned()
         };
-        Some(vec![
+        let own = vec![
             ("org", self.summary(org)),
             ("ca", variable(ca)),
             ("database", variable(database)),
             ("keys", variable(json!({ "data": data }))),
             ("tls", variable(self.tls(tls, &keys.tls))),
-            (
-                "bootstrap",
-                variable(
-                    json!({ "data": BTreeMap::from(bootstrap), "password": self.secret_text(&password) }),
-                ),
-            ),
+            ("bootstrap", variable(bootstrap)),
             ("checksum", variable(self.checksum(parts))),
-        ])
+        ];
+        Some(self.workload_scope(ScopeKind::Ca, ca, own))
     }
 
     /// The chaincode servers of an org, each with its package ID and its TLS files.
-    pub(super) fn chaincodes<'o>(
-        &self,
-        org: &'o Org,
-        ids: &PackageIds,
-    ) -> Vec<(&'o ChaincodeServer, Vec<(&'static str, Variable)>)> {
-        let mut pairs = self
-            .material
-            .public()
-            .org(org.id)
-            .chaincodes
-            .iter()
-            .zip(self.material.chaincode_keys(org.id));
-        let of_server = |server: &'o ChaincodeServer| {
+    pub(super) fn chaincodes(&self, org: &Org, ids: &PackageIds) -> Vec<Scope> {
+        // Only servers with TLS have a certificate and a key.
+        let certificates = self.material.public().org(org.id).chaincodes.iter();
+        let mut pairs = certificates.zip(self.material.chaincode_keys(org.id));
+        let mut scopes = Vec::new();
+        for server in &org.chaincodes {
             let mut own = vec![
                 ("org", self.summary(org)),
                 ("chaincode", variable(server)),
                 ("package_id", variable(ids.of(server).unwrap_or_default())),
             ];
-            if let Some((public, key)) = server.tls.as_ref().and_then(|_| pairs.next()) {
+            if server.tls.is_some()
+                && let Some((public, key)) = pairs.next()
+            {
                 let parts = [
                     public.certificate.pem.as_slice(),
                     public.ca.as_slice(),
@@ -157,8 +151,14 @@ impl View<'_> {
                 own.push(("checksum", variable(self.checksum(parts))));
                 own.push(("tls", variable(self.tls(public, key))));
             }
-            (server, own)
-        };
-        org.chaincodes.iter().map(of_server).collect()
+            scopes.push(self.workload_scope(ScopeKind::Chaincode, server, own));
+        }
+        scopes
+    }
+
+    pub(super) fn docker(&self, org: &Org) -> Option<Scope> {
+        let docker = org.docker.as_ref()?;
+        let own = vec![("org", self.summary(org)), ("docker", variable(docker))];
+        Some(self.workload_scope(ScopeKind::Docker, docker, own))
     }
 }

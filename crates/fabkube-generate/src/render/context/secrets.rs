@@ -18,6 +18,13 @@ pub(super) struct Files {
     pub items: Vec<Item>,
 }
 
+impl Files {
+    fn add(&mut self, key: String, path: String, value: String) {
+        self.data.insert(key.clone(), value);
+        self.items.push(Item { key, path });
+    }
+}
+
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Item {
     key: String,
@@ -77,47 +84,28 @@ impl View<'_> {
     /// MSP has no private key and no certificate of its own.
     pub(super) fn msp(&self, msp: &MspFolder, keys: Option<&PairKeys>) -> Files {
         let mut content = Files::default();
-        let mut add = |name: String, path: String, value: String| {
-            content.items.push(Item {
-                key: name.clone(),
-                path,
-            });
-            content.data.insert(name, value);
-        };
         for (folder, pem_files) in msp.folders() {
             if folder == "signcerts" && keys.is_none() || folder == "crls" {
                 continue;
             }
             for (i, PemFile { name, bytes, .. }) in pem_files.iter().enumerate() {
-                add(
-                    key_name(folder, i),
-                    format!("{folder}/{name}"),
-                    self.public(bytes),
-                );
+                let path = format!("{folder}/{name}");
+                content.add(key_name(folder, i), path, self.public(bytes));
             }
         }
         if let Some(config) = &msp.config {
-            add(
-                "config.yaml".to_owned(),
-                "config.yaml".to_owned(),
-                self.public(config),
-            );
+            let name = "config.yaml".to_owned();
+            content.add(name.clone(), name, self.public(config));
         }
         if let Some(key) = keys.and_then(|keys| keys.identity.as_ref()) {
-            add(
-                "key.pem".to_owned(),
-                "keystore/key.pem".to_owned(),
-                self.secret(key),
-            );
+            let path = "keystore/key.pem".to_owned();
+            content.add("key.pem".to_owned(), path, self.secret(key));
         }
-        // Last and by number, so that a revocation only adds an item.
+        // CRLs come last and are numbered, so that a revocation only appends an item.
         for (i, file) in msp.crls.iter().enumerate() {
             let name = key_name("crls", i);
-            add(
-                name.clone(),
-                format!("crls/{name}"),
-                self.public(&file.bytes),
-            );
+            let path = format!("crls/{name}");
+            content.add(name, path, self.public(&file.bytes));
         }
         content
     }
@@ -160,19 +148,18 @@ fn key_name(folder: &str, index: usize) -> String {
     }
 }
 
+/// The path and the content of each file in an MSP folder.
 fn files(msp: &MspFolder) -> Vec<(String, &[u8])> {
-    let pem_files = msp.folders().into_iter().flat_map(|(folder, files)| {
-        files
-            .iter()
-            .map(move |file| (format!("{folder}/{}", file.name), file.bytes.as_slice()))
-    });
-    pem_files
-        .chain(
-            msp.config
-                .iter()
-                .map(|bytes| ("config.yaml".to_owned(), bytes.as_slice())),
-        )
-        .collect()
+    let mut files = Vec::new();
+    for (folder, pem_files) in msp.folders() {
+        for file in pem_files {
+            files.push((format!("{folder}/{}", file.name), file.bytes.as_slice()));
+        }
+    }
+    if let Some(config) = &msp.config {
+        files.push(("config.yaml".to_owned(), config.as_slice()));
+    }
+    files
 }
 
 /// SHA-256 of parts, each with its length, so that different lists have different checksums.

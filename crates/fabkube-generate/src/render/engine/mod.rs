@@ -17,6 +17,7 @@ use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
 use sha2::{Digest, Sha256};
 
+/// Renders the templates of scopes.
 pub struct Engine<'a> {
     environment: Environment<'static>,
     templates: &'a Templates,
@@ -39,11 +40,11 @@ impl<'a> Engine<'a> {
         environment.add_function("script", script(templates));
         environment.add_test("none", is_none);
         environment.add_filter("canonical", canonical);
-        // Most nodes have the same settings.
+        // Most nodes have the same settings, so the results are cached.
         let known = Memo::new();
         environment.add_filter("overlaid", move |text: &str, over: &Value| {
             let compute = || overlaid(text, over).map(Value::from);
-            // Errors cannot be cloned.
+            // Errors cannot be cloned, so a failed call is repeated to get its error.
             let result = known.get(&format!("{over}\n{text}"), || compute().ok());
             result.map_or_else(compute, Ok)
         });
@@ -96,11 +97,8 @@ impl<'a> Engine<'a> {
         variables: &Value,
         problems: &mut Problems,
     ) -> Vec<Object> {
-        let text = match self
-            .environment
-            .get_template(&template.name)
-            .and_then(|t| t.render(variables))
-        {
+        let compiled = self.environment.get_template(&template.name);
+        let text = match compiled.and_then(|compiled| compiled.render(variables)) {
             Ok(text) => text,
             Err(error) => {
                 problems.push(report(&error, template, self.templates));
@@ -110,48 +108,44 @@ impl<'a> Engine<'a> {
         let documents = match yaml::documents(&text) {
             Ok(documents) => documents,
             Err((line, reason)) => {
-                let shown = text
-                    .lines()
-                    .nth(line.saturating_sub(1) as usize)
-                    .unwrap_or_default()
-                    .trim();
-                problems.push(
-                    Problem::new(
-                        Code::FK0502,
-                        format!(
-                            "the template `{}` does not render valid YAML for `{}`: {reason}",
-                            template.name, scope.name
-                        ),
-                    )
-                    .at(&place(template, 0))
-                    .help(format!(
-                        "line {line} of the output is `{shown}`; values already have quotes, so \
-                         do not add any. To add text to a value, write `{{{{ org.name ~ \"-x\" \
-                         }}}}`"
-                    )),
-                );
+                problems.push(invalid_yaml(template, scope, &text, line, &reason));
                 return Vec::new();
             }
         };
+
         let mut objects = Vec::new();
         for document in documents {
             match Object::new(&document, template.name.clone(), place(template, 0)) {
                 Ok(object) => objects.push(object),
-                Err(reason) => problems.push(
-                    Problem::new(
-                        Code::FK0503,
-                        format!(
-                            "the output of the template `{}` for `{}` is not a Kubernetes object: \
-                             {reason}",
-                            template.name, scope.name
-                        ),
-                    )
-                    .at(&place(template, 0)),
-                ),
+                Err(reason) => problems.push(not_an_object(template, scope, &reason)),
             }
         }
         objects
     }
+}
+
+fn invalid_yaml(template: &Template, scope: &Scope, text: &str, line: u32, why: &str) -> Problem {
+    let message = format!(
+        "the template `{}` does not render valid YAML for `{}`: {why}",
+        template.name, scope.name
+    );
+    let index = line.saturating_sub(1) as usize;
+    let shown = text.lines().nth(index).unwrap_or_default().trim();
+    let help = format!(
+        "line {line} of the output is `{shown}`; values already have quotes, so do not add any. \
+         To add text to a value, write `{{{{ org.name ~ \"-x\" }}}}`"
+    );
+    Problem::new(Code::FK0502, message)
+        .at(&place(template, 0))
+        .help(help)
+}
+
+fn not_an_object(template: &Template, scope: &Scope, why: &str) -> Problem {
+    let message = format!(
+        "the output of the template `{}` for `{}` is not a Kubernetes object: {why}",
+        template.name, scope.name
+    );
+    Problem::new(Code::FK0503, message).at(&place(template, 0))
 }
 
 /// Reports an error at its line, which may be in an included template.
