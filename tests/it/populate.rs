@@ -69,7 +69,9 @@ fn jobs_are_valid_restricted_and_have_valid_shell_syntax() {
         }
     }
     assert_eq!(scripts.len(), 4);
-    scripts.iter().for_each(|script| check_syntax(script));
+    for script in &scripts {
+        check_syntax(script);
+    }
 }
 
 fn check_syntax(script: &str) {

@@ -136,6 +136,7 @@ impl Pod {
         };
         std::fs::create_dir_all(&pod.working_dir).unwrap();
         pod.env = pod.environment(manifests);
+        pod.command = pod.command.iter().map(|word| pod.rewritten(word)).collect();
         pod.rewrite_config_files(&volumes);
         pod
     }
