@@ -20,7 +20,7 @@ const GROUPS: [(&str, &str); 7] = [
     ("Inspect your files", "check show graph values schema"),
     ("Manage keys and channels", "crypto channel"),
     ("Work with other companies", "export import"),
-    ("Get help", "explain help completions man version"),
+    ("Get help", "explain help completions version"),
 ];
 
 /// Replaces the list of commands in the help.

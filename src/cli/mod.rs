@@ -22,7 +22,6 @@ mod init;
 #[cfg_attr(not(feature = "live"), path = "without_live.rs")]
 mod live;
 mod log;
-mod man;
 mod message_args;
 mod output;
 mod profile;
@@ -242,8 +241,6 @@ enum Command {
     Schema,
     /// Print a completion script for your shell
     Completions(completions::Args),
-    /// Write man pages
-    Man(man::Args),
     /// Print the version
     #[command(after_help = "Examples:\n  fabkube version")]
     Version,
@@ -306,7 +303,6 @@ pub fn main() -> ExitCode {
             .map_err(anyhow::Error::msg)
             .and_then(|schema| print(format!("{schema:#}\n"))),
         Command::Completions(args) => args.run(),
-        Command::Man(args) => args.run(),
         Command::Version => print(format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
     };
     ExitCode::from(ended.map_or_else(exit_code, |()| 0))

@@ -84,7 +84,7 @@ fn problems_are_printed_in_machine_readable_formats() {
 }
 
 #[test]
-fn completions_and_man_pages_cover_commands() {
+fn completions_and_help_cover_commands() {
     let project = Project::empty();
     assert!(
         project
@@ -92,12 +92,6 @@ fn completions_and_man_pages_cover_commands() {
             .ok()
             .stdout
             .contains("populate")
-    );
-    project.run(&["man", "pages"]).ok();
-    assert!(
-        project
-            .read("pages/fabkube-channel-update.1")
-            .contains("SYNOPSIS")
     );
     assert!(
         project
