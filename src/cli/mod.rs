@@ -151,8 +151,9 @@ enum Command {
     /// Show the network: organizations, nodes, addresses and channels
     #[command(after_help = "Examples:\n  fabkube show\n  fabkube show -o yaml")]
     Show(show::Args),
-    /// Draw the network as SVG or Mermaid
-    Graph(graph::Args),
+    /// Draw the network as SVG
+    #[command(after_help = "Examples:\n  fabkube graph > network.svg")]
+    Graph,
     /// List the container images that the network needs
     #[command(after_help = "Examples:\n  fabkube images")]
     Images(images::Args),
@@ -284,7 +285,7 @@ pub fn main() -> ExitCode {
         Command::Connect(args) => args.run(&project),
         Command::Explain(args) => args.run(),
         Command::Show(args) => args.run(&project),
-        Command::Graph(args) => args.run(&project),
+        Command::Graph => graph::run(&project),
         Command::Images(args) => args.run(&project),
         Command::Crypto(args) => args.run(&project),
         Command::Channel(args) => args.run(&project),

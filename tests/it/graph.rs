@@ -5,20 +5,15 @@ use crate::support::{Project, compare_with_file, root};
 #[test]
 fn graph_shows_orgs_nodes_channels_and_addresses() {
     let project = Project::copy_of(&root().join("samples/founders/harbor"));
-    for format in ["svg", "mermaid"] {
-        let picture = project.run(&["graph", "-o", format]).ok().stdout;
-        for name in [
-            "Harbor",
-            "peer1",
-            "MillMSP",
-            "trade",
-            "↗ harbor-peer1.harbor.example.com:7051",
-        ] {
-            assert!(
-                picture.contains(name),
-                "no `{name}` in {format}:\n{picture}"
-            );
-        }
+    let picture = project.run(&["graph"]).ok().stdout;
+    for name in [
+        "Harbor",
+        "peer1",
+        "MillMSP",
+        "trade",
+        "↗ harbor-peer1.harbor.example.com:7051",
+    ] {
+        assert!(picture.contains(name), "no `{name}` in:\n{picture}");
     }
 }
 

@@ -1,14 +1,12 @@
 //! The network as a picture: a column for each organization, a line for each channel that connects
 //! them.
 
-mod mermaid;
 mod svg;
 
 use fabkube_model::network::{
     Channel, Consensus, Exposure, Listener, MemberOrg, MspSource, Network, Org,
 };
 
-pub use mermaid::mermaid;
 pub use svg::svg;
 
 /// What a picture shows, in the order of the user's files.
