@@ -1,19 +1,15 @@
-//! Output formats, and problems for other programs: JSON, SARIF (code scanning) and GitHub's
-//! workflow commands.
+//! Output formats, and problems for other programs: JSON and GitHub's workflow commands.
 
 use super::terminal::Text;
 use clap::ValueEnum;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Severity};
+use fabkube_model::diag::{Place, Problem, Problems, Severity};
 use serde_json::{Value, json};
-use std::path::Path;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     Text,
     /// An object with the list `problems`
     Json,
-    /// SARIF 2.1.0, for code scanning
-    Sarif,
     /// Annotations in GitHub Actions
     Github,
 }
@@ -31,7 +27,6 @@ pub fn text(format: Format, problems: &Problems) -> serde_json::Result<Text> {
         Format::Text => return Ok(super::report::text(problems).wrapped(super::terminal::width())),
         Format::Github => return Ok(problems.iter().map(annotation).collect::<String>().into()),
         Format::Json => json!({ "problems": problems.iter().map(object).collect::<Vec<_>>() }),
-        Format::Sarif => sarif(problems),
     };
     Ok((serde_json::to_string_pretty(&value)? + "\n").into())
 }
@@ -75,60 +70,4 @@ fn annotation(problem: &Problem) -> String {
         Severity::Note => "notice",
     };
     format!("::{command} {properties}::{}\n", escaped(&whole(problem)))
-}
-
-/// SARIF 2.1.0, with a rule for each code that is reported.
-fn sarif(problems: &Problems) -> Value {
-    let mut codes: Vec<Code> = problems.iter().map(|problem| problem.code).collect();
-    codes.sort_unstable();
-    codes.dedup();
-    let rule = |code: &Code| {
-        json!({
-            "id": code.to_string(),
-            "shortDescription": { "text": code.title() },
-            "fullDescription": { "text": code.explanation() },
-            "defaultConfiguration": { "level": code.severity().to_string() },
-        })
-    };
-    let result = |problem: &Problem| {
-        json!({
-            "ruleId": problem.code.to_string(),
-            "level": problem.severity.to_string(),
-            "message": { "text": whole(problem) },
-            "locations": problem.places.iter().filter_map(location).collect::<Vec<_>>(),
-        })
-    };
-    json!({
-        "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
-        "version": "2.1.0",
-        "runs": [{
-            "tool": { "driver": {
-                "name": "fabkube",
-                "version": env!("CARGO_PKG_VERSION"),
-                "rules": codes.iter().map(rule).collect::<Vec<_>>(),
-            }},
-            "results": problems.iter().map(result).collect::<Vec<_>>(),
-        }],
-    })
-}
-
-/// Only files have a location; options of the command line have none.
-fn location(place: &Place) -> Option<Value> {
-    if !Path::new(place.name()).exists() {
-        return None;
-    }
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~/".contains(&byte);
-    let uri: String = place
-        .name()
-        .bytes()
-        .map(|byte| match is_plain(byte) {
-            true => char::from(byte).to_string(),
-            false => format!("%{byte:02X}"),
-        })
-        .collect();
-    let mut physical = json!({ "artifactLocation": { "uri": uri } });
-    if let Some(line) = place.line() {
-        physical["region"] = json!({ "startLine": line });
-    }
-    Some(json!({ "physicalLocation": physical }))
 }

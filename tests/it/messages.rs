@@ -63,19 +63,10 @@ fn colors_are_printed_only_on_request() {
 #[test]
 fn problems_are_printed_in_machine_readable_formats() {
     let project = project_with_a_warning();
-    let parsed = |format: &str| -> Value {
-        serde_json::from_str(&project.run(&["check", "-o", format]).ok().stdout).unwrap()
-    };
-    let json = parsed("json");
+    let json: Value =
+        serde_json::from_str(&project.run(&["check", "-o", "json"]).ok().stdout).unwrap();
     assert_eq!(json["problems"][0]["code"], "FK0105");
     assert_eq!(json["problems"][0]["places"][0]["line"], 1);
-    let sarif = &parsed("sarif")["runs"][0];
-    assert_eq!(
-        sarif["results"][0]["ruleId"],
-        sarif["tool"]["driver"]["rules"][0]["id"]
-    );
-    let location = &sarif["results"][0]["locations"][0]["physicalLocation"];
-    assert_eq!(location["artifactLocation"]["uri"], "crypto-config.yaml");
     let github = project.run(&["check", "-o", "github"]).ok().stdout;
     assert!(
         github.starts_with("::warning title=FK0105,file=crypto-config.yaml,line=1::"),
