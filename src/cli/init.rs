@@ -9,11 +9,7 @@ use fabkube_model::input::choices::DatabaseKind;
 use fabkube_model::input::sources::misplaced;
 use fabkube_model::scaffold::sample::{self, Sample};
 use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
-use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
-
-const PEERS: u32 = 2;
-const DOMAIN: &str = "example.com";
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -36,7 +32,7 @@ pub struct Args {
     #[arg(long = "org", value_name = "NAME")]
     orgs: Vec<String>,
     /// Peers of each organization
-    #[arg(long, value_name = "N", default_value_t = PEERS, value_parser = clap::value_parser!(u32).range(1..=100))]
+    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u32).range(1..=100))]
     peers: u32,
     /// Orderers (default: 3 for Raft, 4 for BFT)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100))]
@@ -58,7 +54,7 @@ pub struct Args {
     #[arg(long, value_name = "HOST/PATH")]
     registry: Option<String>,
     /// The domain of the network; each organization gets a subdomain
-    #[arg(long, value_name = "DOMAIN", default_value = DOMAIN)]
+    #[arg(long, value_name = "DOMAIN", default_value = "example.com")]
     domain: String,
 }
 
@@ -141,10 +137,7 @@ impl Args {
             (Some(dir), at) => at.join(dir),
             (None, at) => at.to_path_buf(),
         };
-        let mut choices = self.choices(project, &dir)?;
-        if self.has_no_options() && io::stdin().is_terminal() {
-            ask(&mut choices)?;
-        }
+        let choices = self.choices(project, &dir)?;
         let files = project.reported(|problems| write(&choices, &dir, problems))?;
         for file in &files {
             report::line(format!("wrote {}", file.display()));
@@ -174,19 +167,6 @@ impl Args {
             ));
         }
         Ok(())
-    }
-
-    fn has_no_options(&self) -> bool {
-        self.orgs.is_empty()
-            && self.channels.is_empty()
-            && self.orderers.is_none()
-            && self.chaincode.is_none()
-            && self.sample.is_none()
-            && !self.join
-            && self.consensus == ConsensusArg::Raft
-            && self.database == DatabaseArg::Couchdb
-            && self.peers == PEERS
-            && self.domain == DOMAIN
     }
 
     fn choices(&self, project: &ProjectArgs, dir: &Path) -> anyhow::Result<Choices> {
@@ -268,61 +248,6 @@ fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
     } else {
         path
     })
-}
-
-/// Asks for the basic choices. An empty answer keeps the default.
-fn ask(choices: &mut Choices) -> io::Result<()> {
-    let orgs = answer("Organizations", &choices.orgs.join(", "))?;
-    if let Some(orgs) = orgs {
-        choices.orgs = listed(&orgs);
-    }
-    for (question, number) in [
-        ("Peers of each", &mut choices.peers),
-        ("Orderers", &mut choices.orderers),
-    ] {
-        while let Some(text) = answer(question, &number.to_string())? {
-            match text.parse() {
-                Ok(given @ 1..=100) => {
-                    *number = given;
-                    break;
-                }
-                _ => report::line("enter a number from 1 to 100"),
-            }
-        }
-    }
-    let first = choices.channels[0].name.clone();
-    while let Some(name) = answer("Channel", &first)? {
-        match channel(&name) {
-            Ok(channel) => {
-                choices.channels = vec![channel];
-                break;
-            }
-            Err(reason) => report::line(&reason),
-        }
-    }
-    for value in DatabaseArg::value_variants()
-        .iter()
-        .filter_map(ValueEnum::to_possible_value)
-    {
-        let help = value.get_help().cloned().unwrap_or_default();
-        report::line(format!("  {}: {help}", value.get_name()));
-    }
-    while let Some(name) = answer("State database", "couchdb")? {
-        match DatabaseArg::from_str(&name, true) {
-            Ok(database) => {
-                choices.database = database.into();
-                break;
-            }
-            Err(_) => report::line("enter `couchdb` or `leveldb`"),
-        }
-    }
-    Ok(())
-}
-
-/// The user's answer; `None` if it is empty.
-fn answer(question: &str, default: &str) -> io::Result<Option<String>> {
-    let answer = super::terminal::ask(&format!("{question} [{default}]: "))?;
-    Ok(Some(answer).filter(|answer| !answer.is_empty()))
 }
 
 /// Writes all files, or none if one of them exists. Returns their paths; a folder stands for all

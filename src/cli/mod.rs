@@ -69,8 +69,7 @@ struct Cli {
 enum Command {
     /// Write the files of a new network
     ///
-    /// In a terminal, it asks for the most important settings if you give no options. Existing
-    /// files are never overwritten.
+    /// Existing files are never overwritten.
     #[command(after_help = "Examples:\n  \
                             fabkube init my-network --sample node\n  \
                             fabkube init --org Acme --org Bolt --channel trade\n  \
