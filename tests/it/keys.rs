@@ -110,21 +110,14 @@ const PEER: &str = "crypto-config/peerOrganizations/org1.example.com/peers/peer0
 
 const PEER_NAME: &str = "peer0.org1.example.com";
 
-/// The verdict of each row, by its name and usage: `ca.example.com tls`.
-fn verdicts(table: &str) -> Vec<(String, String)> {
-    let row = |line: &str| {
-        let cells: Vec<_> = line.split_whitespace().collect();
-        (format!("{} {}", cells[0], cells[2]), cells[3..].join(" "))
-    };
-    table.lines().skip(1).map(row).collect()
-}
-
-fn verdict(table: &str, subject: &str) -> String {
-    verdicts(table)
-        .into_iter()
-        .find(|(row, _)| row == subject)
-        .unwrap_or_else(|| panic!("{subject} is not in\n{table}"))
-        .1
+#[track_caller]
+fn assert_reports(ran: &Ran, code: &str, path: &str) {
+    let mut problems = ran.stderr.split("\n\n");
+    assert!(
+        problems.any(|problem| problem.starts_with(code) && problem.contains(path)),
+        "no {code} for `{path}` in:\n{}",
+        ran.stderr
+    );
 }
 
 fn remove_keys(project: &Project, below: &str) {
@@ -137,24 +130,15 @@ fn remove_keys(project: &Project, below: &str) {
 }
 
 #[test]
-fn verify_prints_a_verdict_for_every_certificate() {
-    let project = Project::sample_with_stores();
-    let ran = project.run(&["crypto", "verify"]).ok();
-    assert!(
-        verdicts(&ran.stdout)
-            .iter()
-            .all(|(_, verdict)| verdict == "ok"),
-        "{}",
-        ran.stdout
-    );
-    assert_eq!(
-        (verdicts(&ran.stdout).len(), ran.stderr.as_str()),
-        (33, "33 of 33 certificates and MSP folders are valid\n")
-    );
+fn verify_checks_every_certificate() {
+    let ran = Project::sample_with_stores()
+        .run(&["crypto", "verify"])
+        .ok();
+    assert_eq!(ran.stderr, "checked 30 certificates\n");
 }
 
 #[test]
-fn verify_shows_each_problem_in_the_affected_row() {
+fn verify_reports_all_problems_with_their_files() {
     let project = Project::sample_with_stores();
     let org = "crypto-config/peerOrganizations/org1.example.com";
     project.write(&format!("{PEER}/tls/ca.crt"), "garbage");
@@ -164,48 +148,14 @@ fn verify_shows_each_problem_in_the_affected_row() {
     project.remove(&format!("{org}/peers/peer1.org1.example.com"));
     let before = project.tree(".");
     let ran = project.run(&["crypto", "verify"]).wrong();
-    let is = |subject: &str| verdict(&ran.stdout, subject);
-    assert_eq!(is("peer0.org1.example.com tls"), "error FK0306");
-    assert_eq!(is("org1.example.com msp"), "error FK0306");
-    assert_eq!(is("peer0.org1.example.com identity"), "error FK0330");
-    assert_eq!(is("peer1.org1.example.com tls"), "missing");
-    assert_eq!(
-        verdicts(&ran.stdout)
-            .iter()
-            .filter(|(_, verdict)| verdict == "ok")
-            .count(),
-        33 - 5
-    );
-    assert!(
-        ran.stderr.contains("error[FK0330]") && ran.stderr.contains("note[FK0342]"),
-        "{}",
-        ran.stderr
-    );
-
-    let ran = project.run(&["crypto", "verify", "-o", "json"]).wrong();
-    let json: Value = serde_json::from_str(&ran.stdout).unwrap();
-    assert_eq!(
-        (
-            json["identities"].as_array().unwrap().len(),
-            ran.stderr.as_str()
-        ),
-        (33, "")
-    );
-    let row = json["identities"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .find(|row| row["problems"][0]["code"] == "FK0330")
-        .unwrap();
-    assert_eq!(
-        (&row["verdict"], &row["name"], &row["usage"]),
-        (
-            &"error".into(),
-            &"peer0.org1.example.com".into(),
-            &"identity".into()
-        )
-    );
-    assert_eq!(json["problems"][0]["code"], "FK0342");
+    for (code, path) in [
+        ("error[FK0306]", "peer0.org1.example.com/tls/ca.crt"),
+        ("error[FK0306]", "org1.example.com/msp/tlscacerts/other.pem"),
+        ("error[FK0330]", "peer0.org1.example.com/msp"),
+        ("note[FK0342]", "peer1.org1.example.com"),
+    ] {
+        assert_reports(&ran, code, path);
+    }
     assert!(
         project.tree(".") == before,
         "`crypto verify` changed the project"
@@ -220,27 +170,11 @@ fn verify_fails_on_missing_files_only_if_they_cannot_be_generated() {
     project.remove(&format!("{org}/msp"));
     project.remove(&format!("{peer}/tls"));
     let ran = project.run(&["crypto", "verify"]).ok();
-    assert_eq!(verdict(&ran.stdout, "org1.example.com msp"), "missing");
-    assert_eq!(
-        verdict(&ran.stdout, "peer1.org1.example.com tls"),
-        "missing"
-    );
-    assert!(
-        ran.stderr.contains("note[FK0342]") && !ran.stderr.contains("error["),
-        "{}",
-        ran.stderr
-    );
+    assert_reports(&ran, "note[FK0342]", &format!("{org}/msp"));
+    assert_reports(&ran, "note[FK0342]", &peer);
     project.remove(&format!("{org}/tlsca/priv_sk"));
     let ran = project.run(&["crypto", "verify"]).wrong();
-    assert_eq!(
-        verdict(&ran.stdout, "peer1.org1.example.com tls"),
-        "error FK0308"
-    );
-    assert!(
-        ran.stderr.contains(&format!("and {peer}/tls/server.crt\n")),
-        "{}",
-        ran.stderr
-    );
+    assert_reports(&ran, "error[FK0308]", &format!("{peer}/tls/server.crt"));
 }
 
 #[test]

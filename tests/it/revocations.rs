@@ -79,13 +79,13 @@ fn a_revoked_key_is_neither_renewed_nor_valid() {
     project.run(&["crypto", "renew", "--expiring", "20y"]).ok();
     assert_eq!(certificate(&project, USER), old);
 
-    let verified: Value =
-        serde_json::from_str(&project.run(&["crypto", "verify", "-o", "json"]).ok().stdout)
-            .unwrap();
-    let rows = verified["identities"].as_array().unwrap().iter();
-    let revoked: Vec<_> = rows
-        .filter(|row| row["verdict"] == "revoked")
-        .map(|row| &row["name"])
+    project.run(&["crypto", "verify"]).ok();
+    let listed: Vec<Value> =
+        serde_json::from_str(&project.run(&["crypto", "list", "-o", "json"]).ok().stdout).unwrap();
+    let revoked: Vec<_> = listed
+        .iter()
+        .filter(|row| row["revoked"] == true)
+        .map(|row| &row["commonName"])
         .collect();
     assert_eq!(revoked, [USER, USER]);
 }

@@ -297,13 +297,7 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
     let verified = project
         .run(&["crypto", "verify", "--namespace", &namespace])
         .ok();
-    assert!(
-        verified
-            .stderr
-            .contains("136 of 136 certificates and MSP folders are valid"),
-        "{}",
-        verified.stderr
-    );
+    assert_eq!(verified.stderr, "checked 130 certificates\n");
     let again = project
         .run(&[
             "crypto",

@@ -76,7 +76,7 @@ pub use trace::{issued, names_hosts_alone};
 pub use trust::{ChannelMsp, Trusted};
 pub use unignored::warn_of_unignored;
 pub use unnamed::note_unnamed;
-pub use verify::{Row, Subject, Verified, verify};
+pub use verify::verify;
 pub use wallet::{Credentials, Wallet, wallets};
 
 use check::Check;

@@ -55,12 +55,8 @@ pub fn certificates(
 }
 
 /// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block
-/// is reported like other problems.
-pub fn verify(
-    project: &Project,
-    keys: Keys,
-    problems: &mut Problems,
-) -> Result<crypto::Verified, Stop> {
+/// is reported like other problems. Returns the number of certificates.
+pub fn verify(project: &Project, keys: Keys, problems: &mut Problems) -> Result<usize, Stop> {
     let network = network(project, Purpose::Keys, problems)?;
     let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
     let blocks = Store::open(&project.artifacts_store(), Generate::InMemory)?;
