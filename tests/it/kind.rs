@@ -28,24 +28,13 @@ nodes:
 fn options_and_cluster_domain_are_applied() {
     let project = Project::empty();
     project.write("values.yaml", "clusterDomain: k8s.example");
-    let args = [
-        "--name",
-        "try",
-        "--workers",
-        "1",
-        "--scheduler",
-        "lc",
-        "--kubernetes",
-        "kindest/node:v1.34.0",
-    ];
     assert_eq!(
         project
-            .run(&[&["cluster", "kind"], args.as_slice()].concat())
+            .run(&["cluster", "kind", "--workers", "1", "--scheduler", "lc"])
             .ok()
             .stdout,
         "kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
-name: try
 networking:
   kubeProxyMode: ipvs
 kubeadmConfigPatches:
@@ -60,9 +49,7 @@ kubeadmConfigPatches:
       dnsDomain: k8s.example
 nodes:
   - role: control-plane
-    image: kindest/node:v1.34.0
   - role: worker
-    image: kindest/node:v1.34.0
 "
     );
 }

@@ -10,9 +10,6 @@ use fabkube_model::network;
 
 #[derive(Debug, clap::Args)]
 pub struct Kind {
-    /// The name of the cluster (default: kind)
-    #[arg(long, value_name = "NAME")]
-    name: Option<String>,
     /// The number of worker nodes (0: the control plane node runs the pods)
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     workers: u8,
@@ -22,9 +19,6 @@ pub struct Kind {
     /// For `ipvs`: how to choose the pod for a connection (default: rr)
     #[arg(long, value_enum)]
     scheduler: Option<Scheduler>,
-    /// The node image, which sets the Kubernetes version: `kindest/node:v1.34.0`
-    #[arg(long, value_name = "IMAGE")]
-    kubernetes: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -104,13 +98,11 @@ impl Kind {
             );
         }
         let kind = cluster_config::Kind {
-            name: self.name.as_deref(),
             workers: usize::from(self.workers),
             proxy,
-            image: self.kubernetes.as_deref(),
             domain: &domain,
         };
-        let text = kind.text(problems).map_err(Stop::Internal)?;
+        let text = kind.text().map_err(Stop::Internal)?;
         problems.stop_on_errors()?;
         Ok(text)
     }
