@@ -5,7 +5,7 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::channel::{self, ConsensusState, Current, Extent, Form};
+use fabkube_generate::channel::{self, ConsensusState, Current, Form};
 use fabkube_generate::pipeline::{self, RunOptions};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{self, Mode};
@@ -36,19 +36,10 @@ pub struct Update {
     /// The channel's profile in configtx.yaml (default: as in network.yaml)
     #[arg(long, value_name = "PROFILE")]
     profile: Option<String>,
-    /// Only add and remove organizations, and keep everything else
-    #[arg(long, value_name = "WHAT", conflicts_with_all = ["to", "state"])]
-    only: Option<Only>,
     /// Use the hosts exactly as in configtx.yaml, like configtxgen (default: the addresses of the
     /// deployed nodes)
     #[arg(long)]
     as_written: bool,
-}
-
-/// A part of the configuration.
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Only {
-    Orgs,
 }
 
 /// `ConsensusType.State`.
@@ -163,10 +154,6 @@ impl Update {
     ) -> Result<Vec<channel::Update>, Stop> {
         let project = project.project(Some(self.choice(current)));
         let hosts = super::hosts(self.as_written);
-        let extent = match self.only {
-            Some(Only::Orgs) => Extent::Orgs,
-            None => Extent::Everything,
-        };
         let updates = |generate, problems: &mut Problems| {
             let options = RunOptions {
                 purpose: pipeline::channel_purpose(hosts),
@@ -174,7 +161,7 @@ impl Update {
                 progress: &Bar::new(),
                 ..RunOptions::new(&project, generate)
             };
-            pipeline::channel_updates(options, current, extent, form, problems)
+            pipeline::channel_updates(options, current, form, problems)
         };
         // Try it in memory first, so that no keys are generated for an impossible update.
         let tried = updates(Generate::InMemory, problems)?;

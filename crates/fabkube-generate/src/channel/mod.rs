@@ -37,4 +37,4 @@ pub use update::proposal::{Review, Standing};
 pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey, Settings};
 pub use update::signing::Signable;
 pub use update::steps::ConsenterChange;
-pub use update::wanted::{Extent, Foreign, Wanted, wanted, without_foreign};
+pub use update::wanted::{Foreign, Wanted, wanted, without_foreign};

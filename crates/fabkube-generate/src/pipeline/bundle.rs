@@ -2,7 +2,7 @@
 
 use super::Generated;
 use crate::chaincode;
-use crate::channel::{self, Encoding, Extent, Hosts, Signable, Wanted};
+use crate::channel::{self, Encoding, Hosts, Signable, Wanted};
 use crate::crypto::{FormerCa, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
 use crate::render::Object;
@@ -122,7 +122,7 @@ pub(super) fn configs(
         public: generated.material.public(),
         hosts: Hosts::Deployed,
     };
-    let mut all = channel::wanted(encoding, Extent::Everything, foreign, problems)?;
+    let mut all = channel::wanted(encoding, foreign, problems)?;
     let mut channels = network.channels.iter();
     if let Some(index) = channels.position(|channel| channel.begins_with == Beginning::SystemBlock)
     {

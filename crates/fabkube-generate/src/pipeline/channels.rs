@@ -45,11 +45,10 @@ pub fn organization(
 pub fn channel_updates(
     options: RunOptions<'_>,
     current: &channel::Current,
-    extent: channel::Extent,
     form: channel::Form,
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
-    let (wanted, material) = wanted(options, Some(current), extent, problems)?;
+    let (wanted, material) = wanted(options, Some(current), problems)?;
     let target = wanted.target(current, problems)?;
     current.check_revocations(&target, problems);
     let updates = current.updates_to(target, form, problems)?;
@@ -63,19 +62,13 @@ pub fn try_channel(project: &Project) -> Option<channel::Wanted> {
         purpose: Purpose::Channels,
         ..RunOptions::of_existing(project)
     };
-    let found = wanted(
-        options,
-        None,
-        channel::Extent::Everything,
-        &mut Problems::new(),
-    );
+    let found = wanted(options, None, &mut Problems::new());
     found.ok().map(|(wanted, _)| wanted)
 }
 
 fn wanted(
     options: RunOptions<'_>,
     current: Option<&channel::Current>,
-    extent: channel::Extent,
     problems: &mut Problems,
 ) -> Result<(channel::Wanted, Material), Stop> {
     let mut network = network_with_lock(
@@ -92,7 +85,6 @@ fn wanted(
             public: material.public(),
             hosts: options.hosts(),
         },
-        extent,
         foreign,
         problems,
     )?;

@@ -1,7 +1,6 @@
 //! The running configuration of a channel, and the one that it should get.
 
 use crate::channel::config::block;
-use crate::channel::config::orgs::sections;
 use crate::channel::config::trial::{Known, Objections, Places, objections};
 use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -39,30 +38,6 @@ pub enum ConsensusState {
     Normal = 0,
     /// Orderers only accept config updates.
     Maintenance = 1,
-}
-
-impl Target {
-    /// Only adds and removes orgs. Everything else stays as the channel has it, including changed
-    /// settings of orgs that stay.
-    pub(super) fn with_only_orgs(self, current: &Current) -> Self {
-        let mut group = current.group.clone();
-        // Ordering orgs are excluded, because their consenters would have to change too.
-        for section in sections(&group)
-            .into_iter()
-            .filter(|section| section[0] != "Orderer")
-        {
-            let (wanted, known) = (self.group.at(&section), group.at_mut(&section));
-            let (Some(wanted), Some(known)) = (wanted, known) else {
-                continue;
-            };
-            let known = &mut known.groups;
-            known.retain(|name, _| wanted.groups.contains_key(name));
-            for (name, org) in &wanted.groups {
-                known.entry(name.clone()).or_insert_with(|| org.clone());
-            }
-        }
-        Self { group, ..self }
-    }
 }
 
 impl Current {

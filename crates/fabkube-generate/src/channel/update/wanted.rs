@@ -40,9 +40,6 @@ struct Content {
     /// Only the sections in the files change, because a system channel defined the rest.
     #[prost(bool, tag = "5")]
     keeps_root: bool,
-    /// [`Extent::Orgs`].
-    #[prost(bool, tag = "6")]
-    is_only_orgs: bool,
     /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates
     /// themselves.
     #[prost(string, repeated, tag = "7")]
@@ -53,15 +50,6 @@ struct Content {
     consenter_keys: Vec<Vec<u8>>,
     #[prost(message, required, tag = "9")]
     known: Known,
-}
-
-/// Which part of a channel to change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Extent {
-    /// Everything that the files define.
-    Everything,
-    /// Only which orgs are members. Orgs that stay do not change.
-    Orgs,
 }
 
 /// What [`without_foreign`] removed from each channel of a network, in their order.
@@ -85,13 +73,12 @@ pub fn without_foreign(
 /// The configuration of each channel of a network, in their order.
 pub fn wanted(
     encoding: Encoding<'_>,
-    extent: Extent,
     foreign: Foreign,
     problems: &mut Problems,
 ) -> Result<Vec<Wanted>, Stop> {
     let mut all = Vec::new();
     for (channel, elsewhere) in encoding.network.channels.iter().zip(foreign.0) {
-        all.push(Wanted::new(channel, encoding, extent, elsewhere, problems)?);
+        all.push(Wanted::new(channel, encoding, elsewhere, problems)?);
     }
     problems.stop_on_errors()?;
     Ok(all)
@@ -109,7 +96,6 @@ impl Wanted {
     fn new(
         channel: &Channel,
         encoding: Encoding<'_>,
-        extent: Extent,
         elsewhere: Elsewhere,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
@@ -130,7 +116,6 @@ impl Wanted {
             group,
             elsewhere,
             keeps_root,
-            is_only_orgs: extent == Extent::Orgs,
             own: encoding
                 .network
                 .orgs
@@ -228,7 +213,6 @@ impl Wanted {
             mut group,
             elsewhere,
             keeps_root,
-            is_only_orgs,
             own,
             consenter_keys,
             known,
@@ -252,15 +236,10 @@ impl Wanted {
         }
         keep_other_companies(&current.group, &mut group, &own, &consenter_keys);
         normalize::normalize(&current.group, &mut group, &own);
-        let target = Target {
+        Ok(Target {
             group,
             places,
             known,
-        };
-        Ok(if is_only_orgs {
-            target.with_only_orgs(current)
-        } else {
-            target
         })
     }
 }
@@ -355,17 +334,13 @@ pub(in crate::channel) fn use_names_of_channel(current: &ConfigGroup, fresh: &mu
 mod tests {
     use super::*;
     use crate::channel::testing::{application, codes, group, public};
-    use crate::channel::update::tests::{change, printed, running};
+    use crate::channel::update::tests::{printed, running};
     use crate::channel::{Form, Hosts};
     use fabkube_model::network::MspSource;
     use fabkube_model::network::sample::raft_two_orgs;
 
     /// The update that a pod computes from the file, without the other files and keys.
-    fn lines(
-        mut network: Network,
-        extent: Extent,
-        current: &Current,
-    ) -> Result<Vec<String>, Vec<Code>> {
+    fn lines(mut network: Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {
         let mut problems = Problems::new();
         let material = public(&network);
         let foreign = without_foreign(&mut network, None, &mut problems).unwrap();
@@ -374,7 +349,7 @@ mod tests {
             public: &material,
             hosts: Hosts::AsWritten,
         };
-        let bytes = wanted(encoding, extent, foreign, &mut problems).unwrap()[0].to_bytes();
+        let bytes = wanted(encoding, foreign, &mut problems).unwrap()[0].to_bytes();
         let place = Place::option("mychannel.wanted");
         let updates = Wanted::read(&bytes, &place)
             .unwrap()
@@ -388,43 +363,13 @@ mod tests {
     }
 
     #[test]
-    fn an_update_changes_only_the_chosen_part() {
-        let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
-        let applications = known.groups.get_mut("Application").unwrap();
-        let org2 = applications.groups.remove("Org2MSP").unwrap();
-        change(
-            &mut known,
-            "HashingAlgorithm",
-            |algorithm: &mut fabric_proto::configuration::HashingAlgorithm| {
-                algorithm.name = "SHA512".to_owned();
-            },
-        );
-        let orgs = lines(raft_two_orgs(), Extent::Orgs, &running(known.clone())).unwrap();
-        assert!(
-            orgs.iter()
-                .all(|line| line.starts_with("+ /Channel/Application/Org2MSP"))
-                && !orgs.is_empty(),
-            "{orgs:?}"
-        );
-        let all = lines(raft_two_orgs(), Extent::Everything, &running(known.clone())).unwrap();
-        assert_eq!(all.len(), orgs.len() + 1, "{all:?}");
-        let applications = known.groups.get_mut("Application").unwrap();
-        applications.groups.extend([
-            ("Org2MSP".to_owned(), org2.clone()),
-            ("Org9MSP".to_owned(), org2),
-        ]);
-        let orgs = lines(raft_two_orgs(), Extent::Orgs, &running(known)).unwrap();
-        assert_eq!(orgs, ["- /Channel/Application/Org9MSP"]);
-    }
-
-    #[test]
     fn external_definitions_must_be_in_the_channel() {
         let mut network = raft_two_orgs();
         let orgs = &mut application(&mut network).orgs;
         orgs[1].msp = MspSource::Folder("nowhere".into());
         let mut known = group(&raft_two_orgs(), Hosts::AsWritten);
         assert_eq!(
-            lines(network.clone(), Extent::Everything, &running(known.clone())),
+            lines(network.clone(), &running(known.clone())),
             Ok(Vec::new())
         );
         known
@@ -434,7 +379,7 @@ mod tests {
             .groups
             .remove("Org2MSP");
         assert_eq!(
-            lines(network, Extent::Everything, &running(known)),
+            lines(network, &running(known)),
             Err(vec![Code::FK0432, Code::FK0409])
         );
     }

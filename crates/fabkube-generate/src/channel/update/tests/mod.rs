@@ -52,7 +52,7 @@ pub(super) fn updates_of(
         public,
         hosts: Hosts::AsWritten,
     };
-    let updates = wanted(encoding, Extent::Everything, foreign, &mut problems)
+    let updates = wanted(encoding, foreign, &mut problems)
         .and_then(|mut wanted| wanted.remove(0).target(current, &mut problems))
         .and_then(|target| current.updates_to(target, Form::Bare, &mut problems));
     (updates, problems)

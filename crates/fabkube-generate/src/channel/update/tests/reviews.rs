@@ -221,7 +221,7 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
     };
     let problems = &mut Problems::new();
     let foreign = without_foreign(&mut network.clone(), Some(&current), problems).unwrap();
-    let wanted = &wanted(encoding, Extent::Everything, foreign, problems).unwrap()[0];
+    let wanted = &wanted(encoding, foreign, problems).unwrap()[0];
     let edit = Edit::State(ConsensusState::Maintenance);
     let update = current.update(wanted, &edit, problems).unwrap().unwrap();
 
