@@ -30,9 +30,6 @@ pub struct Update {
     /// Write an unsigned envelope, for `peer channel signconfigtx` and `peer channel update`
     #[arg(long, requires = "output")]
     envelope: bool,
-    /// The channel; fails if the block is from another channel
-    #[arg(long, value_name = "NAME")]
-    channel: Option<String>,
     /// The channel's profile in configtx.yaml (default: as in network.yaml)
     #[arg(long, value_name = "PROFILE")]
     profile: Option<String>,
@@ -113,9 +110,6 @@ impl Update {
 
     fn updates(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<Changes, Stop> {
         let current = Current::read(&self.from, problems)?;
-        if let Some(channel) = &self.channel {
-            current.check_channel(channel, problems)?;
-        }
         self.check_output(problems, 1)?;
         let form = if self.envelope {
             Form::Envelope

@@ -76,24 +76,6 @@ impl Current {
         }
     }
 
-    /// Checks that the block belongs to this channel.
-    pub fn check_channel(&self, name: &str, problems: &mut Problems) -> Result<(), Stop> {
-        if self.channel == name {
-            return Ok(());
-        }
-        let own = &self.channel;
-        let message = format!("this block belongs to channel `{own}`, not to `{name}`");
-        problems.push(
-            Problem::new(Code::FK0405, message)
-                .at(&self.place)
-                .help(format!(
-                    "to update `{name}`, fetch its own config block with `fabkube channel fetch \
-                     config`; to update `{own}`, remove `--channel`"
-                )),
-        );
-        Err(Stop::Reported)
-    }
-
     /// Reports a file of another channel.
     pub(super) fn check_same(
         &self,
