@@ -1,7 +1,7 @@
 //! Summarizes envelopes: type of transaction, channel, and who created it.
 
 use super::page::Page;
-use super::{list, signers, text, tree, update};
+use super::{signers, text, tree, update};
 use serde_json::Value;
 
 /// An envelope, in a block or by itself.
@@ -17,7 +17,8 @@ pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {
         }
         Some(3) => {
             page.line(0, &heading(what, "transaction", header));
-            transaction(payload, page);
+            let id = text(&header["tx_id"]);
+            page.line(1, &format!("transaction ID {id}"));
         }
         Some(4) => {
             page.line(0, &heading(what, "orderer transaction", header));
@@ -57,40 +58,4 @@ pub fn configuration(envelope: &Value, what: &str, page: &mut Page) {
         signers::of_update(&last["data"], 2, page);
     }
     tree::group("/Channel", &config["channel_group"], page);
-}
-
-fn transaction(payload: &Value, page: &mut Page) {
-    let header = &payload["header"];
-    page.line(
-        1,
-        &format!(
-            "transaction ID {}",
-            text(&header["channel_header"]["tx_id"])
-        ),
-    );
-    signers::creator(&header["signature_header"], 1, page);
-    for action in list(&payload["data"]["actions"]) {
-        let spec = &action["payload"]["chaincode_proposal_payload"]["input"]["chaincode_spec"];
-        let endorsed = &action["payload"]["action"];
-        page.line(
-            1,
-            &format!("chaincode {}", text(&spec["chaincode_id"]["name"])),
-        );
-        page.line(
-            1,
-            &format!("endorsements: {}", list(&endorsed["endorsements"]).len()),
-        );
-        let results = &endorsed["proposal_response_payload"]["extension"]["results"];
-        for namespace in list(&results["ns_rwset"]) {
-            let sets = &namespace["rwset"];
-            let (reads, writes) = (list(&sets["reads"]).len(), list(&sets["writes"]).len());
-            page.line(
-                1,
-                &format!(
-                    "{}: {reads} reads, {writes} writes",
-                    text(&namespace["namespace"])
-                ),
-            );
-        }
-    }
 }

@@ -52,7 +52,6 @@ pub fn page(message: &str, value: &Value) -> String {
 fn block(block: &Value, page: &mut Page) {
     let envelopes = list(&block["data"]["data"]);
     let number = text(&block["header"]["number"]);
-    let metadata = list(&block["metadata"]["metadata"]);
     let channel = envelopes.first().map_or("", |first| {
         text(&first["payload"]["header"]["channel_header"]["channel_id"])
     });
@@ -62,19 +61,8 @@ fn block(block: &Value, page: &mut Page) {
         ""
     };
     page.line(0, &format!("block {number} of channel {channel}{first}"));
-    if let Some(index) = signers::last_config(metadata).filter(|index| index != number) {
-        page.line(1, &format!("last config block: {index}"));
-    }
-    signers::of_block(metadata, page);
-    let codes = metadata.get(2).map(page::bytes).unwrap_or_default();
     for (i, envelope) in envelopes.iter().enumerate() {
-        // `TRANSACTIONS_FILTER`: peers write a code for each transaction, 0 where it is valid.
-        let valid = match codes.get(i) {
-            Some(0) => ", valid",
-            Some(255) | None => "",
-            Some(_) => ", invalid",
-        };
-        envelope::envelope(envelope, &format!("envelope {i}{valid}"), page);
+        envelope::envelope(envelope, &format!("envelope {i}"), page);
     }
 }
 
