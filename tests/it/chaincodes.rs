@@ -86,13 +86,22 @@ fn removed_version_is_left_to_apply() {
     assert!(said.contains("use `fabkube apply`"), "{said}");
 }
 
+/// The ID of the package that Org1 installs.
+fn package_id(project: &Project) -> String {
+    let package = ["chaincode", "package", "basic", "-o", "id.tgz"];
+    let options = ["--org", "Org1", "-f", "own.yaml"];
+    let id = project.run(&[&package[..], &options].concat()).ok().stdout;
+    project.remove("id.tgz");
+    id
+}
+
 #[test]
 fn a_changed_package_gets_a_new_server() {
     let project = with(BASIC, "");
     let run = |args: &[&str]| project.run(&[args, &["-f", "own.yaml"]].concat()).ok();
     let mut known = vec![deployments(&parsed(&run(&["render"]).stdout))];
     let mut expect_new_servers = || {
-        let id = run(&["chaincode", "id", "basic", "--org", "Org1"]).stdout;
+        let id = package_id(&project);
         let manifests = run(&["render"]).stdout;
         assert!(manifests.contains(id.split_whitespace().last().unwrap()));
         assert_eq!(run(&["render"]).stdout, manifests);
@@ -228,13 +237,7 @@ fn tls_adds_a_server_key_pair_and_changes_the_package() {
     let shown = changed(&project);
     assert!(shown.contains("Deployment/org1-cc-basic-1-0"), "{shown}");
     let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    let id = |project: &Project| {
-        project
-            .run(&[&["chaincode", "id", "basic", "--org", "Org1"], &own[..]].concat())
-            .ok()
-            .stdout
-    };
-    assert_ne!(id(&plain), id(&project));
+    assert_ne!(package_id(&plain), package_id(&project));
     let server = "crypto-config/peerOrganizations/org1.example.com/chaincodes/org1-cc-basic-1-0.\
                   org1.example.com/tls";
     let files: Vec<String> = project
@@ -253,61 +256,22 @@ fn tls_adds_a_server_key_pair_and_changes_the_package() {
 #[test]
 fn packages_are_reproducible_and_never_overwritten() {
     let project = with(BASIC, "");
-    let made = project.run(&["chaincode", "package", "basic"]).ok();
-    assert!(
-        made.stderr
-            .contains("generated channel-artifacts/Org1MSP.basic_1.0.tgz"),
-        "{}",
-        made.stderr
-    );
-    let packages = project.tree("channel-artifacts");
-    assert!(
-        project
-            .run(&["chaincode", "package", "basic"])
-            .ok()
-            .stderr
-            .contains("exist already")
-    );
-    assert!(project.tree("channel-artifacts") == packages);
-    // `-o` requires a single package, and an existing package that differs is not overwritten.
-    assert!(
-        project
-            .run(&["chaincode", "package", "basic", "-o", "b.tgz"])
-            .wrong()
-            .stderr
-            .contains("FK0602")
-    );
-    project
-        .run(&[
-            "chaincode",
-            "package",
-            "basic",
-            "--org",
-            "Org2MSP",
-            "-o",
-            "b.tgz",
-        ])
-        .ok();
-    assert_eq!(
-        packages[Path::new("Org2MSP.basic_1.0.tgz")],
-        project.tree(".")[Path::new("b.tgz")]
-    );
-    let other = project
-        .run(&["chaincode", "package", "basic", "-n", "elsewhere"])
-        .wrong()
-        .stderr;
-    assert!(
-        other.contains("FK0602") && other.contains("differs from the package"),
-        "{other}"
-    );
-    assert!(project.tree("channel-artifacts") == packages);
-    assert!(
-        project
-            .run(&["chaincode", "id", "basic", "--org", "Orderer"])
-            .wrong()
-            .stderr
-            .contains("FK0816")
-    );
+    let package =
+        |options: &[&str]| project.run(&[&["chaincode", "package", "basic"], options].concat());
+    package(&["--org", "Org2", "-o", "a.tgz"]).ok();
+    package(&["--org", "Org2MSP", "-o", "b.tgz"]).ok();
+    let files = project.tree(".");
+    assert_eq!(files[Path::new("a.tgz")], files[Path::new("b.tgz")]);
+
+    for (options, reason) in [
+        (&["--org", "Org1", "-o", "a.tgz"][..], "already exists"),
+        (&["-o", "c.tgz"], "different packages"),
+        (&["--org", "Orderer", "-o", "c.tgz"], "FK0816"),
+    ] {
+        let said = package(options).wrong().stderr;
+        assert!(said.contains(reason), "{said}");
+    }
+    assert!(project.tree(".") == files);
 }
 
 #[test]
@@ -320,7 +284,7 @@ fn all_orgs_share_one_source_package() {
     project.write("chaincode/basic/main.go", "package main\n");
     let own = ["-f", "values.yaml", "-f", "own.yaml"];
     let id = project
-        .run(&[&["chaincode", "id", "basic"], &own[..]].concat())
+        .run(&[&["chaincode", "package", "basic", "-o", "b.tgz"], &own[..]].concat())
         .ok()
         .stdout;
     // This must never change: orgs approve the package ID.
@@ -328,9 +292,6 @@ fn all_orgs_share_one_source_package() {
         id,
         "basic_1.0:4f2bdfb7987b9851b7256116045ae882db4dada496f3e0744452d1b56a9e798b\n"
     );
-    project
-        .run(&[&["chaincode", "package", "basic", "-o", "b.tgz"], &own[..]].concat())
-        .ok();
 }
 
 /// Rendering does not need the sources, but installing the chaincode does.

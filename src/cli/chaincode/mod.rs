@@ -1,13 +1,11 @@
-//! `fabkube chaincode`: calls, events, images, packages and their IDs.
+//! `fabkube chaincode`: calls, events, images and packages.
 
 pub(super) mod build;
-mod id;
 mod package;
 
 use super::live;
 use super::project_args::ProjectArgs;
 use clap::Subcommand;
-use fabkube_generate::pipeline::WantedPackages;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -32,42 +30,13 @@ pub enum Command {
     /// with `render`; `apply` builds them automatically.
     #[command(after_help = "Examples:\n  fabkube chaincode build")]
     Build(build::Args),
-    /// Create the package of a chaincode, for `peer lifecycle chaincode install`
+    /// Create the package of a chaincode for `peer lifecycle chaincode install`, and print its ID
     ///
     /// The same input always gives the same package. For Fabric 1.4, creates a package for `peer
     /// chaincode install`.
     #[command(after_help = "Examples:\n  \
-                            fabkube chaincode package assets\n  \
                             fabkube chaincode package assets --org Org1 -o assets.tgz")]
     Package(package::Package),
-    /// Print the package ID of a chaincode, like `peer lifecycle chaincode calculatepackageid`
-    ///
-    /// If organizations have different packages, each line starts with the name of the
-    /// organization.
-    #[command(after_help = "Examples:\n  \
-                            fabkube chaincode id assets\n  \
-                            fabkube chaincode id assets --org Org1")]
-    Id(id::Id),
-}
-
-/// Selects packages.
-#[derive(Debug, clap::Args)]
-struct Choice {
-    /// The chaincode in network.yaml, by name (`assets`) or by name and version (`assets_1.0`)
-    #[arg(value_name = "NAME")]
-    chaincode: String,
-    /// Only for this organization, by name, Domain or MSP ID
-    #[arg(long, value_name = "ORG")]
-    org: Option<String>,
-}
-
-impl Choice {
-    fn wanted(&self) -> WantedPackages<'_> {
-        WantedPackages {
-            chaincode: &self.chaincode,
-            org: self.org.as_deref(),
-        }
-    }
 }
 
 impl Command {
@@ -78,7 +47,6 @@ impl Command {
             Self::Events(args) => args.run(project),
             Self::Build(args) => args.run(project),
             Self::Package(args) => args.run(project),
-            Self::Id(args) => args.run(project),
         }
     }
 }

@@ -48,6 +48,6 @@ impl Anchors {
         }
         let file = project.artifacts_store().join(&transaction.file);
         check_output(&file, "a transaction", problems)?;
-        pipeline::store_artifacts(project, &[transaction], fabkube_model::fs::Mode::Public)
+        pipeline::store_artifacts(project, &[transaction])
     }
 }

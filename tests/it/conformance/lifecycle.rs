@@ -157,7 +157,8 @@ impl<'a> Orgs<'a> {
         for (org, name) in self.peers.iter().zip(["Org1", "Org2"]) {
             let package = self.project.path().join(format!("{name}.tgz"));
             let package = package.to_str().unwrap();
-            self.project
+            let id = self
+                .project
                 .run(&[
                     "chaincode",
                     "package",
@@ -167,10 +168,6 @@ impl<'a> Orgs<'a> {
                     "-o",
                     package,
                 ])
-                .ok();
-            let id = self
-                .project
-                .run(&["chaincode", "id", "store", "--org", name])
                 .ok()
                 .stdout;
             let id = id.trim();

@@ -265,7 +265,7 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
         "store_1.0",
     ]);
     let own = ["-f", "values.yaml", "-f", "own.yaml"];
-    project
+    let id = project
         .run(
             &[
                 &["chaincode", "package", "store", "-o", "fabkube.tgz"],
@@ -273,9 +273,6 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
             ]
             .concat(),
         )
-        .ok();
-    let id = project
-        .run(&[&["chaincode", "id", "store"], &own[..]].concat())
         .ok()
         .stdout;
     assert_eq!(

@@ -23,17 +23,8 @@ pub struct WantedPackages<'a> {
 /// The package that one org installs.
 #[derive(Clone, Debug)]
 pub struct OrgPackage {
-    /// The org's name, as in names of objects.
-    pub org: String,
     pub msp_id: String,
     pub package: Package,
-}
-
-impl OrgPackage {
-    /// Its name in the folder of artifacts.
-    pub fn file(&self) -> String {
-        self.package.file(&self.msp_id)
-    }
 }
 
 /// The packages of a chaincode, one for each selected org, in the user's order.
@@ -57,7 +48,6 @@ pub fn packages(
         let public = material.as_ref().map(Material::public);
         let package = chaincode::pack(&chaincode, install, public, problems)?;
         packages.extend(package.map(|package| OrgPackage {
-            org: org.name.clone(),
             msp_id: org.msp_id.clone(),
             package,
         }));

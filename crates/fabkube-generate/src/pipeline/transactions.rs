@@ -59,19 +59,15 @@ pub fn store_channel_transactions(
             missing.push(creation(channel)?);
         }
     }
-    store_artifacts(project, &missing, Mode::Public)
+    store_artifacts(project, &missing)
 }
 
 /// Adds files to the folder of artifacts. Fails if one exists.
-pub fn store_artifacts(
-    project: &Project,
-    files: &[ArtifactFile],
-    mode: Mode,
-) -> Result<Vec<String>, Stop> {
+pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<String>, Stop> {
     let store = Store::open(&project.artifacts_store(), Generate::Missing)?;
     let mut generated = Vec::new();
     for ArtifactFile { file, bytes } in files {
-        store.add(Path::new(file), bytes, mode)?;
+        store.add(Path::new(file), bytes, Mode::Public)?;
         generated.push(store.path(Path::new(file)).display().to_string());
     }
     if !generated.is_empty() {

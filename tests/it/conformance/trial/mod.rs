@@ -291,11 +291,12 @@ impl<'a> Court<'a> {
 
         let definition = format!("-C {name} -n store --version 1.0 --sequence 1");
         for ((admin, at), org) in self.admins[1..].iter().zip(["Org1", "Org2"]) {
+            let package = &self.file(&format!("{org}.{name}.tgz"));
+            let id = project
+                .run(&["chaincode", "package", "store", "--org", org, "-o", package])
+                .ok()
+                .stdout;
             if is_first {
-                let package = &self.file(org);
-                project
-                    .run(&["chaincode", "package", "store", "--org", org, "-o", package])
-                    .ok();
                 admin
                     .peer(cluster, at, &["lifecycle", "chaincode", "install", package])
                     .unwrap();
@@ -303,10 +304,6 @@ impl<'a> Court<'a> {
             admin
                 .peer(cluster, at, &["channel", "join", "-b", block])
                 .unwrap();
-            let id = project
-                .run(&["chaincode", "id", "store", "--org", org])
-                .ok()
-                .stdout;
             let approve = format!(
                 "lifecycle chaincode approveformyorg {definition} --package-id {}",
                 id.trim()
