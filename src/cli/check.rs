@@ -1,9 +1,9 @@
 //! `fabkube check`: reports the problems that `render` would find, without writing anything.
 
 use super::formats::{self, Format};
+use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::{deploy, print};
 use fabkube_generate::pipeline::{self, Checked};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::project::Project;
@@ -24,14 +24,11 @@ impl Args {
         let result = problems.absorb(result);
         print(formats::text(self.output, &problems)?)?;
         let checked = result?;
-        if self.output == Format::Text {
-            if problems.is_empty() {
-                let objects = checked.objects;
-                print(format!(
-                    "no problems; {objects} objects would be rendered\n"
-                ))?;
-            }
-            print(of_nodes(&checked, &project.repeated()))?;
+        if self.output == Format::Text && problems.is_empty() {
+            let objects = checked.objects;
+            print(format!(
+                "no problems; {objects} objects would be rendered\n"
+            ))?;
         }
         // The program ends here, and freeing a large network takes time.
         std::mem::forget(checked);
@@ -44,19 +41,4 @@ impl Args {
         problems.stop_on_errors()?;
         Ok(checked)
     }
-}
-
-/// Which nodes are new beside others, and the commands for them. `again` has the options that
-/// select the project.
-fn of_nodes(checked: &Checked, again: &str) -> String {
-    let node_changes = &checked.node_changes;
-    if node_changes.kept == 0 || node_changes.new.is_empty() {
-        return String::new();
-    }
-    format!(
-        "new nodes: `{}` ({} exist already)\nnext: deploy them: {}\n",
-        node_changes.new.join("`, `"),
-        node_changes.kept,
-        deploy::command(again)
-    )
 }

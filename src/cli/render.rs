@@ -279,7 +279,7 @@ impl Args {
             .channels
             .iter()
             .any(|channel| channel.begins_with == Beginning::Transaction);
-        let grows = generated.node_changes.kept > 0 && !generated.node_changes.new.is_empty();
+        let grows = generated.network.has_grown(&generated.previous);
         if let [first, others @ ..] = &generated.network.operators()[..] {
             let (namespace, name) = (&first.workload.namespace, &first.workload.name);
             let others = if others.is_empty() {

@@ -188,13 +188,8 @@ fn removed_nodes_are_no_longer_rendered() {
         "Count: 1\n    Users",
         "Count: 2\n    Users",
     );
-    let checked = project.run(&["check"]).ok().stdout;
-    assert!(
-        checked.contains(
-            "new nodes: `org1-peer1` (4 exist already)\nnext: deploy them: `fabkube apply`\n"
-        ),
-        "{checked}"
-    );
+    let said = project.run(&["render"]).ok().stderr;
+    assert!(said.contains("join the channels"), "{said}");
 }
 
 #[test]

@@ -46,7 +46,7 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Silent, Stop
 use fabkube_model::fs::{self, Claim};
 use fabkube_model::input;
 use fabkube_model::lock::{Lock, LockFile, LockPolicy, Replacing};
-use fabkube_model::network::{self, Network, NodeChanges, Purpose};
+use fabkube_model::network::{self, Network, Purpose};
 use fabkube_model::project::{ChannelChoice, Project};
 use fabkube_model::store::{Generate, Keys, Policy, Store};
 
@@ -115,8 +115,6 @@ pub struct Generated {
     pub package_ids: PackageIds,
     /// The node ports that this run allotted, each with its owner.
     pub ports: Vec<String>,
-    /// Nodes that are new in a network that already runs.
-    pub node_changes: NodeChanges,
     pub lock: LockFile,
     /// The lock file before this run.
     pub previous: Lock,
@@ -232,7 +230,6 @@ pub fn generate_for(
         .iter()
         .map(|port| port.to_string())
         .collect();
-    let node_changes = network.node_changes(&lock);
     if options.purpose != Purpose::Apply {
         network.check_volumes(&lock, problems);
         lock_file::warn_of_stages(&lock, problems);
@@ -257,7 +254,6 @@ pub fn generate_for(
         artifacts,
         package_ids,
         ports,
-        node_changes,
         lock,
         previous,
     })

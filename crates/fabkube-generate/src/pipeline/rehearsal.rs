@@ -8,7 +8,7 @@ use crate::output;
 use crate::render::{Object, Secrets, Templates};
 use fabkube_model::diag::{Code, Problems, Stop};
 use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{Content, Network, NodeChanges};
+use fabkube_model::network::{Content, Network};
 use fabkube_model::project::Project;
 use fabkube_model::store::{Generate, Keys, Policy, Store};
 use std::collections::BTreeSet;
@@ -31,8 +31,6 @@ pub fn rehearse(
 pub struct Checked {
     /// How many objects would be rendered.
     pub objects: usize,
-    /// Nodes that would be new in a network that already runs.
-    pub node_changes: NodeChanges,
     pub network: Network,
 }
 
@@ -51,7 +49,6 @@ pub fn check(
     crypto::warn_of_unsealed(&store, problems)?;
     Ok(Checked {
         objects: objects.len(),
-        node_changes: generated.node_changes,
         network: generated.network,
     })
 }

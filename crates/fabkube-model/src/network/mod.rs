@@ -76,7 +76,6 @@ pub use node::{
     EnvVar, Image, Listener, Node, NodeId, NodeSecrets, Paths, Port, Probe, Probes, Resources,
     Role, ServicePort, Storage, Toleration, VolumeClaim,
 };
-pub use node_changes::NodeChanges;
 pub use operations::{Metrics, Operations, OperationsTls};
 pub use org::{
     AdminSecrets, Budget, CertificateAuthority, KeyAlgorithm, NamedUser, Org, OrgId, OrgKind,

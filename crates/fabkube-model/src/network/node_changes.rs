@@ -5,14 +5,6 @@ use crate::diag::{Code, Problem, Problems};
 use crate::lock::{self, DeployedOrg, Lock};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How the nodes differ from those that were rendered before.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct NodeChanges {
-    /// How many were rendered before.
-    pub kept: usize,
-    pub new: Vec<String>,
-}
-
 /// The namespace and the name of a node, which identify its volumes.
 type NodePlace<'a> = (&'a str, &'a str);
 
@@ -69,20 +61,19 @@ fn describe_claim(name: &str, Storage { size, class }: &Storage) -> String {
 }
 
 impl Network {
-    /// How the network differs from what was rendered before.
-    pub fn node_changes(&self, lock: &Lock) -> NodeChanges {
-        let mut changes = NodeChanges::default();
+    /// Whether it has new nodes beside some that were rendered before.
+    pub fn has_grown(&self, lock: &Lock) -> bool {
+        let mut kept = 0;
         for org in &self.orgs {
-            let known = lock.deployed.get(&org.deployed_key());
-            for node in &org.nodes {
-                if known.is_some_and(|known| known.nodes.contains_key(&node.common_name)) {
-                    changes.kept += 1;
-                } else {
-                    changes.new.push(node.name.clone());
-                }
+            if let Some(known) = lock.deployed.get(&org.deployed_key()) {
+                kept += org
+                    .nodes
+                    .iter()
+                    .filter(|node| known.nodes.contains_key(&node.common_name))
+                    .count();
             }
         }
-        changes
+        kept > 0 && kept < self.nodes().count()
     }
 
     /// Whether a namespace belongs to this deployment: with `-n`, one project may have several
