@@ -27,7 +27,6 @@ fn metrics_provider_is_set_per_node() {
             orderer: {metrics: {provider: disabled}}
             orgs:
               org1.example.com:
-                peer: {metrics: {statsd: {address: 'statsd:8125'}}}
                 nodes: {peer1: {metrics: {provider: statsd}}}
             ",
         ),
@@ -38,8 +37,6 @@ fn metrics_provider_is_set_per_node() {
         StatefulSet/org1-peer1
         - value: prometheus
         + value: statsd
-        + - name: CORE_METRICS_STATSD_ADDRESS
-        + value: statsd:8125
         + - name: CORE_METRICS_STATSD_PREFIX
         + value: org1-peer1
         ",
@@ -50,9 +47,9 @@ fn metrics_provider_is_set_per_node() {
 #[test]
 fn custom_statsd_prefix_replaces_the_node_name() {
     let values = "orgs: {org1.example.com: {nodes: {peer0: {
-        metrics: {provider: statsd, statsd: {address: 'a:1'}}, config: {metrics: {statsd: {prefix: \
-                  mine}}}}}}}";
+        metrics: {provider: statsd}, config: {metrics: {statsd: {address: 'a:1', prefix: mine}}}}}}}";
     let changed = with_values(values);
+    assert!(changed.contains("a:1"), "{changed}");
     assert!(
         changed.contains("+ prefix: mine\n") && !changed.contains("STATSD_PREFIX"),
         "{changed}"
