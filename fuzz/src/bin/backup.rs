@@ -2,15 +2,15 @@
 
 #![no_main]
 
+use fabkube_fuzz::SAMPLE;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_live::reconcile::backup::{self, Index, IndexFile, Volume};
-use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let key = BackupKey::random();
     let open = |bytes: &[u8]| IndexFile::parse("", bytes)?.open("", Some(&key));
     let _ = open(bytes);
-    // Whoever can write the file of an unencrypted backup can also write its checksum.
+    // Whoever has the CronJob's Secret can write any index.
     let file = serde_json::from_slice::<serde_json::Value>(bytes).unwrap_or_default();
     let Ok(index) = serde_json::from_value::<Index>(file["index"].clone()) else {
         return;

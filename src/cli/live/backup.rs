@@ -52,8 +52,9 @@ pub enum Command {
     /// Read a whole backup, and check that it is intact and fits your files
     #[command(after_help = "Examples:\n  fabkube backup verify friday")]
     Verify {
-        #[command(flatten)]
-        source: Source,
+        /// The name of the backup
+        #[arg(value_parser = name)]
+        name: String,
         #[command(flatten)]
         cluster: ClusterArgs,
     },
@@ -86,33 +87,10 @@ pub enum Command {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Source {
+pub struct Restore {
     /// The name of the backup
     #[arg(value_parser = name)]
     name: String,
-    /// Accept a backup from before fabkube encrypted them, which anybody with access to the store
-    /// can have changed
-    #[arg(long)]
-    allow_unencrypted: bool,
-}
-
-impl Source {
-    async fn index(&self, store: &Store) -> Result<Index, Error> {
-        let file = store.index_file(&self.name).await?;
-        if file.is_plain() && !self.allow_unencrypted {
-            let problem = Index::unusable(&self.name, "is neither encrypted nor authenticated");
-            let help = "if an older fabkube has saved it, and nobody else could write to the store \
-                        since, add `--allow-unencrypted`";
-            return Err(problem.help(help).into());
-        }
-        Ok(file.open(&self.name, store.key.as_ref())?)
-    }
-}
-
-#[derive(Debug, clap::Args)]
-pub struct Restore {
-    #[command(flatten)]
-    source: Source,
     /// Do not ask before deleting the current data
     #[arg(short, long)]
     yes: bool,
@@ -241,8 +219,8 @@ impl Command {
                     }
                     Self::List(_) => list(&desired, &store).await,
                     Self::Trust { .. } => Ok(()),
-                    Self::Verify { source, .. } => {
-                        Ok(verify(&desired, &former()?, &store, source).await?)
+                    Self::Verify { name, .. } => {
+                        Ok(verify(&desired, &former()?, &store, name).await?)
                     }
                     Self::Restore(restore) => {
                         restore.run(&live(cluster)?, &former()?, &store, args).await
@@ -280,8 +258,8 @@ impl Restore {
         store: &Store,
         args: &ProjectArgs,
     ) -> anyhow::Result<()> {
-        let (name, options) = (&self.source.name, &self.options);
-        let (desired, index, bar) = (&live.desired, self.source.index(store).await?, Bytes::new());
+        let (name, options) = (&self.name, &self.options);
+        let (desired, index, bar) = (&live.desired, store.index(name).await?, Bytes::new());
         let fit = index.fit(desired, former).map_err(Error::from)?;
         let deployed = Run::new(live, store, options.timeout, &bar)
             .deployed()
@@ -364,10 +342,7 @@ fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Sto
 /// has encrypted backups, and the project has no key.
 async fn first_key(store: &Store, args: &ProjectArgs) -> anyhow::Result<BackupKey> {
     let all = store.list().await?;
-    let mut encrypted = all
-        .iter()
-        .flat_map(|(name, file)| Some(name).zip(file.as_ref().ok()));
-    if let Some((name, _)) = encrypted.find(|(_, file)| !file.is_plain()) {
+    if let Some((name, _)) = all.iter().find(|(_, file)| file.is_ok()) {
         let message = format!("the project has no key for backups, but `{name}` is encrypted");
         let help = "get `backup.key` and `backup.pub` from whoever has saved it; if it is of \
                     another network, `fabkube crypto seal` generates a key for this one";
@@ -503,15 +478,11 @@ async fn verify(
     desired: &Desired,
     former: &[FormerKeys],
     store: &Store,
-    source: &Source,
+    name: &str,
 ) -> Result<(), Error> {
-    let index = source.index(store).await?;
+    let index = store.index(name).await?;
     store.verify(&index, &Bytes::new()).await?;
-    let verdict = match index.is_plain {
-        true => "matches its own checksums",
-        false => "is intact",
-    };
-    report::line(format!("`{}` {verdict}: {}", index.name, content(&index)));
+    report::line(format!("`{}` is intact: {}", index.name, content(&index)));
     if index.fit(desired, former)?.accepts_old_keys {
         report::line("note: you have replaced or revoked keys since; a restore does that again");
     }
@@ -536,7 +507,6 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
             .clone()
             .and_then(|index| index.check_network(desired).map(|()| index));
         let content = match usable {
-            Ok(index) if index.is_plain => format!("{}, not encrypted", content(&index)),
             Ok(index) => content(&index),
             Err(problem) => problem
                 .message

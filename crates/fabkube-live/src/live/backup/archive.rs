@@ -34,8 +34,7 @@ async fn in_worker<T: Send + 'static>(
 }
 
 fn path(index: &Index, folder: &str, number: usize) -> String {
-    let extension = if index.is_plain { "gz" } else { "gz.age" };
-    format!("{}/{folder}/{number:06}.{extension}", index.name)
+    format!("{}/{folder}/{number:06}.gz.age", index.name)
 }
 
 fn internal(error: impl ToString) -> Error {
@@ -44,25 +43,25 @@ fn internal(error: impl ToString) -> Error {
 
 impl Store {
     /// The index of a backup, which is not authenticated yet.
-    pub async fn index_file(&self, name: &str) -> Result<IndexFile, Error> {
+    pub(super) async fn index_file(&self, name: &str) -> Result<IndexFile, Error> {
         let Some(bytes) = self.get(&format!("{name}/{INDEX}")).await? else {
             return Err(Index::unusable(name, "was not found, or is incomplete").into());
         };
         Ok(IndexFile::parse(name, &bytes)?)
     }
 
-    /// The index of a backup. See [`Index::is_plain`].
+    /// The authenticated and decrypted index of a backup.
     pub async fn index(&self, name: &str) -> Result<Index, Error> {
         Ok(self.index_file(name).await?.open(name, self.key.as_ref())?)
     }
 
     /// Writes the index, which completes a backup.
     pub(super) async fn put_index(&self, index: &Index) -> Result<(), Error> {
-        let bytes = index.to_bytes(self.key_to_write()?).map_err(internal)?;
+        let bytes = index.to_bytes(self.required_key()?).map_err(internal)?;
         self.put(&format!("{}/{INDEX}", index.name), bytes).await
     }
 
-    fn key_to_write(&self) -> Result<&BackupKey, Error> {
+    fn required_key(&self) -> Result<&BackupKey, Error> {
         self.key.as_ref().ok_or_else(|| internal("it has no key"))
     }
 
@@ -90,7 +89,7 @@ impl Store {
         report: Report<'_>,
     ) -> Result<Vec<Part>, Error> {
         let writes = parts.enumerate().map(|(number, raw)| async move {
-            let (raw, key) = (raw?, self.key_to_write()?.clone());
+            let (raw, key) = (raw?, self.required_key()?.clone());
             let size = raw.len() as u64;
             let mut encoder = GzEncoder::new(buffer(), Compression::fast());
             let compress = move |raw: &[u8]| encoder.write_all(raw).and_then(|()| encoder.finish());
@@ -129,15 +128,11 @@ impl Store {
                     .await?
                     .ok_or_else(|| damaged("is missing"))?;
                 let part = part.clone();
-                let key = self.key.clone().filter(|_| !index.is_plain);
+                let key = self.required_key()?.clone();
                 let mut raw = buffer();
                 let unpack = move |file: &[u8]| {
                     (hex::encode(Sha256::digest(file)) == part.sha256).then_some(())?;
-                    let compressed: Box<dyn Read> = match key {
-                        Some(key) => Box::new(key.decrypt(file).ok()?),
-                        None => Box::new(file),
-                    };
-                    GzDecoder::new(compressed)
+                    GzDecoder::new(key.decrypt(file).ok()?)
                         .take(PART as u64 + 1)
                         .read_to_end(&mut raw)
                         .ok()?;

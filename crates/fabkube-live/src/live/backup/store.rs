@@ -31,7 +31,7 @@ const HELPER_LIMIT: Duration = Duration::from_secs(3600);
 /// An open store.
 pub struct Store {
     kind: Kind,
-    /// `None` if the project has none yet. It can then read only plain backups.
+    /// `None` if the project has none yet.
     pub key: Option<BackupKey>,
 }
 

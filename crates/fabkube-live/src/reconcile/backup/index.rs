@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::Desired;
-use fabkube_generate::desired::{Org, digest};
+use fabkube_generate::desired::Org;
 use fabkube_model::diag::{Code, Problem};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,9 +15,6 @@ use std::io::{self, Read};
 /// A change that another fabkube would misread needs a new number.
 const FORMAT: u32 = 2;
 
-/// That of backups without encryption, whose index has only a checksum.
-const PLAIN_FORMAT: u32 = 1;
-
 /// The content of a backup.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -25,9 +22,6 @@ pub struct Index {
     /// That of its folder.
     #[serde(skip)]
     pub name: String,
-    /// Whether it is from before backups were encrypted, so that anybody can have written it.
-    #[serde(skip)]
-    pub is_plain: bool,
     pub network: String,
     /// When it began, in seconds since 1970.
     pub created: i64,
@@ -89,9 +83,9 @@ pub struct IndexFile {
     /// The name of the backup. Otherwise, the store could pass off an old one as a new one.
     #[serde(default)]
     name: String,
-    /// The HMAC of `name` and `index`; in a plain backup, the digest of `index`.
+    /// The HMAC of `name` and `index`.
     checksum: String,
-    /// Encrypted, in base64; in a plain backup, JSON.
+    /// Encrypted, in base64.
     index: serde_json::Value,
 }
 
@@ -99,15 +93,10 @@ impl IndexFile {
     /// Fails if it is not the index of a backup, or has an unknown format.
     pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
         match serde_json::from_slice::<Self>(bytes) {
-            Ok(file) if [FORMAT, PLAIN_FORMAT].contains(&file.format) => Ok(file),
+            Ok(file) if file.format == FORMAT => Ok(file),
             Ok(_) => Err(Index::unusable(name, "is from another version of fabkube")),
             Err(_) => Err(Index::unusable(name, "has a damaged index")),
         }
-    }
-
-    /// See [`Index::is_plain`].
-    pub fn is_plain(&self) -> bool {
-        self.format == PLAIN_FORMAT
     }
 
     fn authenticated(&self) -> Vec<u8> {
@@ -142,16 +131,10 @@ impl IndexFile {
             key?.decrypt(&file).ok()?.read_to_end(&mut json).ok()?;
             Some(json)
         };
-        let json = if self.is_plain() {
-            Some(self.index.to_string().into_bytes()).filter(|json| digest(json) == self.checksum)
-        } else {
-            self.authenticate(name, key)?;
-            decrypted()
-        };
-        let index = json.and_then(|json| serde_json::from_slice(&json).ok());
+        self.authenticate(name, key)?;
+        let index = decrypted().and_then(|json| serde_json::from_slice(&json).ok());
         Ok(Index {
             name: name.to_owned(),
-            is_plain: self.is_plain(),
             ..index.ok_or_else(|| Index::unusable(name, "has a damaged index"))?
         })
     }
