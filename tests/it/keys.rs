@@ -544,44 +544,6 @@ fn keys_are_found_through_paths_in_configtx_yaml() {
 }
 
 #[test]
-fn obsolete_verified_field_is_accepted_but_not_written() {
-    let project = Project::sample();
-    project.run(&["crypto", "generate"]).ok();
-    let lock = project.read("fabkube.lock");
-    assert!(!lock.contains("verified"), "{lock}");
-    let old = lock.replace("    tlsca:", "    verified: sha256:00\n    tlsca:");
-    assert_ne!(old, lock);
-    project.write("fabkube.lock", &old);
-    assert!(!project.run(&["render"]).ok().stderr.contains("verified"));
-    assert!(!project.read("fabkube.lock").contains("verified"));
-}
-
-#[test]
-fn obsolete_revisions_are_accepted_but_not_written() {
-    let project = Project::sample();
-    project.run(&["render", "--output-dir", "out"]).ok();
-    let revisions = "\nrevisions:\n  fabric/channel mychannel: 048d4b4e138c93a9c5ab\ndeployed:";
-    project.replace("fabkube.lock", "\ndeployed:", revisions);
-    let old = project.read("fabkube.lock");
-
-    for args in [
-        &["render", "--quiet"][..],
-        &["render", "--quiet", "--frozen"],
-        &["render", "--output-dir", "out", "--check"],
-        &["check", "--deny-warnings"],
-    ] {
-        assert_eq!(project.run(args).ok().stderr, "", "{args:?}");
-    }
-    assert_eq!(project.read("fabkube.lock"), old);
-
-    // The lock file records the size of volumes, so this run writes it.
-    project
-        .run(&["render", "--set", "peer.storage.size=90Gi"])
-        .ok();
-    assert!(!project.read("fabkube.lock").contains("revisions"));
-}
-
-#[test]
 fn gitignore_excludes_exactly_the_private_keys() {
     let project = Project::sample();
     project.run(&["render", "--set", "ca.enabled=true"]).ok();

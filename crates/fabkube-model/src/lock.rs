@@ -40,9 +40,6 @@ pub struct Lock {
     /// Chaincode servers, by namespace and name: `fabric/org1-cc-basic-1-0`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub chaincodes: BTreeMap<String, ServerLock>,
-    /// Only lets older lock files load. It is neither used nor written.
-    #[serde(skip_serializing)]
-    pub revisions: BTreeMap<String, String>,
     /// `domain` if nodes are dialled by the host names in the user's files; empty if by their
     /// Services.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -169,9 +166,6 @@ pub struct OrgLock {
     /// The former keys of its orderers, which genesis blocks can still name.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub replaced: Vec<String>,
-    /// Only lets older lock files load. It is neither used nor written.
-    #[serde(skip_serializing)]
-    verified: String,
 }
 
 /// The genesis block of a channel.

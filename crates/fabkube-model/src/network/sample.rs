@@ -26,7 +26,6 @@ pub const NO_LOCK: &Lock = &Lock {
     node_ports: BTreeMap::new(),
     chaincodes: BTreeMap::new(),
     external_nodes: BTreeMap::new(),
-    revisions: BTreeMap::new(),
     addressing: String::new(),
     system_channel: String::new(),
 };
