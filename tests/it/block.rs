@@ -1,100 +1,12 @@
-//! Extracts the addresses that Fabric nodes would dial from a genesis block. Uses its own protobuf
-//! definitions, independent of fabkube's.
+//! Extracts the addresses that Fabric nodes would dial from a genesis block.
 
+use fabric_proto::common::Block;
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::configuration::OrdererAddresses;
+use fabric_proto::orderer::{ConsensusType, RaftMetadata};
+use fabric_proto::peer::AnchorPeers;
+use fabric_proto::smartbft::Orderers;
 use prost::Message;
-use std::collections::BTreeMap;
-
-#[derive(Clone, PartialEq, Message)]
-struct Wrapped {
-    #[prost(bytes, repeated, tag = "1")]
-    inner: Vec<Vec<u8>>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Block {
-    #[prost(message, optional, tag = "2")]
-    data: Option<Wrapped>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Payload {
-    #[prost(bytes, tag = "2")]
-    data: Vec<u8>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct ConfigEnvelope {
-    #[prost(message, optional, tag = "1")]
-    config: Option<Config>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Config {
-    #[prost(message, optional, tag = "2")]
-    channel: Option<Group>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Group {
-    #[prost(btree_map = "string, message", tag = "2")]
-    groups: BTreeMap<String, Group>,
-    #[prost(btree_map = "string, message", tag = "3")]
-    values: BTreeMap<String, Value>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Value {
-    #[prost(bytes, tag = "2")]
-    value: Vec<u8>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Addresses {
-    #[prost(string, repeated, tag = "1")]
-    addresses: Vec<String>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Hosts {
-    #[prost(message, repeated, tag = "1")]
-    hosts: Vec<Host>,
-}
-
-/// An anchor peer, or a consenter with its certificates.
-#[derive(Clone, PartialEq, Message)]
-struct Host {
-    #[prost(string, tag = "1")]
-    host: String,
-    #[prost(int32, tag = "2")]
-    port: i32,
-    #[prost(bytes, tag = "4")]
-    server_tls_cert: Vec<u8>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct ConsensusType {
-    #[prost(string, tag = "1")]
-    name: String,
-    #[prost(bytes, tag = "2")]
-    metadata: Vec<u8>,
-}
-
-/// The BFT consenters.
-#[derive(Clone, PartialEq, Message)]
-struct Orderers {
-    #[prost(message, repeated, tag = "1")]
-    consenters: Vec<Consenter>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct Consenter {
-    #[prost(string, tag = "2")]
-    host: String,
-    #[prost(uint32, tag = "3")]
-    port: u32,
-    #[prost(bytes, tag = "7")]
-    server_tls_cert: Vec<u8>,
-}
 
 /// An address in a block, with the TLS certificate expected there if the block specifies one.
 #[derive(Clone, Debug, PartialEq)]
@@ -105,68 +17,52 @@ pub struct Dialled {
 
 /// All addresses in the block.
 pub fn addresses(block: &[u8]) -> Vec<Dialled> {
-    let envelope = Block::decode(block).unwrap().data.unwrap().inner.remove(0);
-    let payload = Wrapped::decode(envelope.as_slice())
-        .unwrap()
-        .inner
-        .remove(0);
-    let config =
-        ConfigEnvelope::decode(Payload::decode(payload.as_slice()).unwrap().data.as_slice())
-            .unwrap();
+    let config = Block::from_bytes(block).unwrap().config().unwrap();
     let mut found = Vec::new();
-    collect(&config.config.unwrap().channel.unwrap(), &mut found);
+    collect(&config.channel_group.unwrap(), &mut found);
     found
 }
 
-fn collect(group: &Group, found: &mut Vec<Dialled>) {
+fn collect(group: &ConfigGroup, found: &mut Vec<Dialled>) {
     for (name, value) in &group.values {
         let bytes = value.value.as_slice();
-        let hosts = match name.as_str() {
+        match name.as_str() {
             "Endpoints" | "OrdererAddresses" => {
-                let addresses = Addresses::decode(bytes).unwrap().addresses;
+                let addresses = OrdererAddresses::decode(bytes).unwrap().addresses;
                 found.extend(addresses.into_iter().map(|address| Dialled {
                     address,
                     certificate: None,
                 }));
-                continue;
             }
-            "AnchorPeers" => Hosts::decode(bytes).unwrap(),
+            "AnchorPeers" => {
+                let peers = AnchorPeers::decode(bytes).unwrap().anchor_peers;
+                found.extend(peers.into_iter().map(|peer| Dialled {
+                    address: format!("{}:{}", peer.host, peer.port),
+                    certificate: None,
+                }));
+            }
             "ConsensusType" => {
                 let consensus = ConsensusType::decode(bytes).unwrap();
-                if consensus.name != "etcdraft" {
+                if consensus.r#type != "etcdraft" {
                     continue;
                 }
-                Hosts::decode(consensus.metadata.as_slice()).unwrap()
+                let raft = RaftMetadata::decode(consensus.metadata.as_slice()).unwrap();
+                found.extend(raft.consenters.into_iter().map(|consenter| Dialled {
+                    address: format!("{}:{}", consenter.host, consenter.port),
+                    certificate: Some(consenter.server_tls_cert),
+                }));
             }
             "Orderers" => {
-                let consenters = Orderers::decode(bytes).unwrap().consenters;
-                found.extend(consenters.into_iter().map(
-                    |Consenter {
-                         host,
-                         port,
-                         server_tls_cert,
-                     }| Dialled {
-                        address: format!("{host}:{port}"),
-                        certificate: Some(server_tls_cert),
-                    },
-                ));
-                continue;
+                let consenters = Orderers::decode(bytes).unwrap().consenter_mapping;
+                found.extend(consenters.into_iter().map(|consenter| Dialled {
+                    address: format!("{}:{}", consenter.host, consenter.port),
+                    certificate: Some(consenter.server_tls_cert),
+                }));
             }
-            _ => continue,
-        };
-        found.extend(hosts.hosts.into_iter().map(
-            |Host {
-                 host,
-                 port,
-                 server_tls_cert,
-             }| Dialled {
-                address: format!("{host}:{port}"),
-                certificate: Some(server_tls_cert).filter(|certificate| !certificate.is_empty()),
-            },
-        ));
+            _ => {}
+        }
     }
-    group
-        .groups
-        .values()
-        .for_each(|group| collect(group, found));
+    for group in group.groups.values() {
+        collect(group, found);
+    }
 }
