@@ -41,9 +41,9 @@ macro_rules! codes {
 
 // 01xx reading files, 02xx the network, 03xx crypto material, 04xx channels, 05xx rendering, 06xx
 // output, 07xx exposure and other workloads, 08xx chaincodes, 09xx several companies, and changes
-// of a running network. Retired, never use again: FK0116, FK0229, FK0246, FK0262, FK0267, FK0294,
-// FK0299, FK0339, FK0340, FK0361, FK0712, FK0713, FK0714, FK0715, FK0717, FK0750, FK0751, FK0752,
-// FK0753, FK0780, FK0807, FK0820, FK0821, FK0902.
+// of a running network. Retired, never use again: FK0116, FK0228, FK0229, FK0246, FK0262, FK0267,
+// FK0294, FK0298, FK0299, FK0339, FK0340, FK0361, FK0711, FK0712, FK0713, FK0714, FK0715, FK0717,
+// FK0724, FK0742, FK0743, FK0750, FK0751, FK0752, FK0753, FK0780, FK0807, FK0820, FK0821, FK0902.
 codes! {
     FK0101 Error "invalid YAML"
         "Parsing stopped at the reported line. The cause is often one or two lines above: a tab, a missing\nspace after a colon, an unclosed quote or bracket. fabkube also refuses files with more than a\nmillion values or more than 100 levels."
@@ -133,8 +133,6 @@ codes! {
         "fabkube knows this release line of Fabric, but not this patch release. If the patch is newer than\nyour fabkube, ignore the warning. Otherwise, correct the version: it does not exist, so its images\ncannot be pulled."
     FK0227 Error "an image that cannot be pulled"
         "Write `registry/repository:tag` or, to pin the image, `registry/repository@sha256:…`. Never put a\npassword into the name, because everyone who reads the manifests can see it. Use `image.pullSecrets`\ninstead."
-    FK0228 Error "invalid CouchDB user name"
-        "CouchDB stores its administrator as `name = password`, and peers use `name:password`. The name\ntherefore cannot contain `=`, `:` or a line break."
     FK0230 Error "invalid channel name"
         "A channel name begins with a lower-case letter and can contain lower-case letters, digits, `.` and\n`-`. It has at most 249 characters. configtxgen does not check this, but orderers refuse the block."
     FK0231 Error "duplicate channel"
@@ -263,8 +261,6 @@ codes! {
         "The Pod Security level of a namespace limits the rights of its pods. This pod needs more rights than\nthe strictest level allows, so the whole namespace needs a weaker level. fabkube sets it if it\ncreates the namespace; otherwise, set the label yourself. fabkube does not consider pods from your\nown templates, so Kubernetes may refuse them."
     FK0297 Error "a setting that does not apply to this node or org"
         "The setting would silently have no effect. For example, orderers have no state database, and an org\nwithout peers needs no settings for peers."
-    FK0298 Warning "the address of a CouchDB that is not used"
-        "A peer uses an external CouchDB only with `stateDatabase: external`. Set this before the peer runs\nfor the first time, because a running peer cannot change its database."
     FK0300 Note "a channel name that fabkube chose"
         "configtxgen takes the profile and the name of a channel from its command line. If network.yaml does\nnot set them, fabkube chooses them. A running channel cannot be renamed, so change the name before\nthe first deployment."
     FK0301 Error "missing keys or certificates"
@@ -467,8 +463,6 @@ codes! {
         "fabkube adds the external host name of a node or gateway to its TLS certificates. If another node or\nService already has this name, these certificates could be used to impersonate it. Choose another\nhost name."
     FK0710 Error "a host alias for a node of this network"
         "With this alias, pods connect to a fixed IP address, often that of an old Service, and not to the\nnode's current Service. Remove it. `hostAliases` is only for external hosts."
-    FK0711 Error "`--scheduler` without ipvs"
-        "Only kube-proxy's mode `ipvs` has schedulers. `nftables` and `iptables` always choose a random pod."
     FK0716 Error "one host name for two nodes"
         "With `addressing: domain`, a host name leads to one Service, so two nodes cannot share it, even with\ndifferent ports. Give each node its own host name, or use `addressing: service`."
     FK0718 Error "the lock file with the node ports is missing"
@@ -481,8 +475,6 @@ codes! {
         "A Fabric CA ignores unknown keys, so a misspelt one silently has no effect."
     FK0723 Warning "a CLI pod without all Fabric tools"
         "Fabric 3 no longer publishes the image `fabric-tools`, which has all of Fabric's programs. CLI pods\ntherefore use the image of peers, which has `peer` but not `osnadmin`. To manage the channels of\norderers, use your own image or another machine."
-    FK0724 Error "invalid user name for a Fabric CA"
-        "Clients send the user and the password as `name:password`, and `fabric-ca-client` takes them in a\nURL, `https://name:password@host`. The name therefore cannot contain `:`, `/` or spaces."
     FK0730 Error "a connection profile without a peer org"
         "A connection profile is for the applications of one peer org. Select it with `--org`. Ordering orgs\nhave no connection profile."
     FK0731 Error "a connection profile with nodes that are not exposed"
@@ -491,10 +483,6 @@ codes! {
         "Nodes have metrics for Prometheus only with `metrics: {provider: prometheus}`. With another\nprovider, Prometheus would report the nodes as down. Change the provider, or disable the\nServiceMonitor."
     FK0741 Warning "alerts or a dashboard without metrics"
         "fabkube's alerts and dashboard need metrics with the labels `network`, `org`, `node` and `role`.\nfabkube's ServiceMonitor adds them. Without it, you have to add them yourself."
-    FK0742 Error "invalid number of days for monitoring"
-        "`monitoring.prometheusRule.certificateDays` says how many days before a certificate expires the\nalert begins. Write 1 or more."
-    FK0743 Warning "a setting of the operations port that has no effect"
-        "Without TLS, the operations port does not check client certificates."
     FK0744 Warning "Prometheus would refuse a node's certificate"
         "With `operations.tls`, Prometheus connects to all nodes of an org by the name of their common\nService. This node's certificate does not contain that name, so Prometheus would report the node as\ndown. `fabkube crypto renew --missing-sans` adds it."
     FK0745 Warning "the CouchDB password in a log"

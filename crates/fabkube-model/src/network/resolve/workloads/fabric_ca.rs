@@ -158,7 +158,7 @@ fn user(cx: &Context<'_>, user: &Spanned<String>) -> String {
         let message =
             format!("invalid character `{sign}` in `ca.user`, the first user of the Fabric CA");
         let help = "use letters, digits, `-`, `_` and `.`";
-        cx.report_at(Code::FK0724, &user.place, message, help);
+        cx.report_at(Code::FK0212, &user.place, message, help);
     }
     settings::needed(cx, user, "ca.user")
 }

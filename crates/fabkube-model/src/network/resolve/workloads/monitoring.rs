@@ -58,7 +58,7 @@ fn check(cx: &Context<'_>) {
     if days.value < 1 {
         let message = format!("invalid number of days for certificate alerts: `{days}`");
         let help = "write a number of at least 1, such as `30`";
-        cx.report_at(Code::FK0742, &days.place, message, help);
+        cx.report_at(Code::FK0212, &days.place, message, help);
     }
 }
 

@@ -33,7 +33,7 @@ pub fn check(cx: &Context<'_>) {
         let message =
             "`operations.tls.clientSecret` has no effect: the operations port uses plain HTTP";
         let help = "write `operations: {tls: {enabled: true}}`, or remove `clientSecret`";
-        cx.report_at(Code::FK0743, &secret.place, message, help);
+        cx.report_at(Code::FK0105, &secret.place, message, help);
     }
 }
 

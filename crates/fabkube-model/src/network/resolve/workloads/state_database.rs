@@ -28,7 +28,7 @@ pub fn state_database(
         );
         let help = "if the peer has never run, write `stateDatabase: external` for it; otherwise \
                     remove the address";
-        cx.report_at(Code::FK0298, &address.place, message, help);
+        cx.report_at(Code::FK0105, &address.place, message, help);
     }
     match kind {
         DatabaseKind::LevelDb => StateDatabase::LevelDb,
@@ -185,7 +185,7 @@ fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
             given.escape_debug()
         );
         let help = "use letters, digits, `-`, `_` and `.`";
-        cx.report_at(Code::FK0228, &given.place, message, help);
+        cx.report_at(Code::FK0212, &given.place, message, help);
     }
     settings::needed(cx, given, "couchdb.user")
 }
