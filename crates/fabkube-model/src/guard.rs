@@ -1,7 +1,7 @@
 //! The one check for private keys in everything that leaves fabkube without being a Secret.
 //!
-//! It finds keys of age, in DER and in PEM, also inside one or two more layers of base64: a key in a block
-//! in an export, or in the manifest of a Secret. It is a net for mistakes, and cannot find a key
+//! It finds keys of age, in DER and in PEM, also inside one or two more layers of base64: a key in
+//! a block in an export, or in the manifest of a Secret. It catches mistakes, but cannot find a key
 //! that somebody has scrambled.
 
 use base64::Engine as _;
@@ -76,7 +76,7 @@ pub fn redact(text: &str) -> Cow<'_, str> {
     redacted
 }
 
-/// A text of others for people: without private keys, and with escapes for invisible characters.
+/// Makes untrusted text safe to show: removes private keys, and escapes invisible characters.
 pub fn printable(text: &str) -> String {
     let mut safe = String::new();
     for c in redact(text).chars() {
@@ -109,15 +109,17 @@ fn is_invisible(c: char) -> bool {
 /// Whether `other` contains one of the private keys in `bytes`, in any format, or its certificate.
 pub fn shares_key(bytes: &[u8], other: &[u8]) -> bool {
     // A key without its public part ends with the secret, which the longer form contains too.
-    let has_tail = |of: &[u8], within: &[u8]| {
-        any_layer(of, LAYERS, &|layer| {
-            ders(layer).any(|der| {
-                let tail = &der[der.len().saturating_sub(TAIL)..];
-                any_layer(within, LAYERS, &|layer| memmem::find(layer, tail).is_some())
-            })
+    has_key_tail(bytes, other) || has_key_tail(other, bytes)
+}
+
+/// Whether `within` contains the [`TAIL`] of one of the keys in `of`.
+fn has_key_tail(of: &[u8], within: &[u8]) -> bool {
+    any_layer(of, LAYERS, &|layer| {
+        ders(layer).any(|der| {
+            let tail = &der[der.len().saturating_sub(TAIL)..];
+            any_layer(within, LAYERS, &|layer| memmem::find(layer, tail).is_some())
         })
-    };
-    has_tail(bytes, other) || has_tail(other, bytes)
+    })
 }
 
 fn holds_key_within(bytes: &[u8], layers: usize) -> bool {
@@ -189,7 +191,8 @@ fn base64_runs(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
             }
         };
 
-        let (mut line, mut end) = (start, word_end(start));
+        let mut line = start;
+        let mut end = word_end(start);
         while end - line >= SHORTEST_BASE64 {
             line = end;
             while let length @ 1.. = gap(&bytes[line..]) {

@@ -101,6 +101,19 @@ pub struct ServerLock {
     pub tls: bool,
 }
 
+impl ServerLock {
+    fn is_complete(&self) -> bool {
+        let required = [
+            &self.org,
+            &self.chaincode,
+            &self.version,
+            &self.image,
+            &self.package,
+        ];
+        required.iter().all(|text| !text.is_empty())
+    }
+}
+
 /// Addresses of an external node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -255,53 +268,34 @@ impl Lock {
             return Ok(None);
         };
         let text = String::from_utf8_lossy(&bytes);
-        let lock: Self =
-            if text.contains(PROMISE) && !text.lines().any(|line| line.trim_end() == END) {
-                let message =
-                    format!("`fabkube.lock` is incomplete: its last line is missing (`{END}`)");
-                problems.push(Problem::new(Code::FK0113, message).at(&Place::file(file)));
-                Self::default()
-            } else {
-                Self::parse(file, &text, problems)
-            };
+        let place = Place::file(file);
+        let incomplete = |what: &str| {
+            let message = format!("`fabkube.lock` is incomplete: {what}");
+            Problem::new(Code::FK0113, message).at(&place)
+        };
+        let lock = if text.contains(PROMISE) && !text.lines().any(|line| line.trim_end() == END) {
+            problems.push(incomplete(&format!("its last line is missing (`{END}`)")));
+            Self::default()
+        } else {
+            Self::parse(file, &text, problems)
+        };
         let is_empty =
             lock.orgs.is_empty() && lock.node_ports.is_empty() && lock.external_nodes.is_empty();
         if is_empty && !problems.has_errors() {
             // No run writes such a file. Without an error, a second network would start.
-            problems.push(
-                Problem::new(
-                    Code::FK0113,
-                    "`fabkube.lock` is incomplete: it contains no org",
-                )
-                .at(&Place::file(file)),
-            );
+            problems.push(incomplete("it contains no org"));
         }
-        let is_whole = |(key, server): (&String, &ServerLock)| {
-            let ServerLock {
-                org,
-                chaincode,
-                version,
-                image,
-                package,
-                revision: _,
-                tls: _,
-            } = server;
-            key.contains('/')
-                && [org, chaincode, version, image, package]
-                    .iter()
-                    .all(|text| !text.is_empty())
-        };
-        if let Some((key, _)) = lock.chaincodes.iter().find(|one| !is_whole(*one)) {
-            let message = format!(
-                "`fabkube.lock` is incomplete: data of the chaincode server `{key}` is missing"
-            );
-            problems.push(Problem::new(Code::FK0113, message).at(&Place::file(file)));
+        let damaged = lock
+            .chaincodes
+            .iter()
+            .find(|(key, server)| !key.contains('/') || !server.is_complete());
+        if let Some((key, _)) = damaged {
+            let what = format!("data of the chaincode server `{key}` is missing");
+            problems.push(incomplete(&what));
         }
         if problems.has_errors() {
-            problems.advise(
-                &Place::file(file),
-                "restore the file from git, or start a new network with `--new-network`",
-            );
+            let help = "restore the file from git, or start a new network with `--new-network`";
+            problems.advise(&place, help);
         }
         problems.stop_on_errors()?;
         Ok(Some(lock))
@@ -317,11 +311,8 @@ impl Lock {
     /// Writes the lock file if it has changed.
     pub fn save(&self, file: &Path) -> Result<(), Stop> {
         let value = yaml::value_of(self).map_err(Stop::Internal)?;
-        fs::named::write(
-            file,
-            format!("{HEADER}{PROMISE}\n{}{END}\n", yaml::to_text(&value)).as_bytes(),
-            Mode::Public,
-        )?;
+        let text = format!("{HEADER}{PROMISE}\n{}{END}\n", yaml::to_text(&value));
+        fs::named::write(file, text.as_bytes(), Mode::Public)?;
         Ok(Dir::named(fs::parent(file))?.keep()?)
     }
 }

@@ -14,7 +14,8 @@ pub fn alike_msp_ids<'a>(
         if known.insert(id)
             && let Some(other) = known.iter().find(|other| look_alike(id, other))
         {
-            let (id, other) = (id.escape_default(), other.escape_default());
+            let id = id.escape_default();
+            let other = other.escape_default();
             let message = format!("the MSP ID `{id}` looks like `{other}`, but is another one");
             let help =
                 "make sure that it is not an impostor, and ask its company to choose a distinct ID";
@@ -26,25 +27,36 @@ pub fn alike_msp_ids<'a>(
 
 /// Whether two different names differ only in case, in punctuation, or in similar characters.
 fn look_alike(one: &str, other: &str) -> bool {
-    // A character of another script can imitate any letter, or be invisible.
-    let is_same = |one: &str, other: &str| {
-        let is_like = |(a, b): (char, char)| a == b || a.is_ascii() != b.is_ascii();
-        one.chars().count() == other.chars().count() && one.chars().zip(other.chars()).all(is_like)
-    };
-    let letters = |name: &str| name.replace(|c: char| !c.is_alphanumeric(), "");
-    let shape = |name: &str| {
-        let name = letters(name)
-            .replace(['I', 'l', '1'], "|")
-            .replace('0', "o");
-        name.to_ascii_lowercase()
-            .replace("rn", "m")
-            .replace("vv", "w")
-    };
-    let ascii = |name: &str| shape(&name.replace(|c: char| !c.is_ascii(), ""));
     one != other
         && (letters(one).eq_ignore_ascii_case(&letters(other))
-            || is_same(&shape(one), &shape(other))
-            || (one.is_ascii() || other.is_ascii()) && ascii(one) == ascii(other))
+            || differ_only_in_script(&shape(one), &shape(other))
+            || ((one.is_ascii() || other.is_ascii()) && ascii_shape(one) == ascii_shape(other)))
+}
+
+/// A character of another script can imitate any letter.
+fn differ_only_in_script(one: &str, other: &str) -> bool {
+    let mut pairs = one.chars().zip(other.chars());
+    one.chars().count() == other.chars().count()
+        && pairs.all(|(a, b)| a == b || a.is_ascii() != b.is_ascii())
+}
+
+fn letters(name: &str) -> String {
+    name.replace(|c: char| !c.is_alphanumeric(), "")
+}
+
+/// The name with one spelling for each group of similar characters.
+fn shape(name: &str) -> String {
+    letters(name)
+        .replace(['I', 'l', '1'], "|")
+        .replace('0', "o")
+        .to_ascii_lowercase()
+        .replace("rn", "m")
+        .replace("vv", "w")
+}
+
+/// A character of another script can also be invisible.
+fn ascii_shape(name: &str) -> String {
+    shape(&name.replace(|c: char| !c.is_ascii(), ""))
 }
 
 #[cfg(test)]

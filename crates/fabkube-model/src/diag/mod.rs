@@ -147,21 +147,18 @@ impl Problems {
 
     /// Adds a problem that several things can have. One message lists them all, with their places.
     pub fn push_listed(&mut self, mut problem: Problem, thing: &str) {
-        let is_same = |known: &&mut Problem| {
+        let same = self.list.iter_mut().find(|known| {
             known.code == problem.code && known.message.starts_with(&problem.message)
-        };
-        match self.list.iter_mut().find(is_same) {
-            Some(known) => {
-                if !known.message.contains(thing) {
-                    known.message += &format!(", {thing}");
-                }
-                let free = MOST_PLACES.saturating_sub(known.places.len());
-                *known = known.clone().at_all(problem.places.into_iter().take(free));
+        });
+        if let Some(known) = same {
+            if !known.message.contains(thing) {
+                known.message += &format!(", {thing}");
             }
-            None => {
-                problem.message += &format!(": {thing}");
-                self.push(problem);
-            }
+            let free = MOST_PLACES.saturating_sub(known.places.len());
+            *known = known.clone().at_all(problem.places.into_iter().take(free));
+        } else {
+            problem.message += &format!(": {thing}");
+            self.push(problem);
         }
     }
 
@@ -182,14 +179,10 @@ impl Problems {
 
     /// Adds a help text to the problems of a file that have none.
     pub fn advise(&mut self, file: &Place, help: &str) {
-        let of_file = |problem: &&mut Problem| {
-            problem
-                .places
-                .first()
-                .is_some_and(|place| place.name() == file.name())
-        };
-        for problem in self.list.iter_mut().filter(of_file) {
-            problem.help.get_or_insert_with(|| help.to_owned());
+        for problem in &mut self.list {
+            if problem.places.first().map(Place::name) == Some(file.name()) {
+                problem.help.get_or_insert_with(|| help.to_owned());
+            }
         }
     }
 

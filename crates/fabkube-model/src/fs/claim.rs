@@ -3,8 +3,6 @@
 use super::Dir;
 use super::error::Result;
 use std::fs;
-#[cfg(unix)]
-use std::io;
 use std::path::{Path, PathBuf};
 
 /// An exclusive claim on a folder. It lasts until this is dropped.
@@ -36,23 +34,21 @@ impl Dir {
             if is_new {
                 self.create()?;
             }
-            let claimed = |lock| {
-                Ok(Some(Claim {
-                    dir: dir.to_path_buf(),
-                    is_new,
-                    _lock: lock,
-                }))
+            let lock = match fs::File::open(dir) {
+                Ok(file) => match file.try_lock() {
+                    Ok(()) if is_same(&file, dir) => Some(file),
+                    // The previous owner of the claim has removed the folder.
+                    Ok(()) => continue,
+                    Err(fs::TryLockError::WouldBlock) => return Ok(None),
+                    Err(fs::TryLockError::Error(_)) => None,
+                },
+                Err(_) => None,
             };
-            let Ok(lock) = fs::File::open(dir) else {
-                return claimed(None);
-            };
-            match lock.try_lock() {
-                Ok(()) if is_same(&lock, dir) => return claimed(Some(lock)),
-                // The previous owner of the claim has removed the folder.
-                Ok(()) => {}
-                Err(fs::TryLockError::WouldBlock) => return Ok(None),
-                Err(fs::TryLockError::Error(_)) => return claimed(None),
-            }
+            return Ok(Some(Claim {
+                dir: dir.to_path_buf(),
+                is_new,
+                _lock: lock,
+            }));
         }
     }
 }
@@ -60,12 +56,10 @@ impl Dir {
 #[cfg(unix)]
 fn is_same(open: &fs::File, dir: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
-    let id = |metadata: io::Result<fs::Metadata>| {
-        metadata
-            .map(|metadata| (metadata.dev(), metadata.ino()))
-            .ok()
-    };
-    id(open.metadata()).is_some_and(|open| Some(open) == id(fs::metadata(dir)))
+    match (open.metadata(), fs::metadata(dir)) {
+        (Ok(open), Ok(named)) => open.dev() == named.dev() && open.ino() == named.ino(),
+        _ => false,
+    }
 }
 
 #[cfg(not(unix))]

@@ -6,6 +6,7 @@ use super::error::{Reason, Result, failed, if_there, is_missing};
 use super::links::{self, Follow, Located, check_inside, locate};
 use cap_fs_ext::{FollowSymlinks, OpenOptionsFollowExt, OpenOptionsSyncExt};
 use cap_std::fs::{Metadata, OpenOptions};
+use std::ffi::OsString;
 use std::fs;
 use std::io::{self, Read};
 use std::path::{Component, Path, PathBuf};
@@ -74,9 +75,10 @@ impl Dir {
 
     /// The path of a file in it, for messages.
     pub fn path(&self, below: &Path) -> PathBuf {
-        match below.as_os_str().is_empty() {
-            true => self.shown.clone(),
-            false => self.shown.join(below),
+        if below.as_os_str().is_empty() {
+            self.shown.clone()
+        } else {
+            self.shown.join(below)
         }
     }
 
@@ -126,14 +128,12 @@ impl Dir {
                 file.take(metadata.len().saturating_add(1))
                     .read_to_end(bytes)
             });
-        match read.map_err(failed("read", &self.path(below)))? > length {
+        if read.map_err(failed("read", &self.path(below)))? > length {
             // The files in `/proc` seem to be empty, and some never end.
-            true => Err(Reason::Special.at(&self.path(below))),
-            false => {
-                unify_line_ends(bytes);
-                Ok(Some(()))
-            }
+            return Err(Reason::Special.at(&self.path(below)));
         }
+        unify_line_ends(bytes);
+        Ok(Some(()))
     }
 
     /// Whether a file or folder exists. Fails if this is unknown: in a folder without permission,
@@ -179,12 +179,13 @@ impl Dir {
         })?;
         let mut names: Vec<_> = names.unwrap_or_default();
         names.sort();
-        let text = |name: std::ffi::OsString| {
-            let wrong = io::Error::other("its name is not UTF-8; rename it");
-            name.into_string()
-                .map_err(|name| failed("use", &self.path(below).join(name))(wrong))
-        };
-        names.into_iter().map(text).collect()
+        let texts = names.into_iter().map(|name: OsString| {
+            name.into_string().map_err(|name| {
+                let wrong = io::Error::other("its name is not UTF-8; rename it");
+                failed("use", &self.path(below).join(name))(wrong)
+            })
+        });
+        texts.collect()
     }
 
     /// Everything below it except folders, sorted, without the content of hidden folders. A link
@@ -192,9 +193,10 @@ impl Dir {
     pub fn walk(&self, below: &Path) -> Result<Vec<PathBuf>> {
         let mut found = Vec::new();
         for path in self.entries(below)? {
-            match self.is_dir(&path)? {
-                true => found.extend(self.entries(&path)?),
-                false => found.push(path),
+            if self.is_dir(&path)? {
+                found.extend(self.entries(&path)?);
+            } else {
+                found.push(path);
             }
         }
         Ok(found)
@@ -240,8 +242,8 @@ impl Dir {
         let result = match attempt(below) {
             Ok(found) => return Ok(Some(found)),
             Err(error) if is_missing(&error) => Err(error),
-            // Usually a link. Its target tells a refusal from a failure, and can be inside even if
-            // the link is absolute.
+            // This is usually a link, which `sub` refuses if it leaves the folder. cap-std also
+            // rejects an absolute link that stays inside, so its target is tried instead.
             Err(error) => match self.sub(below)?.real.strip_prefix(&self.real) {
                 Ok(target) => attempt(target),
                 Err(_) => Err(error),

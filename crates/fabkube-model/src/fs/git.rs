@@ -43,9 +43,10 @@ impl Dir {
     /// The short ID of the commit that is checked out; `None` without git.
     pub fn commit(&self) -> Option<String> {
         let ended = self.git("rev-parse --short HEAD", OsStr::new("."))?;
-        let text = String::from_utf8(ended.stdout)
-            .ok()
-            .filter(|_| ended.status.success())?;
+        if !ended.status.success() {
+            return None;
+        }
+        let text = String::from_utf8(ended.stdout).ok()?;
         text.lines().next().map(str::to_owned)
     }
 

@@ -22,9 +22,8 @@ static PROJECT: OnceLock<PathBuf> = OnceLock::new();
 /// `PROJECT_FILES`: whoever adds links can also move these files.
 pub fn set_project(dir: &Path) {
     // In a container, the current folder is often the root, which contains the system's links.
-    if let Some(real) = fs::canonicalize(dir)
-        .ok()
-        .filter(|real| real.parent().is_some())
+    if let Ok(real) = fs::canonicalize(dir)
+        && real.parent().is_some()
     {
         PROJECT.get_or_init(|| real);
     }
@@ -79,11 +78,13 @@ pub(super) enum Follow {
 
 /// Resolves a path, one component at a time.
 pub(super) fn locate(path: &Path, follow: Follow) -> Result<Located> {
-    let mut real = match path.is_absolute() {
-        true => PathBuf::new(),
-        false => fs::canonicalize(".").map_err(failed("access", Path::new(".")))?,
+    let mut real = if path.is_absolute() {
+        PathBuf::new()
+    } else {
+        fs::canonicalize(".").map_err(failed("access", Path::new(".")))?
     };
-    let (mut shown, mut link) = (PathBuf::new(), None);
+    let mut shown = PathBuf::new();
+    let mut link = None;
     for component in path.components() {
         shown.push(component);
         match component {
@@ -98,7 +99,8 @@ pub(super) fn locate(path: &Path, follow: Follow) -> Result<Located> {
             }
             Component::Normal(name) if !real.join(name).is_symlink() => real.push(name),
             Component::Normal(name) => {
-                let (source, tree) = (real.join(name), shared_tree(&real));
+                let source = real.join(name);
+                let tree = shared_tree(&real);
                 let target = match (fs::canonicalize(&source), tree) {
                     (Ok(target), _) => target,
                     // A pipe, such as `/dev/stdin`.
@@ -136,14 +138,16 @@ pub(super) fn check_type(link: &Path, target: &Path) -> std::result::Result<(), 
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         name.to_ascii_lowercase().replace(".yml", ".yaml")
     };
-    let (own, other) = (name(link), name(target));
+    let own = name(link);
+    let other = name(target);
     let is_alike = match own.rsplit_once('.') {
         Some((_, extension)) => other.split('.').skip(1).any(|part| part == extension),
         None => own == other,
     };
-    match target.is_dir() || is_alike && is_hidden(link) == is_hidden(target) {
-        true => Ok(()),
-        false => Err(Reason::OtherType),
+    if target.is_dir() || is_alike && is_hidden(link) == is_hidden(target) {
+        Ok(())
+    } else {
+        Err(Reason::OtherType)
     }
 }
 
@@ -180,11 +184,12 @@ pub(super) fn work_tree(path: &Path) -> Option<&Path> {
 
 /// The work tree that contains a real path; without git, the project.
 pub(super) fn shared_tree(path: &Path) -> Option<&Path> {
-    let is_project = |dir: &&Path| {
-        PROJECT.get().is_some_and(|project| project == dir)
-            || PROJECT_FILES.iter().any(|name| has(dir, name))
-    };
-    work_tree(path).or_else(|| path.ancestors().find(is_project))
+    work_tree(path).or_else(|| path.ancestors().find(|dir| is_project(dir)))
+}
+
+fn is_project(dir: &Path) -> bool {
+    PROJECT.get().is_some_and(|project| project == dir)
+        || PROJECT_FILES.iter().any(|name| has(dir, name))
 }
 
 fn has(dir: &Path, name: &str) -> bool {

@@ -8,9 +8,6 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-#[cfg(target_os = "linux")]
-use rustix::fs::{CWD, RenameFlags};
-
 impl Dir {
     /// Writes a new folder with all its files, atomically. Returns false, and writes nothing, if
     /// the folder already exists or is on another disk.
@@ -19,12 +16,10 @@ impl Dir {
             file.mode
                 .check(&self.writable(&below.join(file.path))?, file.bytes)?;
         }
-        let (dir, scratch) = (&self.writable(below)?, &self.writable(&scratch())?);
-        let new = scratch.join(format!(
-            "{}-{}",
-            std::process::id(),
-            NEXT.fetch_add(1, Ordering::Relaxed)
-        ));
+        let dir = &self.writable(below)?;
+        let scratch = &self.writable(&scratch())?;
+        let number = NEXT.fetch_add(1, Ordering::Relaxed);
+        let new = scratch.join(format!("{}-{number}", std::process::id()));
         // `scratch` is usually missing only for the first folder, so it is not checked each time.
         if fs::create_dir(&new).is_err() {
             make_dir(scratch)?;
@@ -71,37 +66,32 @@ fn fill(dir: &Path, files: &[NewFile<'_>]) -> Result<()> {
     Ok(())
 }
 
+/// Renames a folder without replacing another one. File systems without NOREPLACE get a plain
+/// `rename`, which never replaces a folder that is not empty.
+fn rename(new: &Path, dir: &Path) -> io::Result<()> {
+    #[cfg(target_os = "linux")]
+    {
+        use io::ErrorKind::{InvalidInput, Unsupported};
+        use rustix::fs::{CWD, RenameFlags, renameat_with};
+
+        match renameat_with(CWD, new, CWD, dir, RenameFlags::NOREPLACE).map_err(io::Error::from) {
+            Err(error) if matches!(error.kind(), InvalidInput | Unsupported) => {}
+            renamed => return renamed,
+        }
+    }
+    fs::rename(new, dir)
+}
+
 fn move_new_dir(new: &Path, dir: &Path) -> Result<bool> {
-    let rename = || {
-        #[cfg(target_os = "linux")]
-        let renamed = rustix::fs::renameat_with(CWD, new, CWD, dir, RenameFlags::NOREPLACE)
-            .map_err(io::Error::from);
-        // The fallback for file systems without NOREPLACE, and other systems: `rename` never
-        // replaces a folder that is not empty.
-        #[cfg(target_os = "linux")]
-        let renamed = match renamed {
-            Err(e)
-                if matches!(
-                    e.kind(),
-                    io::ErrorKind::InvalidInput | io::ErrorKind::Unsupported
-                ) =>
-            {
-                fs::rename(new, dir)
-            }
-            renamed => renamed,
-        };
-        #[cfg(not(target_os = "linux"))]
-        let renamed = fs::rename(new, dir);
-        renamed
-    };
-    let renamed = match rename() {
+    use io::ErrorKind::{AlreadyExists, CrossesDevices, DirectoryNotEmpty};
+
+    let renamed = match rename(new, dir) {
         Err(e) if e.kind() == io::ErrorKind::NotFound => {
             make_dir(parent(dir))?;
-            rename()
+            rename(new, dir)
         }
         renamed => renamed,
     };
-    use io::ErrorKind::{AlreadyExists, CrossesDevices, DirectoryNotEmpty};
     match renamed {
         Ok(()) => Ok(true),
         Err(e) if matches!(e.kind(), AlreadyExists | CrossesDevices | DirectoryNotEmpty) => {

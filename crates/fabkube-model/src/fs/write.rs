@@ -30,10 +30,10 @@ impl Mode {
 
     /// Fails if a public file would contain a private key.
     pub fn check(self, path: &Path, bytes: &[u8]) -> Result<()> {
-        match self == Mode::Public && guard::holds_key(bytes) {
-            true => Err(Reason::PrivateKey.at(path)),
-            false => Ok(()),
+        if self == Mode::Public && guard::holds_key(bytes) {
+            return Err(Reason::PrivateKey.at(path));
         }
+        Ok(())
     }
 }
 
@@ -115,9 +115,10 @@ impl Dir {
     /// Removes a file, or a folder with everything in it, if it exists.
     pub fn remove(&self, below: &Path) -> Result<()> {
         let path = &self.writable(below)?;
-        let removed = match path.is_dir() {
-            true => fs::remove_dir_all(path),
-            false => fs::remove_file(path),
+        let removed = if path.is_dir() {
+            fs::remove_dir_all(path)
+        } else {
+            fs::remove_file(path)
         };
         match removed {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -127,10 +128,10 @@ impl Dir {
 
     /// Removes the incomplete files that a killed run has left in [`Staging::Scratch`].
     pub fn clear_scratch(&self) -> Result<()> {
-        match self.exists(&scratch())? {
-            true => self.remove(&scratch()),
-            false => Ok(()),
+        if self.exists(&scratch())? {
+            self.remove(&scratch())?;
         }
+        Ok(())
     }
 
     /// Removes the folder of [`Staging::Scratch`] if it is empty.

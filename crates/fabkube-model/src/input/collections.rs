@@ -13,7 +13,8 @@ use std::path::Path;
 /// `dir`.
 pub fn bring_in(chaincode: &mut Node, dir: &Path, problems: &mut Problems) -> Result<(), Stop> {
     if let Some(collections) = chaincode.get_mut("collections")
-        && let Some(path) = collections.text().filter(|_| !collections.is_null())
+        && !collections.is_null()
+        && let Some(path) = collections.text()
     {
         let place = &collections.place;
         match read(&Dir::named(dir)?, Path::new(path), place, problems)? {

@@ -20,7 +20,8 @@ const NOT_WRITTEN: &[&str] = &[
 /// its subfolders.
 pub fn enclosing_project() -> Option<PathBuf> {
     let here = Project::in_dir(Path::new("."));
-    fs::project_above().filter(|_| crypto_config_files(&here).is_empty())
+    let above = fs::project_above()?;
+    crypto_config_files(&here).is_empty().then_some(above)
 }
 
 /// The configtx.yaml in a subfolder; `None` if there is none, or more than one (which is reported).
@@ -48,10 +49,12 @@ pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
 }
 
 fn configtx_files(project: &Project) -> Vec<PathBuf> {
-    let found = nearest(project, &|name| name == "configtx.yaml");
+    let found = nearest(project, |name| name == "configtx.yaml");
     // Fabric's test-network has it in `configtx`, and variants in other folders.
-    let is_usual = |file: &&PathBuf| file.parent().is_some_and(|dir| dir.ends_with("configtx"));
-    match found.iter().find(is_usual) {
+    let usual = found
+        .iter()
+        .find(|file| fs::parent(file).ends_with("configtx"));
+    match usual {
         Some(usual) => vec![usual.clone()],
         None => found,
     }
@@ -84,8 +87,7 @@ pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
 fn is_below(project: &Project, tree: &Path) -> bool {
     let absolute =
         |path: &Path| plain(&std::path::absolute(Path::new(".").join(path)).unwrap_or_default());
-    let (tree, dir) = (absolute(tree), absolute(&project.dir));
-    tree.starts_with(dir)
+    absolute(tree).starts_with(absolute(&project.dir))
 }
 
 fn named_crypto_dir(project: &Project) -> Option<PathBuf> {
@@ -97,9 +99,7 @@ fn named_crypto_dir(project: &Project) -> Option<PathBuf> {
     if files.is_empty() {
         files = configtx_files(project);
     }
-    let [configtx, ..] = files.as_slice() else {
-        return None;
-    };
+    let configtx = files.first()?;
     let own = domains(project);
     values(configtx, "MSPDir").into_iter().find_map(|dir| {
         let kinds = ["ordererOrganizations", "peerOrganizations"];
@@ -130,20 +130,23 @@ fn domains(project: &Project) -> Vec<String> {
 
 fn own_files(project: &Project) -> Vec<PathBuf> {
     let files = project.crypto_config_files();
-    match files.iter().any(|file| file.exists()) {
-        true => files,
-        false => crypto_config_files(project),
+    if files.iter().any(|file| file.exists()) {
+        files
+    } else {
+        crypto_config_files(project)
     }
 }
 
 fn crypto_config_files(project: &Project) -> Vec<PathBuf> {
-    let is_it = |name: &str, ending| name.starts_with("crypto-config") && name.ends_with(ending);
-    let usual = nearest(project, &|name| is_it(name, ".yaml"));
+    let usual = nearest(project, |name| {
+        name.starts_with("crypto-config") && name.ends_with(".yaml")
+    });
     if !usual.is_empty() {
         return usual;
     }
-    let is_other = |name: &str| is_it(name, ".yml") || name == "cryptogen.yaml";
-    nearest(project, &is_other)
+    nearest(project, |name| {
+        (name.starts_with("crypto-config") && name.ends_with(".yml")) || name == "cryptogen.yaml"
+    })
 }
 
 /// All values of a key, at any level of the file. Problems with the file are reported when it is
@@ -151,12 +154,12 @@ fn crypto_config_files(project: &Project) -> Vec<PathBuf> {
 fn values(file: &Path, key: &str) -> Vec<String> {
     let bytes = fs::named::read(file).ok().flatten().unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
-    let value = |line: &str| {
+    let values = text.lines().filter_map(|line| {
         let (before, value) = line.split_once(&format!("{key}:"))?;
         let value = value.split(" #").next()?.trim().trim_matches(['"', '\'']);
         (!before.contains('#')).then(|| value.to_owned())
-    };
-    text.lines().filter_map(value).collect()
+    });
+    values.collect()
 }
 
 /// The path without `.` and `..`.
@@ -227,7 +230,7 @@ fn listed(project: &Project, files: &[PathBuf]) -> String {
 
 /// The matching files at the lowest depth below the project folder. Skips folders that cannot be
 /// read.
-fn nearest(project: &Project, is_it: &dyn Fn(&str) -> bool) -> Vec<PathBuf> {
+fn nearest(project: &Project, is_wanted: fn(&str) -> bool) -> Vec<PathBuf> {
     let is_here = project.dir == Path::new(".");
     let mut folders = vec![if is_here {
         PathBuf::new()
@@ -235,7 +238,8 @@ fn nearest(project: &Project, is_it: &dyn Fn(&str) -> bool) -> Vec<PathBuf> {
         project.dir.clone()
     }];
     for _ in 0..=MOST_LEVELS {
-        let (mut found, mut below) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut below = Vec::new();
         for folder in &folders {
             let Ok(dir) = Dir::named(folder) else {
                 continue;
@@ -246,7 +250,7 @@ fn nearest(project: &Project, is_it: &dyn Fn(&str) -> bool) -> Vec<PathBuf> {
                     if !name.starts_with('.') && !NOT_WRITTEN.contains(&name.as_str()) {
                         below.push(path);
                     }
-                } else if is_it(&name) {
+                } else if is_wanted(&name) {
                     found.push(path);
                 }
             }

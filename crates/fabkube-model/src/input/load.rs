@@ -41,21 +41,15 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
 
     find::check_crypto_dir(project, problems);
     let crypto_config_files = find::crypto_config(project, problems)?;
-    let crypto_config_place = Place::file(
-        crypto_config_files
-            .first()
-            .map_or(Path::new(""), PathBuf::as_path),
-    );
+    let first_file = crypto_config_files.first();
+    let crypto_config_place = first_file.map_or_else(Place::default, |file| Place::file(file));
     let crypto_config = load_crypto_config(&crypto_config_files, dialect, problems)?;
     let configtx = configtx_tree.and_then(|ConfigtxTree { tree, file }| {
-        let content: ConfigTx = yaml::read(
-            &tree.merged(dialect, problems),
-            Rules {
-                dialect,
-                ..CONFIGTXGEN
-            },
-            problems,
-        )?;
+        let rules = Rules {
+            dialect,
+            ..CONFIGTXGEN
+        };
+        let content: ConfigTx = yaml::read(&tree.merged(dialect, problems), rules, problems)?;
         let dir = file.parent().map(Path::to_path_buf).unwrap_or_default();
         Some(ConfigTxFile { content, dir })
     });
@@ -107,7 +101,7 @@ fn load_crypto_config(
 ) -> Result<CryptoConfig, Stop> {
     let mut whole = CryptoConfig::default();
     for file in files {
-        let Some(tree) = load_tree(file, problems)? else {
+        let Some(bytes) = fs::named::read(file)? else {
             problems.push(
                 Problem::new(Code::FK0102, format!("`{}` was not found", file.display())).help(
                     "for a new network, create the files with `fabkube init`; if your files are \
@@ -116,11 +110,12 @@ fn load_crypto_config(
             );
             continue;
         };
-        let Some(tree) = tree else { continue };
-        let into_structs = if dialect == Dialect::V2 {
-            Dialect::V2Structs
-        } else {
-            dialect
+        let Some(tree) = parse(file, bytes, problems) else {
+            continue;
+        };
+        let into_structs = match dialect {
+            Dialect::V2 => Dialect::V2Structs,
+            other => other,
         };
         let tree = tree.merged(into_structs, problems);
         let Some(one) = yaml::read::<CryptoConfig>(&tree, Rules { dialect, ..LENIENT }, problems)
@@ -152,8 +147,8 @@ fn load_configtx_tree(
     problems: &mut Problems,
 ) -> Result<Option<ConfigtxTree>, Stop> {
     for file in project.configtx_files() {
-        if let Some(tree) = load_tree(&file, problems)? {
-            return Ok(tree.map(|tree| ConfigtxTree { tree, file }));
+        if let Some(bytes) = fs::named::read(&file)? {
+            return Ok(parse(&file, bytes, problems).map(|tree| ConfigtxTree { tree, file }));
         }
     }
     if project.configtx.is_some() {
@@ -163,7 +158,7 @@ fn load_configtx_tree(
     let Some(file) = find::configtx(project, problems) else {
         return Ok(None);
     };
-    let tree = load_tree(&file, problems)?.flatten();
+    let tree = fs::named::read(&file)?.and_then(|bytes| parse(&file, bytes, problems));
     Ok(tree.map(|tree| ConfigtxTree { tree, file }))
 }
 
@@ -180,13 +175,13 @@ fn load_network(
     problems: &mut Problems,
 ) -> Result<Option<NetworkInput>, Stop> {
     let file = project.network_file();
-    let found = load_tree(&file, problems)?;
+    let found = fs::named::read(&file)?;
     if found.is_none() {
         report_missing(project.network.as_deref(), problems);
     }
     let exists = found.is_some() || has_value(&values.below) || has_value(&values.above);
     let mut tree = values.below;
-    if let Some(found) = found.flatten() {
+    if let Some(found) = found.and_then(|bytes| parse(&file, bytes, problems)) {
         let mut found = found.merged(Dialect::V2, problems);
         pivt::take_out(&mut found, problems);
         pivt::warn_of_difference(&tree, &found, problems);
@@ -202,14 +197,19 @@ fn load_network(
         }
     }
     let mut content: NetworkFile = yaml::read(&tree, LENIENT, problems).unwrap_or_default();
-    let Some((choice, profile)) = project
-        .channel
-        .as_ref()
-        .and_then(|choice| Some((choice, choice.profile.as_ref()?)))
-    else {
-        return Ok(exists.then(|| NetworkInput::new(content, dir, project)));
-    };
-    // `--channel` and `--profile` replace the channels of the file.
+    if let Some(entry) = channel_option(project) {
+        content.network.genesis_profile = None;
+        content.network.channels = vec![entry];
+    } else if !exists {
+        return Ok(None);
+    }
+    Ok(Some(NetworkInput::new(content, dir, project)))
+}
+
+/// The channel of `--channel` and `--profile`, which replaces the channels of the file.
+fn channel_option(project: &Project) -> Option<Spanned<ChannelEntry>> {
+    let choice = project.channel.as_ref()?;
+    let profile = choice.profile.as_ref()?;
     let option = |text: &str, value: &str| Spanned {
         value: value.to_owned(),
         place: Place::option(&format!("{text} {value}")),
@@ -221,12 +221,7 @@ fn load_network(
         profile: Some(option("--profile", profile)),
         ..ChannelEntry::default()
     };
-    content.network.genesis_profile = None;
-    content.network.channels = vec![Spanned {
-        value: entry,
-        place,
-    }];
-    Ok(Some(NetworkInput::new(content, dir, project)))
+    Some(Spanned::new(entry, place))
 }
 
 /// Turns `channels: [mychannel]` into `channels: [{name: mychannel}]`.
@@ -266,23 +261,21 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
     let mut tree = values::defaults(problems).ok_or(Stop::Reported)?;
     let usual = project.values_file();
     // The user's values without the defaults, so that a null resets a setting to its default.
-    let mut own = Node {
-        content: Content::Mapping(Vec::new()),
-        place: Place::file(&usual),
-    };
+    let mut own = Node::empty_map(Place::file(&usual));
     for file in std::iter::once(&usual).chain(&project.values) {
-        match load_tree(file, problems)? {
-            Some(Some(one)) => {
-                let mut one = one.merged(Dialect::Strict, problems);
-                pivt::take_out(&mut one, problems);
-                match &one.content {
-                    Content::Mapping(_) => own.overlay(one),
-                    Content::Scalar(_) | Content::Sequence(_) => values::check(&one, problems),
-                }
+        let Some(bytes) = fs::named::read(file)? else {
+            if *file != usual {
+                report_missing(Some(file), problems);
             }
-            Some(None) => {}
-            None if *file == usual => {}
-            None => report_missing(Some(file), problems),
+            continue;
+        };
+        if let Some(one) = parse(file, bytes, problems) {
+            let mut one = one.merged(Dialect::Strict, problems);
+            pivt::take_out(&mut one, problems);
+            match &one.content {
+                Content::Mapping(_) => own.overlay(one),
+                Content::Scalar(_) | Content::Sequence(_) => values::check(&one, problems),
+            }
         }
     }
     let below = pivt::take_network(&mut own);
@@ -319,13 +312,6 @@ fn assigned(
         }
     }
     Ok(assignments)
-}
-
-/// The tree of a file: `None` if the file does not exist, `Some(None)` if it is invalid (which is
-/// reported).
-fn load_tree(file: &Path, problems: &mut Problems) -> Result<Option<Option<Node>>, Stop> {
-    let bytes = fs::named::read(file)?;
-    Ok(bytes.map(|bytes| parse(file, bytes, problems)))
 }
 
 /// The tree of a file's bytes; `None` if they are invalid, which is reported.

@@ -74,8 +74,10 @@ impl NetworkInput {
             keys: project.crypto_store(),
             sources: BTreeMap::new(),
         };
-        let read = |(path, folder)| (path, Sources::read(folder).map(Arc::new));
-        input.sources = input.built_folders().map(read).collect();
+        input.sources = input
+            .built_folders()
+            .map(|(path, folder)| (path, Sources::read(&folder).map(Arc::new)))
+            .collect();
         input
     }
 
@@ -98,10 +100,12 @@ impl NetworkInput {
     /// The folders of chaincodes that have no `image`, with their `path`.
     fn built_folders(&self) -> impl Iterator<Item = (String, Folder)> {
         let chaincodes = self.content.network.chaincodes.iter();
-        chaincodes.filter_map(|entry| {
-            let path = given_text(&entry.path).filter(|_| given_text(&entry.image).is_none())?;
-            Some((path.value.clone(), self.folder(entry, path.value.as_ref())))
-        })
+        chaincodes
+            .filter(|entry| given_text(&entry.image).is_none())
+            .filter_map(|entry| {
+                let path = given_text(&entry.path)?;
+                Some((path.value.clone(), self.folder(entry, path.value.as_ref())))
+            })
     }
 }
 

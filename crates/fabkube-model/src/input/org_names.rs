@@ -45,10 +45,9 @@ fn domain_of(word: &str, known: &[Known<'_>]) -> Option<String> {
     if known.iter().any(|org| org.domain == word) {
         return None;
     }
-    let is_called = |org: &&Known| org.names.iter().any(|name| name.eq_ignore_ascii_case(word));
     let mut domains: Vec<&str> = known
         .iter()
-        .filter(is_called)
+        .filter(|org| org.names.iter().any(|name| name.eq_ignore_ascii_case(word)))
         .map(|org| org.domain)
         .collect();
     domains.dedup();

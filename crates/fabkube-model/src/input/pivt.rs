@@ -200,10 +200,7 @@ const OF_NETWORK: &[&str] = &[
 
 /// Moves the keys of network.yaml from the values into a separate tree.
 pub fn take_network(values: &mut Node) -> Node {
-    let mut network = Node {
-        content: Content::Mapping(Vec::new()),
-        place: values.place.clone(),
-    };
+    let mut network = Node::empty_map(values.place.clone());
     for path in OF_NETWORK {
         let steps: Vec<Step> = path
             .split('.')
@@ -267,7 +264,9 @@ fn take(node: &mut Node, path: &str, taken: &mut impl FnMut(Node, Node)) {
     };
     match &mut value.content {
         Content::Sequence(items) if key != outer => {
-            items.iter_mut().for_each(|item| take(item, rest, taken))
+            for item in items {
+                take(item, rest, taken);
+            }
         }
         _ => take(value, rest, taken),
     }
@@ -287,10 +286,8 @@ mod tests {
         let mut values = yaml::parse(Path::new("values.yaml"), text, &mut problems).unwrap();
         let network = take_network(&mut values);
         assert!(values.get("tlsEnabled").is_none() && values.get("peer").is_some());
-        let (ours, theirs) = (
-            values.get("network").unwrap(),
-            network.get("network").unwrap(),
-        );
+        let ours = values.get("network").unwrap();
+        let theirs = network.get("network").unwrap();
         assert!(ours.get("name").is_some() && ours.get("channels").is_none());
         assert!(
             theirs.get("channels").is_some()

@@ -37,6 +37,10 @@ struct Levels<'n> {
 }
 
 impl<'n> Levels<'n> {
+    fn all(&self) -> impl Iterator<Item = &'n Node> {
+        self.own.iter().chain(&self.others).copied()
+    }
+
     fn below(&self, key: &str) -> Levels<'n> {
         let others = self
             .others
@@ -91,21 +95,13 @@ impl Writer {
 
     fn property(&self, key: &str, shape: &Shape, path: &str, levels: &Levels<'_>) -> Value {
         let mut below = levels.below(key);
-        if path.is_empty()
-            || path == "orgs"
-            || [
-                ("orgs.nodes", "couchdb"),
-                ("chaincode", "dind"),
-                ("chaincode", "k8s"),
-            ]
-            .contains(&(path, key))
-        {
+        if matches!(
+            (path, key),
+            ("" | "orgs", _) | ("orgs.nodes", "couchdb") | ("chaincode", "dind" | "k8s")
+        ) {
             // If a component has no comment for a setting, use the one in `defaults` or `peer`.
-            below.others.extend(
-                ["defaults", "peer"]
-                    .iter()
-                    .filter_map(|component| self.tree.get(component)),
-            );
+            below.others.extend(self.tree.get("defaults"));
+            below.others.extend(self.tree.get("peer"));
         }
         let path = if path.is_empty() {
             key.to_owned()
@@ -113,11 +109,7 @@ impl Writer {
             format!("{path}.{key}")
         };
         let mut schema = self.schema(shape, &path, &below);
-        let comment = levels
-            .own
-            .iter()
-            .chain(&levels.others)
-            .find_map(|level| self.comments.of(level, key));
+        let comment = levels.all().find_map(|level| self.comments.of(level, key));
         if let Some(text) = comment
             .or_else(|| self.comments.left_out.get(key))
             .map(String::as_str)
@@ -127,9 +119,7 @@ impl Writer {
         }
         // The defaults of more general levels are valid here, too, such as empty text.
         let defaults: Vec<Value> = below
-            .own
-            .iter()
-            .chain(&below.others)
+            .all()
             .filter_map(|level| self.default(shape, level))
             .collect();
         if let Some(words) = schema.get_mut("enum").and_then(Value::as_array_mut) {
@@ -196,6 +186,7 @@ fn of_orgs(path: &str) -> Option<&'static str> {
 }
 
 /// The comments of the embedded file.
+#[derive(Default)]
 struct Comments {
     /// By the line below the comment and the key in that line.
     above: BTreeMap<(u32, String), String>,
@@ -205,10 +196,7 @@ struct Comments {
 
 impl Comments {
     fn new(text: &str) -> Self {
-        let mut comments = Self {
-            above: BTreeMap::new(),
-            left_out: BTreeMap::new(),
-        };
+        let mut comments = Self::default();
         let mut pending = String::new();
         for (number, line) in (1..).zip(text.lines()) {
             match line.trim_start().strip_prefix('#') {
@@ -224,10 +212,8 @@ impl Comments {
                 None if line.is_empty() => pending.clear(),
                 None => {
                     let said = std::mem::take(&mut pending);
-                    if let Some((key, _)) = line
-                        .trim_start()
-                        .split_once(':')
-                        .filter(|_| !said.is_empty())
+                    if !said.is_empty()
+                        && let Some((key, _)) = line.trim_start().split_once(':')
                     {
                         comments.above.insert((number, key.to_owned()), said);
                     }

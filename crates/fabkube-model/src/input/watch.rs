@@ -5,7 +5,7 @@ use super::{find, load};
 use crate::diag::Problems;
 use crate::project::Project;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 /// When a file was last changed, and its size; `None` if it does not exist.
@@ -31,12 +31,11 @@ impl Watch {
         files.extend([project.network_file(), project.values_file()]);
         files.extend(project.values.iter().cloned());
 
-        if let Some(network) = load(project, ignored)
-            .ok()
-            .and_then(|inputs| inputs.network)
+        if let Ok(inputs) = load(project, ignored)
+            && let Some(network) = inputs.network
         {
-            let collections = network.content.network.chaincodes.iter();
-            let collections = collections.flat_map(|chaincode| &chaincode.collections);
+            let chaincodes = network.content.network.chaincodes.iter();
+            let collections = chaincodes.flat_map(|chaincode| &chaincode.collections);
             files.extend(collections.map(|collection| PathBuf::from(collection.place.name())));
             self.folders = network.built_folders().map(|(_, folder)| folder).collect();
         }
@@ -53,23 +52,18 @@ impl Watch {
     }
 
     fn stamps(&self) -> BTreeMap<PathBuf, Stamp> {
-        let contexts = self.folders.iter();
-        let contexts = contexts.filter_map(|folder| Context::list(folder).ok());
-        let sources = contexts.flat_map(|Context { dir, files, .. }| {
-            files.into_iter().map(move |file| dir.path(&file))
-        });
-        let stamp = |file: PathBuf| {
-            let metadata = file.metadata().ok();
-            (
-                file,
-                metadata.and_then(|metadata| Some((metadata.modified().ok()?, metadata.len()))),
-            )
-        };
-        self.files
+        let mut files = self.files.clone();
+        for context in self.folders.iter().flat_map(Context::list) {
+            files.extend(context.files.iter().map(|file| context.dir.path(file)));
+        }
+        files
             .iter()
-            .cloned()
-            .chain(sources)
-            .map(stamp)
+            .map(|file| (file.clone(), stamp(file)))
             .collect()
     }
+}
+
+fn stamp(file: &Path) -> Stamp {
+    let metadata = file.metadata().ok()?;
+    Some((metadata.modified().ok()?, metadata.len()))
 }

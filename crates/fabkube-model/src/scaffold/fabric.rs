@@ -143,9 +143,11 @@ Profiles:
 
 /// Entries for `Organizations`, each after an empty line.
 fn peer_orgs(choices: &Choices) -> String {
-    let (Choices { orgs, domain, .. }, mut text) = (choices, String::new());
+    let Choices { orgs, domain, .. } = choices;
+    let mut text = String::new();
     for org in orgs {
-        let (msp, of_org) = (format!("{org}MSP"), of_org(org, domain));
+        let msp = format!("{org}MSP");
+        let of_org = of_org(org, domain);
         let _ = write!(
             text,
             "

@@ -83,12 +83,9 @@ pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>,
     ];
     if let Some(first) = choices.channels.first() {
         files.push(file("network.yaml", network(choices)));
-        files.extend(
-            choices
-                .sample
-                .iter()
-                .flat_map(|sample| sample.files(&first.name)),
-        );
+        if let Some(sample) = choices.sample {
+            files.extend(sample.files(&first.name));
+        }
     }
     Ok(files)
 }
@@ -149,49 +146,40 @@ const TAKEN: &[&str] = &[
     "n",
 ];
 
+fn is_word(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_ascii_alphabetic())
+        && name.ends_with(|c: char| c.is_ascii_alphanumeric())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+}
+
+/// Whether a name is reserved, or occurs more than once in `all`.
+fn is_taken<'a>(name: &str, all: impl Iterator<Item = &'a String>) -> bool {
+    all.filter(|other| other.eq_ignore_ascii_case(name)).count() > 1
+        || TAKEN.contains(&name.to_ascii_lowercase().as_str())
+}
+
 fn check(choices: &Choices, problems: &mut Problems) {
     let mut refuse = |message: String, help: &str| {
         problems.push(Problem::new(Code::FK0601, message).help(help));
     };
     if let Err(reason) = names::check_subdomain(&choices.domain) {
         let message = format!("invalid domain `{}`: {reason}", choices.domain);
-        refuse(
-            message,
-            "write a domain in lower-case letters: `example.com`",
-        );
+        let help = "write a domain in lower-case letters: `example.com`";
+        refuse(message, help);
     }
-    let is_word = |name: &str| {
-        name.starts_with(|c: char| c.is_ascii_alphabetic())
-            && name.ends_with(|c: char| c.is_ascii_alphanumeric())
-            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
-    };
-    let is_taken = |names: &[&String], name: &String| {
-        let same = |other: &&&String| other.eq_ignore_ascii_case(name);
-        names.iter().filter(same).count() > 1 || TAKEN.contains(&name.to_ascii_lowercase().as_str())
-    };
-    let orgs: Vec<&String> = choices.orgs.iter().collect();
     for org in &choices.orgs {
         if !is_word(org) {
             let help = "use letters, digits and `-`, beginning with a letter: `Acme`";
             refuse(format!("invalid organization name `{org}`"), help);
-        } else if is_taken(&orgs, org) {
-            refuse(
-                format!("the name `{org}` is already used or reserved"),
-                "choose another name",
-            );
+        } else if is_taken(org, choices.orgs.iter()) {
+            let message = format!("the name `{org}` is already used or reserved");
+            refuse(message, "choose another name");
         }
     }
-    let channels: Vec<&String> = choices
-        .channels
-        .iter()
-        .map(|channel| &channel.name)
-        .collect();
     for Channel { name, orgs } in &choices.channels {
-        if is_taken(&channels, name) {
-            refuse(
-                format!("the channel name `{name}` is already used or reserved"),
-                "choose another name",
-            );
+        if is_taken(name, choices.channels.iter().map(|channel| &channel.name)) {
+            let message = format!("the channel name `{name}` is already used or reserved");
+            refuse(message, "choose another name");
         }
         for org in orgs.iter().filter(|org| !choices.orgs.contains(org)) {
             let message = format!("unknown organization `{org}` in the channel `{name}`");

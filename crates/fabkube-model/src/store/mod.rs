@@ -7,12 +7,12 @@ mod tests;
 
 pub use policy::{Generate, HasKeys, Keys, Policy};
 
-use crate::diag::{Code, Problem, Problems, Progress, Stop};
+use crate::diag::{Code, Place, Problem, Problems, Progress, Stop};
 use crate::fs::{self, Claim, Dir, Existing, Mode, NewFile, SecretBytes, Staging};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use time::Date;
 
@@ -79,59 +79,53 @@ impl Store {
         self.dir.path(below)
     }
 
+    /// The place of a problem with a file or folder in the store.
+    pub fn place(&self, below: &Path) -> Place {
+        Place::file(&self.path(below))
+    }
+
     /// Whether a file or folder exists. Fails like [`Dir::exists`].
     pub fn has(&self, below: &Path) -> Result<bool, fs::Error> {
-        let remembered = |files: &mut BTreeMap<PathBuf, _>| {
-            files
-                .range(below.to_path_buf()..)
-                .next()
-                .is_some_and(|(path, _)| path.starts_with(below))
-        };
-        Ok(self.remembered(remembered).unwrap_or_default() || self.dir.exists(below)?)
+        if let Some(files) = self.memory()
+            && let Some((next, _)) = files.range(below.to_path_buf()..).next()
+            && next.starts_with(below)
+        {
+            return Ok(true);
+        }
+        self.dir.exists(below)
     }
 
     /// The bytes of a file, or `None` if it does not exist.
     pub fn read(&self, below: &Path) -> Result<Option<Vec<u8>>, fs::Error> {
-        match self
-            .remembered(|files| files.get(below).map(|bytes| bytes.expose().to_vec()))
-            .flatten()
+        if let Some(files) = self.memory()
+            && let Some(bytes) = files.get(below)
         {
-            Some(bytes) => Ok(Some(bytes)),
-            None => self.dir.read(below),
+            return Ok(Some(bytes.expose().to_vec()));
         }
+        self.dir.read(below)
     }
 
     /// Like [`Store::read`], for a file that may contain a private key.
     pub fn read_secret(&self, below: &Path) -> Result<Option<SecretBytes>, fs::Error> {
-        match self
-            .remembered(|files| {
-                files
-                    .get(below)
-                    .map(|bytes| SecretBytes::copy_of(bytes.expose()))
-            })
-            .flatten()
+        if let Some(files) = self.memory()
+            && let Some(bytes) = files.get(below)
         {
-            Some(bytes) => Ok(Some(bytes)),
-            None => self.dir.read_secret(below),
+            return Ok(Some(SecretBytes::copy_of(bytes.expose())));
         }
+        self.dir.read_secret(below)
     }
 
     /// The names in a folder, sorted; empty if it does not exist. Fails like [`Dir::list`].
     pub fn list(&self, below: &Path) -> Result<Vec<String>, fs::Error> {
         let mut names = self.dir.list(below)?;
-        let remembered = self.remembered(|files| {
+        if let Some(files) = self.memory() {
             // Paths are sorted by component, so the content of a folder is one range.
-            let from = files
+            let inside = files
                 .range(below.to_path_buf()..)
-                .map(|(path, _)| path.strip_prefix(below));
-            let inside = from
-                .map_while(Result::ok)
-                .filter_map(|path| path.components().next());
-            inside
-                .map(|name| name.as_os_str().to_string_lossy().into_owned())
-                .collect::<Vec<_>>()
-        });
-        names.extend(remembered.unwrap_or_default());
+                .map_while(|(path, _)| path.strip_prefix(below).ok())
+                .filter_map(|path| path.iter().next());
+            names.extend(inside.map(|name| name.to_string_lossy().into_owned()));
+        }
         names.sort();
         names.dedup();
         Ok(names)
@@ -153,9 +147,9 @@ impl Store {
             return self.dir.write_file(file, existing, Staging::Scratch);
         }
         file.mode.check(&self.path(file.path), file.bytes)?;
-        self.remembered(|files| {
-            files.insert(file.path.to_owned(), SecretBytes::copy_of(file.bytes))
-        });
+        if let Some(mut files) = self.memory() {
+            files.insert(file.path.to_owned(), SecretBytes::copy_of(file.bytes));
+        }
         Ok(())
     }
 
@@ -183,9 +177,9 @@ impl Store {
         {
             return Ok(Added::Folder);
         }
-        files.iter().try_for_each(|NewFile { path, bytes, mode }| {
-            self.add(&below.join(path), bytes, *mode)
-        })?;
+        for file in files {
+            self.add(&below.join(file.path), file.bytes, file.mode)?;
+        }
         Ok(Added::Files)
     }
 
@@ -196,31 +190,25 @@ impl Store {
         problems: &mut Problems,
         progress: &dyn Progress,
     ) -> Result<Option<Claim>, Stop> {
+        let path = self.path(Path::new(""));
+        let dir = path.display();
         let begun = Instant::now();
-        let mut said = false;
+        let mut has_noted = false;
         while self.generate.writes() {
             if let Some(claim) = self.dir.claim()? {
                 return Ok(Some(claim));
             }
             if begun.elapsed() > TIME_TO_GET_CLAIM {
-                let problem = Problem::new(
-                    Code::FK0603,
-                    format!(
-                        "another fabkube is using `{}`",
-                        self.path(Path::new("")).display()
-                    ),
-                );
-                problems.push(
-                    problem.help("wait until it has ended, or stop it, and run this command again"),
-                );
+                let message = format!("another fabkube is using `{dir}`");
+                let help = "wait until it has ended, or stop it, and run this command again";
+                problems.push(Problem::new(Code::FK0603, message).help(help));
                 return Err(Stop::Reported);
             }
-            if !said && begun.elapsed() > Duration::from_secs(1) {
+            if !has_noted && begun.elapsed() > Duration::from_secs(1) {
                 progress.note(&format!(
-                    "waiting for another fabkube that is using `{}`",
-                    self.path(Path::new("")).display()
+                    "waiting for another fabkube that is using `{dir}`"
                 ));
-                said = true;
+                has_noted = true;
             }
             std::thread::sleep(Duration::from_millis(50));
         }
@@ -274,16 +262,10 @@ impl Store {
         })
     }
 
-    fn remembered<T>(
-        &self,
-        look: impl FnOnce(&mut BTreeMap<PathBuf, SecretBytes>) -> T,
-    ) -> Option<T> {
-        let mut files = self
-            .memory
-            .as_ref()?
-            .lock()
-            .unwrap_or_else(|poisoned| poisoned.into_inner());
-        Some(look(&mut files))
+    /// The new files; `None` if they are written to disk.
+    fn memory(&self) -> Option<MutexGuard<'_, BTreeMap<PathBuf, SecretBytes>>> {
+        let files = self.memory.as_ref()?;
+        Some(files.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 

@@ -39,14 +39,13 @@ pub fn assignments(text: &str, kind: SetKind, problems: &mut Problems) -> Option
         SetKind::String => "--set-string",
         SetKind::File => "--set-file",
     };
-    match (Reader {
+    let reader = Reader {
         rest: text.chars().peekable(),
         kind,
         option,
         place: Place::option(option),
-    })
-    .assignments()
-    {
+    };
+    match reader.assignments() {
         Ok(found) => Some(found),
         Err(message) => {
             // The value may be a secret, and messages end up in logs.
@@ -136,7 +135,8 @@ impl Reader<'_> {
 
     fn value(&mut self) -> Result<Node, String> {
         if self.kind == SetKind::File || self.rest.peek() != Some(&'{') {
-            return Ok(self.until(&[',']).0).map(|text| self.scalar(text));
+            let (text, _) = self.until(&[',']);
+            return Ok(self.scalar(text));
         }
         self.rest.next();
         let mut items = Vec::new();

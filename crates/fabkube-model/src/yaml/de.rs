@@ -109,6 +109,23 @@ impl<'n> De<'n> {
         self.empty_map(visitor).map_err(Failure::reported)
     }
 
+    /// The field that a key of these entries means.
+    fn field_name(
+        &self,
+        key: &str,
+        entries: &[(Node, Node)],
+        names: &[&'static str],
+    ) -> Option<&'static str> {
+        let exact = names.iter().find(|name| **name == key).copied();
+        if exact.is_some() || self.context.rules.keys == Keys::Exact {
+            return exact;
+        }
+        // An entry with the exact name wins over one in other letter case.
+        let name = *names.iter().find(|name| name.eq_ignore_ascii_case(key))?;
+        let is_taken = entries.iter().any(|(other, _)| other.text() == Some(name));
+        (!is_taken).then_some(name)
+    }
+
     /// The entries of a mapping that belong to fields of a struct, each once. Other keys are
     /// reported.
     fn known<'m>(
@@ -116,18 +133,10 @@ impl<'n> De<'n> {
         entries: &'m [(Node, Node)],
         names: &'static [&'static str],
     ) -> Vec<Field<'m>> {
-        let exact = |text: &str| names.iter().find(|n| **n == text).copied();
         let mut fields: Vec<Field<'m>> = Vec::new();
         for (key, value) in entries {
             let text = key.text().unwrap_or_default();
-            let name = exact(text).or_else(|| {
-                let alike = |n: &&&'static str| {
-                    self.context.rules.keys == Keys::AnyCase && n.eq_ignore_ascii_case(text)
-                };
-                // An exact match wins over one in other letter case.
-                let name = *names.iter().find(alike)?;
-                (!entries.iter().any(|(k, _)| k.text() == Some(name))).then_some(name)
-            });
+            let name = self.field_name(text, entries, names);
             let path = Path::Key(&self.path, text);
             match name {
                 Some(name) if !fields.iter().any(|f| f.name == Some(name)) => fields.push(Field {
@@ -315,12 +324,7 @@ impl<'de> Deserializer<'de> for De<'_> {
 
         let text = self.node.text().filter(|text| variants.contains(text));
         if text.is_none() {
-            let words = variants
-                .iter()
-                .map(|v| format!("`{v}`"))
-                .collect::<Vec<_>>()
-                .join(" or ");
-            self.wrong(&words);
+            self.wrong(&format!("`{}`", variants.join("` or `")));
         }
         let word = text.or(variants.first().copied()).unwrap_or_default();
         visitor

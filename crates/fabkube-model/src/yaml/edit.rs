@@ -29,32 +29,26 @@ impl Node {
     /// Unlike in Helm, a key without a value changes nothing. Values and keys keep the place
     /// that they came from, and new keys are added at the end.
     pub fn overlay(&mut self, over: Node) {
-        match (&mut self.content, over) {
-            (
-                Content::Mapping(entries),
-                Node {
-                    content: Content::Mapping(new),
-                    place,
-                },
-            ) => {
-                for (key, value) in new {
-                    let old = entries
-                        .iter_mut()
-                        .find(|(k, _)| k.text().is_some() && k.text() == key.text());
-                    match old {
-                        Some((old_key, old)) => {
-                            if !value.says_nothing() {
-                                *old_key = key;
-                            }
-                            old.overlay(value);
+        if let Content::Mapping(entries) = &mut self.content
+            && let Content::Mapping(new) = over.content
+        {
+            for (key, value) in new {
+                let old = entries
+                    .iter_mut()
+                    .find(|(k, _)| k.text().is_some() && k.text() == key.text());
+                match old {
+                    Some((old_key, old)) => {
+                        if !value.says_nothing() {
+                            *old_key = key;
                         }
-                        None => entries.push((key, value)),
+                        old.overlay(value);
                     }
+                    None => entries.push((key, value)),
                 }
-                self.place = place;
             }
-            (_, over) if over.says_nothing() => {}
-            (_, over) => *self = over,
+            self.place = over.place;
+        } else if !over.says_nothing() {
+            *self = over;
         }
     }
 
@@ -82,10 +76,7 @@ impl Node {
         match step {
             Step::Key(name) => {
                 if !matches!(self.content, Content::Mapping(_)) {
-                    *self = Node {
-                        content: Content::Mapping(Vec::new()),
-                        place: place.clone(),
-                    };
+                    *self = Node::empty_map(place.clone());
                 }
                 let Content::Mapping(entries) = &mut self.content else {
                     return;

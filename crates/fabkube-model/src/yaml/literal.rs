@@ -33,14 +33,11 @@ pub(super) fn one_line(text: &str) -> Cow<'_, str> {
 pub(super) fn block(text: &str) -> Option<&'static str> {
     memchr::memchr(b'\n', text.as_bytes())?;
     let body = text.trim_end_matches('\n');
-    // Some readers drop a line that has only spaces, or end the block there.
-    let blank =
-        |line: &str| !line.is_empty() && line.bytes().all(|byte| matches!(byte, b' ' | b'\t'));
     let is_allowed = all_bytes(body, |byte| matches!(byte, b'\n' | b' '..=b'~'))
         || body
             .chars()
             .all(|c| matches!(c, '\n' | '\t') || is_printable(c));
-    if body.is_empty() || !is_allowed || lines(body).any(blank) {
+    if body.is_empty() || !is_allowed || lines(body).any(is_blank) {
         return None;
     }
     // Readers cannot detect the indentation if the first line is empty or starts with a space.
@@ -53,6 +50,11 @@ pub(super) fn block(text: &str) -> Option<&'static str> {
         (true, 1) => "|2",
         (true, _) => "|2+",
     })
+}
+
+/// Some readers drop a line that has only spaces, or end the block there.
+fn is_blank(line: &str) -> bool {
+    !line.is_empty() && line.bytes().all(|byte| matches!(byte, b' ' | b'\t'))
 }
 
 /// Like `split('\n')`, which takes several times as long for short lines.
@@ -74,7 +76,8 @@ pub fn is_printable(c: char) -> bool {
 
 fn is_plain(text: &str) -> bool {
     let mut chars = text.chars();
-    let (first, second) = (chars.next(), chars.next());
+    let first = chars.next();
+    let second = chars.next();
     let begins = match first {
         Some('-') => {
             second.is_some_and(|c| c == '-' || c.is_ascii_alphabetic()) && !text.starts_with("---")
@@ -109,7 +112,8 @@ fn is_word(text: &str) -> bool {
 /// Whether a reader could read it as a number, a date or a time: it has a digit, and only
 /// characters that these can have.
 fn is_number_like(text: &str) -> bool {
-    text.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f' | b'A'..=b'F' | b'x' | b'X' | b'o' | b'O' | b'_' | b'.' | b':' | b'+' | b'-' | b'T' | b't' | b'Z' | b'z' | b' '))
+    text.bytes()
+        .all(|byte| byte.is_ascii_hexdigit() || b"xXoO_.:+-TtZz ".contains(&byte))
         && text.contains(|c: char| c.is_ascii_digit())
 }
 

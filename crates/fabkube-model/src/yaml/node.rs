@@ -45,6 +45,12 @@ impl Node {
         Self::plain("", place)
     }
 
+    /// A mapping without entries.
+    pub fn empty_map(place: Place) -> Self {
+        let content = Content::Mapping(Vec::new());
+        Self { content, place }
+    }
+
     /// A scalar without quotes.
     pub fn plain(text: impl Into<String>, place: Place) -> Self {
         Self {

@@ -29,11 +29,8 @@ impl Context {
     fn push(&self, path: Path<'_>, message: impl Fn(String) -> Problem) {
         let problem = message(path.to_string());
         let last = message(path.last());
-        if self.reported.borrow_mut().insert((
-            last.code,
-            last.places.first().cloned(),
-            last.message,
-        )) {
+        let key = (last.code, last.places.first().cloned(), last.message);
+        if self.reported.borrow_mut().insert(key) {
             self.problems.borrow_mut().push(problem);
         }
     }
@@ -76,9 +73,10 @@ impl Context {
             (None, Path::Key(above, _)) => format!(" under {above} in values.yaml instead"),
             _ => String::new(),
         };
-        let other_form = || self.form(path).map(|form| format!("write `{form}`{file}"));
-        let help = help.map(str::to_string).or_else(other_form);
-        let help = help.or_else(|| in_form(node, &path.last(), expected, &file));
+        let help = help
+            .map(str::to_string)
+            .or_else(|| self.form(path).map(|form| format!("write `{form}`{file}")))
+            .or_else(|| in_form(node, &path.last(), expected, &file));
         self.push(path, |path| {
             let message = format!("{path} must be {expected}, but it is {found}");
             Problem {

@@ -19,10 +19,10 @@ pub(super) enum Resolved {
 impl Scalar {
     /// Whether this is null (`prepare` and `resolve` in go-yaml).
     pub fn is_null(&self) -> bool {
-        let bare = || matches!(self.text.as_str(), "" | "~" | "null" | "Null" | "NULL");
+        let is_null_word = matches!(self.text.as_str(), "" | "~" | "null" | "Null" | "NULL");
         match self.tag.as_deref() {
-            Some("!!null") => bare(),
-            None | Some("!") => self.style == Style::Plain && bare(),
+            Some("!!null") => is_null_word,
+            None | Some("!") => self.style == Style::Plain && is_null_word,
             Some(_) => false,
         }
     }
@@ -33,11 +33,10 @@ impl Scalar {
         if self.is_null() {
             return Ok(Resolved::Null);
         }
-        let plain = || plain(&self.text, dialect);
         let resolved = match self.tag.as_deref() {
             None | Some("!") if self.style == Style::Quoted => Resolved::Text,
-            None | Some("!" | "!!bool" | "!!int") => plain(),
-            Some("!!float") => match plain() {
+            None | Some("!" | "!!bool" | "!!int") => plain(&self.text, dialect),
+            Some("!!float") => match plain(&self.text, dialect) {
                 Resolved::Int(i) => Resolved::Float(i as f64),
                 other => other,
             },

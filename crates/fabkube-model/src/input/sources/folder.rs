@@ -14,7 +14,7 @@ pub struct Folder {
     pub base: PathBuf,
     /// Relative to `base`.
     pub path: PathBuf,
-    /// Of the chaincode in network.yaml.
+    /// The place of the chaincode in network.yaml.
     pub place: Place,
     /// The files that may contain private keys, as lines of a `.dockerignore`.
     pub test_keys: Vec<String>,

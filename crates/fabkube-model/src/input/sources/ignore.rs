@@ -19,16 +19,20 @@ impl Ignored {
     /// The same for a `.gitignore`, in which a pattern without a folder matches at every level.
     pub fn of_git(text: &str) -> Result<Self, String> {
         Self::read(text, |pattern| {
-            match pattern.trim_end_matches('/').contains('/') {
-                true => pattern.to_owned(),
-                false => format!("**/{pattern}"),
+            if pattern.trim_end_matches('/').contains('/') {
+                pattern.to_owned()
+            } else {
+                format!("**/{pattern}")
             }
         })
     }
 
     fn read(text: &str, anchored: fn(&str) -> String) -> Result<Self, String> {
-        let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
-        let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+        let lines = text
+            .trim_start_matches('\u{feff}')
+            .lines()
+            .map(str::trim)
+            .filter(|line| !line.is_empty() && !line.starts_with('#'));
         let rules = lines.map(|line| {
             let pattern = anchored(line.trim_start_matches('!')).replace("**.", "**/*.");
             let pattern = Pattern::new(pattern.trim_start_matches("./").trim_matches('/'));
@@ -46,16 +50,12 @@ impl Ignored {
             require_literal_separator: true,
             ..MatchOptions::new()
         };
-        let matches = |rule: &&Rule| {
-            let mut paths = path
-                .ancestors()
-                .filter(|ancestor| !ancestor.as_os_str().is_empty());
-            paths.any(|ancestor| rule.pattern.matches_path_with(ancestor, options))
-        };
-        self.0
-            .iter()
-            .rfind(matches)
-            .is_some_and(|rule| !rule.is_exception)
+        let last = self.0.iter().rfind(|rule| {
+            path.ancestors()
+                .filter(|ancestor| !ancestor.as_os_str().is_empty())
+                .any(|ancestor| rule.pattern.matches_path_with(ancestor, options))
+        });
+        last.is_some_and(|rule| !rule.is_exception)
     }
 
     /// Whether an ignored folder can contain files that are not ignored.

@@ -142,7 +142,8 @@ pub struct Sources {
 impl Context {
     /// Lists the files in a folder, except ignored ones and those of networks.
     pub fn list(folder: &Folder) -> Result<Self, Error> {
-        let (dir, project) = (folder.open()?, folder.project()?);
+        let dir = folder.open()?;
+        let project = folder.project()?;
         if !dir.is_dir(Path::new(""))? {
             return Err(Error::Missing);
         }
@@ -151,22 +152,14 @@ impl Context {
         }
         let recipe = RECIPES
             .iter()
-            .find(|recipe| dir.path(recipe.marker.as_ref()).is_file());
-        let recipe = recipe.ok_or(Error::NoRecipe)?;
-        let always = Ignored::new(&format!("{ALWAYS_IGNORED}\n{}", recipe.ignored));
-        let always = always.map_err(Error::Pattern)?;
-        let text = |name: &str| -> Result<_, Error> {
-            let bytes = dir.read(Path::new(name))?;
-            Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
-        };
-        // What git ignores is often secret, and other machines lack it. A Dockerfile may need it.
-        let own = match (text(".dockerignore")?, recipe.dockerfile) {
-            (None, Some(_)) => Ignored::of_git(&text(".gitignore")?.unwrap_or_default()),
-            (own, _) => Ignored::new(&own.unwrap_or_default()),
-        };
-        let own = own.map_err(Error::Pattern)?;
+            .find(|recipe| dir.path(recipe.marker.as_ref()).is_file())
+            .ok_or(Error::NoRecipe)?;
+        let always = Ignored::new(&format!("{ALWAYS_IGNORED}\n{}", recipe.ignored))
+            .map_err(Error::Pattern)?;
+        let own = ignored_by_user(&dir, recipe)?;
 
-        let (mut files, mut pending) = (Vec::new(), vec![PathBuf::new()]);
+        let mut files = Vec::new();
+        let mut pending = vec![PathBuf::new()];
         while let Some(below) = pending.pop() {
             for name in dir.list(&below)? {
                 let path = below.join(name);
@@ -198,12 +191,6 @@ impl Context {
     /// Writes the files and the Dockerfile as a tar archive, without times and owners.
     fn archive<W: Write>(&self, to: W) -> Result<W, Error> {
         let mut archive = tar::Builder::new(to);
-        let header = |mode, size: usize| {
-            let mut header = tar::Header::new_gnu();
-            header.set_mode(mode);
-            header.set_size(size as u64);
-            header
-        };
         if let Some(text) = self.recipe.dockerfile {
             archive.append_data(&mut header(0o644, text.len()), DOCKERFILE, text.as_bytes())?;
         }
@@ -233,10 +220,30 @@ impl Context {
     }
 }
 
+/// The patterns of a folder's `.dockerignore`, or else of its `.gitignore`: files that git ignores
+/// are often secret, and other machines lack them. But the user's own Dockerfile may need them.
+fn ignored_by_user(dir: &Dir, recipe: &Recipe) -> Result<Ignored, Error> {
+    let dockerignore = dir.read(Path::new(".dockerignore"))?;
+    let ignored = if dockerignore.is_none() && recipe.dockerfile.is_some() {
+        let gitignore = dir.read(Path::new(".gitignore"))?;
+        Ignored::of_git(&String::from_utf8_lossy(&gitignore.unwrap_or_default()))
+    } else {
+        Ignored::new(&String::from_utf8_lossy(&dockerignore.unwrap_or_default()))
+    };
+    ignored.map_err(Error::Pattern)
+}
+
+fn header(mode: u32, size: usize) -> tar::Header {
+    let mut header = tar::Header::new_gnu();
+    header.set_mode(mode);
+    header.set_size(size as u64);
+    header
+}
+
 impl Sources {
     /// Reads the files of [`Context::list`].
-    pub fn read(folder: Folder) -> Result<Self, Error> {
-        let context = Context::list(&folder)?;
+    pub fn read(folder: &Folder) -> Result<Self, Error> {
+        let context = Context::list(folder)?;
         let tag = tag(context.archive(Sha256::new())?);
         Ok(Self {
             has_indexes: context.dir.is_dir(Path::new("META-INF"))?,

@@ -134,22 +134,15 @@ impl Values {
         domain: &str,
         hostname: &str,
     ) -> Option<Spanned<i64>> {
-        let levels = [
-            self.tree.get(component),
-            self.of_org(domain, component),
-            self.of_node(domain, hostname),
-        ];
+        let levels = self.levels(component, domain, hostname);
         merged(levels.map(|level| level?.get("discoveryPort")))
     }
 
     /// Only the `expose` settings of a node.
     pub fn exposure(&self, component: &str, domain: &str, hostname: &str) -> ExposureSettings {
-        let levels = [
-            self.tree.get(component),
-            self.of_org(domain, component),
-            self.of_node(domain, hostname),
-        ];
-        let levels = levels.map(|level| level?.get("expose"));
+        let levels = self
+            .levels(component, domain, hostname)
+            .map(|level| level?.get("expose"));
         let level = self.level(component, domain, hostname);
         self.exposures.get(&level, || merged(levels))
     }
@@ -167,6 +160,15 @@ impl Values {
     /// The place of the first setting under a key of an org.
     pub fn written(&self, domain: &str, key: &str) -> Option<&Place> {
         written(self.of_org(domain, key)?)
+    }
+
+    /// The settings of a node's component, of that component in its org, and of the node itself.
+    fn levels(&self, component: &str, domain: &str, hostname: &str) -> [Option<&Node>; 3] {
+        [
+            self.tree.get(component),
+            self.of_org(domain, component),
+            self.of_node(domain, hostname),
+        ]
     }
 
     fn level(&self, component: &str, domain: &str, hostname: &str) -> Level {
@@ -191,7 +193,8 @@ impl Values {
 fn written(node: &Node) -> Option<&Place> {
     match &node.content {
         Content::Mapping(entries) => entries.iter().find_map(|(_, value)| written(value)),
-        Content::Scalar(_) | Content::Sequence(_) => Some(&node.place).filter(|_| !node.is_null()),
+        Content::Scalar(_) if node.is_null() => None,
+        Content::Scalar(_) | Content::Sequence(_) => Some(&node.place),
     }
 }
 

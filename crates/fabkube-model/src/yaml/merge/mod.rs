@@ -144,9 +144,9 @@ impl Entries {
                     continue;
                 };
                 for (k, _) in &source {
-                    if let Some(text) = k
-                        .text()
-                        .filter(|t| written.contains(*t) && !before.contains_key(*t))
+                    if let Some(text) = k.text()
+                        && written.contains(text)
+                        && !before.contains_key(text)
                         && let Some((_, old)) = self.slot(k)
                     {
                         before.insert(text.to_string(), old.clone());
@@ -182,23 +182,16 @@ impl Entries {
             return self.add(key, value);
         };
         slot.0 = key;
-        match (&mut slot.1, value) {
-            (
-                Node {
-                    content: Content::Mapping(old),
-                    place,
-                },
-                Node {
-                    content: Content::Mapping(new),
-                    place: new_place,
-                },
-            ) if dialect == Dialect::V2Structs => {
-                let mut inner = Entries::of(mem::take(old));
-                inner.decode(new, dialect, problems);
-                *old = inner.list;
-                *place = new_place;
-            }
-            (old, value) => *old = value.merged(dialect, problems),
+        if dialect == Dialect::V2Structs
+            && let Content::Mapping(old) = &mut slot.1.content
+            && let Content::Mapping(new) = value.content
+        {
+            let mut inner = Entries::of(mem::take(old));
+            inner.decode(new, dialect, problems);
+            *old = inner.list;
+            slot.1.place = value.place;
+        } else {
+            slot.1 = value.merged(dialect, problems);
         }
     }
 

@@ -6,7 +6,7 @@ mod tests;
 
 use super::node::{Content, Node, Scalar, Style};
 use crate::diag::{Code, Place, Problem, Problems};
-use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Tag};
+use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -116,7 +116,9 @@ impl<'a> Builder<'a> {
                 .with_line(u32::try_from(span.start.line()).unwrap_or(u32::MAX));
             if let (Some(node), Event::DocumentStart(_)) = (&root, &event) {
                 // Nothing is lost if the file just ends with `---`.
-                let silent = matches!(parser.next_event(), Some(Ok((Event::Scalar(text, ..), _))) if text.is_empty());
+                let next = parser.next_event();
+                let silent =
+                    matches!(next, Some(Ok((Event::Scalar(text, ..), _))) if text.is_empty());
                 return Ok(Document {
                     node: Node::clone(node),
                     next: (!silent).then_some(place),
@@ -124,27 +126,7 @@ impl<'a> Builder<'a> {
             }
             let done = match event {
                 Event::Scalar(text, style, anchor, tag) => {
-                    let mut text = text.into_owned();
-                    // If the file ends within a block and without a line end, the scanner wrongly
-                    // adds one.
-                    let block = matches!(style, ScalarStyle::Literal | ScalarStyle::Folded);
-                    if block
-                        && text.ends_with('\n')
-                        && !self.text.ends_with('\n')
-                        && span.end.index() >= self.text.chars().count()
-                    {
-                        text.pop();
-                    }
-                    let style = if style == ScalarStyle::Plain {
-                        Style::Plain
-                    } else {
-                        Style::Quoted
-                    };
-                    let scalar = Scalar {
-                        text,
-                        style,
-                        tag: tag.map(|tag| short(&tag)),
-                    };
+                    let scalar = self.scalar(text.into_owned(), style, tag.as_deref(), span);
                     self.values += 1;
                     self.add(Built::new(Content::Scalar(scalar), place), anchor)?
                 }
@@ -174,6 +156,29 @@ impl<'a> Builder<'a> {
             node: root.unwrap_or_else(|| Node::null(self.file.with_line(1))),
             next: None,
         })
+    }
+
+    fn scalar(
+        &self,
+        mut text: String,
+        style: ScalarStyle,
+        tag: Option<&Tag>,
+        span: Span,
+    ) -> Scalar {
+        // If the file ends within a block and without a line end, the scanner wrongly adds one.
+        if matches!(style, ScalarStyle::Literal | ScalarStyle::Folded)
+            && text.ends_with('\n')
+            && !self.text.ends_with('\n')
+            && span.end.index() >= self.text.chars().count()
+        {
+            text.pop();
+        }
+        let style = match style {
+            ScalarStyle::Plain => Style::Plain,
+            _ => Style::Quoted,
+        };
+        let tag = tag.map(short);
+        Scalar { text, style, tag }
     }
 
     fn begin(&mut self, content: Content, anchor: usize, place: Place) -> Result<Option<Node>> {
@@ -232,10 +237,8 @@ impl<'a> Builder<'a> {
         ))
     }
 
-    /// go-yaml refuses control characters other than tabs and line ends (readerc.go).
     fn only_printable(&self) -> Result<()> {
-        let bad = |c: char| matches!(c, '\0'..='\u{8}' | '\u{b}' | '\u{c}' | '\u{e}'..='\u{1f}' | '\u{7f}'..='\u{84}' | '\u{86}'..='\u{9f}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}');
-        let Some((before, c)) = self.text.char_indices().find(|(_, c)| bad(*c)) else {
+        let Some((before, c)) = self.text.char_indices().find(|(_, c)| is_forbidden(*c)) else {
             return Ok(());
         };
         let line = self.text[..before].matches('\n').count() + 1;
@@ -251,44 +254,18 @@ impl<'a> Builder<'a> {
         let mut line = error.marker().line();
         if error.info().contains("tab") {
             // The scanner reports the start of the text, not the line with the tab.
-            let tabbed = |line: &str| line.trim_start_matches(' ').starts_with('\t');
             line = (1..)
                 .zip(self.text.split('\n'))
                 .skip(line.saturating_sub(1))
-                .find(|(_, text)| tabbed(text))
+                .find(|(_, text)| text.trim_start_matches(' ').starts_with('\t'))
                 .map_or(line, |(number, _)| number);
         }
         let place = self.place(line);
         if error.info().contains("unknown anchor") {
             let name = self.alias_at(error.marker().line(), error.marker().col());
-            let problem = Problem::new(
-                Code::FK0111,
-                format!("unknown anchor: `*{name}` needs `&{name}` above it"),
-            )
-            .at(&place);
-            // Files for Fabric 1.0 have their profiles first.
-            let is_it = |text: &str| {
-                text.split_whitespace()
-                    .any(|word| word.strip_prefix('&') == Some(name.as_str()))
-            };
-            let below = (1..)
-                .zip(self.text.split('\n'))
-                .skip(line)
-                .find(|(_, text)| is_it(text));
-            return Box::new(problem.help(match below {
-                Some((defined, _)) => match (self.section(line), self.section(defined)) {
-                    // Profiles use aliases of all other sections, and no section uses theirs.
-                    (Some("Profiles"), _) => format!(
-                        "`&{name}` is on line {defined}: move the section `Profiles` to the end \
-                         of the file"
-                    ),
-                    (Some(here), Some(there)) if here != there => format!(
-                        "`&{name}` is on line {defined}: move the section `{there}` above `{here}`"
-                    ),
-                    _ => format!("`&{name}` is on line {defined}: move its value above this line"),
-                },
-                None => format!("write `&{name}` before the value that `*{name}` refers to"),
-            }));
+            let message = format!("unknown anchor: `*{name}` needs `&{name}` above it");
+            let help = self.anchor_help(&name, line);
+            return Box::new(Problem::new(Code::FK0111, message).at(&place).help(help));
         }
         let help = if error.info().contains("tab") {
             "indent with spaces: YAML does not allow tabs there"
@@ -305,11 +282,35 @@ impl<'a> Builder<'a> {
         )
     }
 
+    /// The remedy for an alias on this line that has no anchor above it. The anchor may be below,
+    /// because files for Fabric 1.0 have their profiles first.
+    fn anchor_help(&self, name: &str, line: usize) -> String {
+        let anchor = format!("&{name}");
+        let below = (1..)
+            .zip(self.text.split('\n'))
+            .skip(line)
+            .find(|(_, text)| text.split_whitespace().any(|word| word == anchor));
+        let Some((defined, _)) = below else {
+            return format!("write `{anchor}` before the value that `*{name}` refers to");
+        };
+        let remedy = match (self.section(line), self.section(defined)) {
+            // Profiles use aliases of all other sections, and no section uses theirs.
+            (Some("Profiles"), _) => "move the section `Profiles` to the end of the file",
+            (Some(here), Some(there)) if here != there => {
+                &format!("move the section `{there}` above `{here}`")
+            }
+            _ => "move its value above this line",
+        };
+        format!("`{anchor}` is on line {defined}: {remedy}")
+    }
+
     /// The top-level key that a line belongs to; lines are counted from 1.
     fn section(&self, line: usize) -> Option<&str> {
         let lines: Vec<&str> = self.text.split('\n').take(line).collect();
-        let is_key = |line: &&str| line.starts_with(|c: char| c.is_ascii_alphabetic());
-        let (key, _) = lines.into_iter().rfind(is_key)?.split_once(':')?;
+        let (key, _) = lines
+            .into_iter()
+            .rfind(|line| line.starts_with(|c: char| c.is_ascii_alphabetic()))?
+            .split_once(':')?;
         Some(key)
     }
 
@@ -323,6 +324,12 @@ impl<'a> Builder<'a> {
         rest.take_while(|c| !c.is_whitespace() && !matches!(c, ',' | '[' | ']' | '{' | '}'))
             .collect()
     }
+}
+
+/// go-yaml refuses control characters other than tabs and line ends (readerc.go).
+fn is_forbidden(c: char) -> bool {
+    (c.is_control() && !matches!(c, '\t' | '\n' | '\r' | '\u{85}'))
+        || matches!(c, '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
 /// `!!str` for `tag:yaml.org,2002:str`, as go-yaml's `shortTag`.
