@@ -210,18 +210,7 @@ fn per_peer_servers_combine_global_and_org_settings() {
     ] {
         assert!(servers[0].1.contains(part), "{part}: {}", servers[0].1);
     }
-    let id = project
-        .run(&[
-            "chaincode",
-            "id",
-            "basic",
-            "-f",
-            "values.yaml",
-            "-f",
-            "own.yaml",
-        ])
-        .ok()
-        .stdout;
+    let id = package_id(&project);
     assert!(
         servers
             .iter()
