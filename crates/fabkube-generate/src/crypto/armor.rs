@@ -10,10 +10,8 @@ const LINE: usize = 48;
 /// A PEM block as Go writes it: 64 columns, with a newline at the end. The buffer is never
 /// reallocated, which would leave a copy.
 pub(super) fn write(label: &str, der: &[u8]) -> String {
-    let (begin, end) = (
-        format!("-----BEGIN {label}-----\n"),
-        format!("-----END {label}-----\n"),
-    );
+    let begin = format!("-----BEGIN {label}-----\n");
+    let end = format!("-----END {label}-----\n");
     let body = der.len().div_ceil(3) * 4 + der.len().div_ceil(LINE);
     let mut text = String::with_capacity(begin.len() + body + end.len());
     text.push_str(&begin);
@@ -38,10 +36,9 @@ pub(super) fn first_certificate(bytes: &[u8]) -> Result<Vec<u8>, String> {
     let blocks = pem::parse_many(bytes).map_err(|e| format!("it is not a PEM file: {e}"))?;
     let block = blocks
         .into_iter()
-        .find(|block| block.tag() == "CERTIFICATE");
-    Ok(block
-        .ok_or("it has no `CERTIFICATE` block")?
-        .into_contents())
+        .find(|block| block.tag() == "CERTIFICATE")
+        .ok_or("it has no `CERTIFICATE` block")?;
+    Ok(block.into_contents())
 }
 
 /// The DER of a file that has one certificate as [`write`] writes it, and nothing else. Almost all

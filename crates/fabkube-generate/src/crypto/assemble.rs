@@ -42,39 +42,37 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
     };
     let (mut nodes, mut node_keys) = identities(org.nodes.len())?;
     let (users, user_keys) = identities(org.users.len())?;
-    let mut servers = members.map(|server| tls_pair(server.tls, server.tls_ca));
-    let fabric_ca = org
-        .fabric_ca
-        .as_ref()
-        .and_then(|_| servers.next())
-        .transpose()?;
-    let (chaincodes, chaincode_keys) = servers.collect::<Result<(_, _), Stop>>()?;
+    let fabric_ca = match org.fabric_ca {
+        Some(_) => members.next().map(server).transpose()?,
+        None => None,
+    };
+    let (chaincodes, chaincode_keys) = members.map(server).collect::<Result<_, Stop>>()?;
+
     for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
         if node.hsm {
             keys.identity = None;
         }
     }
-    // Nodes check their own administrators, such as who installs chaincode, only against their own
-    // MSP.
+    // A node checks its administrators, for example when they install a chaincode, only against
+    // its own MSP. So that MSP needs the org's revocation lists too.
     for node in &mut nodes {
         node.msp
             .crls
             .retain(|own| found.msp.crls.iter().all(|list| list.bytes != own.bytes));
         node.msp.crls.extend_from_slice(&found.msp.crls);
     }
+
     let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
     let (mut fabric_ca, tls) = fabric_ca.unzip();
     let former = found.former.iter().filter(|ca| ca.usage == Usage::Tls);
     let successors = former.filter_map(|former| former.successor.as_ref());
     let chain: String = successors.map(Certificate::block).collect();
-    for server in nodes
-        .iter_mut()
-        .map(|node| &mut node.tls)
-        .chain(&mut fabric_ca)
-    {
+    let node_tls = nodes.iter_mut().map(|node| &mut node.tls);
+    for server in node_tls.chain(&mut fabric_ca) {
         server.chain.clone_from(&chain);
     }
+
     let names = org.nodes.iter().map(|node| &node.common_name);
     let revoked = names.filter(|name| !found.revoked.of_holder(name).is_empty());
     let public = OrgPublic {
@@ -106,30 +104,28 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
 
 fn member(found: FoundMember) -> Result<(IdentityPublic, PairKeys), Stop> {
     let (certificate, identity) = certificate_and_key(found.identity, "identity key")?;
-    let (public, tls) = tls_pair(found.tls, found.tls_ca)?;
-    Ok((
-        IdentityPublic {
-            msp: found.msp,
-            certificate,
-            tls: public,
-        },
-        PairKeys {
-            identity: Some(identity),
-            tls,
-        },
-    ))
+    let (tls_certificate, tls) = certificate_and_key(found.tls, "tls key")?;
+    let public = IdentityPublic {
+        msp: found.msp,
+        certificate,
+        tls: tls_public(tls_certificate, found.tls_ca),
+    };
+    let identity = Some(identity);
+    Ok((public, PairKeys { identity, tls }))
 }
 
-fn tls_pair(found: FoundPair, ca: Option<Vec<u8>>) -> Result<(TlsPublic, Secret), Stop> {
-    let (certificate, key) = certificate_and_key(found, "tls key")?;
-    Ok((
-        TlsPublic {
-            certificate,
-            chain: String::new(),
-            ca: ca.unwrap_or_default(),
-        },
-        key,
-    ))
+/// The TLS pair of a Fabric CA or a chaincode server.
+fn server(found: FoundMember) -> Result<(TlsPublic, Secret), Stop> {
+    let (certificate, key) = certificate_and_key(found.tls, "tls key")?;
+    Ok((tls_public(certificate, found.tls_ca), key))
+}
+
+fn tls_public(certificate: Certificate, ca: Option<Vec<u8>>) -> TlsPublic {
+    TlsPublic {
+        certificate,
+        chain: String::new(),
+        ca: ca.unwrap_or_default(),
+    }
 }
 
 /// The certificate and the secret of a pair.

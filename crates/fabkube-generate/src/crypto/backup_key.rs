@@ -7,13 +7,12 @@
 //! all administrators whose keys are here have a proof for it.
 
 use super::encryption::{self, Identities, Recipient, Unopened};
-use super::key::PrivateKey;
-use super::msp::files_with_keys;
+use super::msp::private_keys;
 use super::plan::Member;
 use super::{Request, Secret, found, layout};
 use age::secrecy::ExposeSecret;
 use age::x25519;
-use fabkube_model::diag::{Code, Place, Problem, Stop};
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{Mode, SecretBytes};
 use fabkube_model::network::{Network, Org};
 use fabkube_model::store::{Generate, Keys, Store};
@@ -57,12 +56,12 @@ impl BackupKey {
 
     /// From the values of a [`BackupSecret`]; `None` if they are invalid.
     pub fn for_writing(recipient: &[u8], hmac_key: &[u8]) -> Option<Self> {
+        if hmac_key.is_empty() {
+            return None;
+        }
         Some(Self {
             recipient: str::from_utf8(recipient).ok()?.parse().ok()?,
-            hmac: hmac::Key::new(
-                hmac::HMAC_SHA256,
-                Some(hmac_key).filter(|key| !key.is_empty())?,
-            ),
+            hmac: hmac::Key::new(hmac::HMAC_SHA256, hmac_key),
             identity: Arc::default(),
         })
     }
@@ -102,7 +101,8 @@ impl BackupKey {
 }
 
 fn hmac_key(identity: &x25519::Identity) -> Zeroizing<String> {
-    let (text, mut key) = (identity.to_string(), Zeroizing::new([0; 32]));
+    let text = identity.to_string();
+    let mut key = Zeroizing::new([0; 32]);
     // This fails only for far longer outputs.
     let _ = Hkdf::<Sha256>::new(None, text.expose_secret().as_bytes())
         .expand(b"fabkube backup index", key.as_mut_slice());
@@ -145,17 +145,14 @@ impl PublicFile {
         }))
     }
 
-    /// The proofs of the keys that are here of an org's administrator.
+    /// The proofs that the keys in the keystore of an org's administrator derive.
     fn proofs_of(&self, org: &Org, store: &Store) -> Result<BTreeSet<String>, Stop> {
         let Some(admin) = org.admin() else {
             return Ok(BTreeSet::new());
         };
-        let files = files_with_keys(store, &layout::keystore(org, Member::User(admin)))?;
-        let keys = files
-            .iter()
-            .filter_map(|file| PrivateKey::parse(file.bytes.expose()));
+        let keys = private_keys(store, &layout::keystore(org, Member::User(admin)))?;
         let purpose = format!("backup key {}", self.recipient);
-        Ok(keys.filter_map(|key| key.proof(&purpose)).collect())
+        Ok(keys.iter().filter_map(|key| key.proof(&purpose)).collect())
     }
 
     /// Whether an administrator's key is here, and every key in their folders has a proof. A pull
@@ -163,10 +160,11 @@ impl PublicFile {
     fn is_proven(&self, network: &Network, store: &Store) -> Result<bool, Stop> {
         let mut has_any = false;
         for org in &network.orgs {
+            let Some(admin) = org.admin() else { continue };
             let proofs = self.proofs_of(org, store)?;
-            let Some(admin) = org.admin().filter(|_| !proofs.is_empty()) else {
+            if proofs.is_empty() {
                 continue;
-            };
+            }
             let admin = found::read_member(org, Member::User(admin), store)?.found;
             if admin.identity.key().is_none() || !proofs.is_subset(&self.proofs) {
                 return Ok(false);
@@ -178,10 +176,10 @@ impl PublicFile {
 
     /// Fails unless it is proven.
     pub fn check(&self, network: &Network, store: &Store) -> Result<(), Stop> {
-        match self.is_proven(network, store)? {
-            true => Ok(()),
-            false => Err(untrusted(store)),
+        if !self.is_proven(network, store)? {
+            return Err(untrusted(store));
         }
+        Ok(())
     }
 
     /// Writes it, with proofs of the administrators whose keys are here.
@@ -204,7 +202,7 @@ impl PublicFile {
 }
 
 fn refusal(store: &Store, file: &str, message: &str, help: &str) -> Stop {
-    let place = Place::file(&store.path(file.as_ref()));
+    let place = store.place(file.as_ref());
     let problem = Problem::new(Code::FK0377, message).at(&place);
     problem.help(help).into()
 }
@@ -266,7 +264,8 @@ fn generate(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> 
     ];
     let file = SecretBytes::new(parts.concat().into_bytes());
 
-    // After a kill between the two, the message says how to get a new key.
+    // The public file comes first. If the run is killed before it writes the key, the next run
+    // explains how to get a new one.
     PublicFile::new(recipient).prove(network, store)?;
     layout::ignore_keys(store)?;
     store.add(layout::BACKUP_KEY.as_ref(), file.expose(), Mode::Secret)?;
@@ -280,22 +279,15 @@ pub(super) fn secret(
     request: &Request<'_>,
     made: &mut Vec<String>,
 ) -> Result<Option<BackupSecret>, Stop> {
-    let Request {
-        network,
-        store,
-        policy,
-        ..
-    } = *request;
+    let Request { network, store, .. } = *request;
+    let policy = request.policy;
     let secret = |recipient: String, hmac_key| BackupSecret {
         hmac_key: Secret::new(&recipient, "backup index", hmac_key),
         recipient,
     };
     if policy.keys != Keys::Needed && !store.has(layout::BACKUP_KEY.as_ref())? {
-        let (public, new) = (PublicFile::read(store)?, PublicFile::new(String::new()));
-        let mut can_generate = false;
-        for org in network.orgs.iter().filter(|_| policy.generate.writes()) {
-            can_generate |= !new.proofs_of(org, store)?.is_empty();
-        }
+        let public = PublicFile::read(store)?;
+        let can_generate = policy.generate.writes() && has_admin_key(network, store)?;
         if public.is_some() || !can_generate {
             return Ok(public.map(|public| secret(public.recipient, None)));
         }
@@ -304,7 +296,7 @@ pub(super) fn secret(
     let identity = match (read(network, store)?, policy.generate) {
         (Some(identity), _) => identity,
         (None, Generate::Never) => {
-            let place = Place::file(&store.path(Path::new(layout::BACKUP_KEY)));
+            let place = store.place(Path::new(layout::BACKUP_KEY));
             let message = "the key for backups is missing, and this command does not generate it";
             let help = "on the machine with the network's keys, run `fabkube crypto generate`";
             let problem = Problem::new(Code::FK0301, message).at(&place);
@@ -312,14 +304,25 @@ pub(super) fn secret(
         }
         (None, how) => {
             made.push(layout::BACKUP_KEY.to_owned());
-            match how.writes() {
-                true => generate(network, store)?,
-                false => x25519::Identity::generate(),
+            if how.writes() {
+                generate(network, store)?
+            } else {
+                x25519::Identity::generate()
             }
         }
     };
     let recipient = identity.to_public().to_string();
     Ok(Some(secret(recipient, Some(hmac_key(&identity)))))
+}
+
+/// Whether the store has an administrator's key that can prove a new key for backups.
+fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
+    let blank = PublicFile::new(String::new());
+    let mut has_any = false;
+    for org in &network.orgs {
+        has_any |= !blank.proofs_of(org, store)?.is_empty();
+    }
+    Ok(has_any)
 }
 
 /// Runs something that may give administrators new keys. These confirm the key for backups if the
@@ -342,17 +345,15 @@ pub fn keeping_proofs<T>(
 
 /// Lets the administrators confirm `backup.key`, if it belongs to this public key.
 pub fn trust_backup_key(network: &Network, store: &Store, key: &Recipient) -> Result<(), Stop> {
-    let (file, recipient) = (
-        store.read_secret(layout::BACKUP_KEY.as_ref())?,
-        key.to_string(),
-    );
+    let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
+    let recipient = key.to_string();
     let public = PublicFile::read(store)?.filter(|public| public.recipient == recipient);
     // Without the file, `unseal` can restore it afterwards.
-    let is_it = match file {
+    let is_match = match file {
         Some(file) => recipient_of(file.expose()).as_ref() == Some(&recipient),
         None => public.is_some(),
     };
-    if !is_it {
+    if !is_match {
         return Err(refusal(
             store,
             layout::BACKUP_KEY,

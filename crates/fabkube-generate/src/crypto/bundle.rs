@@ -24,11 +24,8 @@ pub(super) fn with_replaced(
         let Some(length) = rest[begin..].find(END).map(|at| at + END.len()) else {
             break;
         };
-        let (before, block, after) = (
-            &rest[..begin],
-            &rest[begin..begin + length],
-            &rest[begin + length..],
-        );
+        let (before, from_block) = rest.split_at(begin);
+        let (block, after) = from_block.split_at(length);
         whole.extend(before.as_bytes());
         if Certificate::parse(block.as_bytes()).is_ok_and(|certificate| is_meant(&certificate)) {
             // The new block ends with a newline.

@@ -10,7 +10,7 @@ use std::net::IpAddr;
 use std::ops::Deref;
 use std::sync::Arc;
 use time::OffsetDateTime;
-use x509_parser::extensions::{GeneralName, ParsedExtension};
+use x509_parser::extensions::{GeneralName, ParsedExtension, X509Extension};
 use x509_parser::prelude::{FromDer, SubjectPublicKeyInfo, X509Certificate};
 
 /// A certificate read from a PEM file. Its clones share their data.
@@ -67,6 +67,41 @@ pub struct Fields {
     /// The public key's bits: the point, for an elliptic curve.
     pub(super) public_key: Vec<u8>,
     pub(super) signature: Signature,
+}
+
+impl Fields {
+    /// Fills the fields that an extension defines.
+    fn read_extension(&mut self, extension: &X509Extension<'_>) {
+        match extension.parsed_extension() {
+            ParsedExtension::SubjectKeyIdentifier(id) => self.subject_key_id = Some(id.0.to_vec()),
+            ParsedExtension::AuthorityKeyIdentifier(id) => {
+                self.authority_key_id = id.key_identifier.as_ref().map(|id| id.0.to_vec());
+            }
+            ParsedExtension::SubjectAlternativeName(names) => {
+                for name in &names.general_names {
+                    match name {
+                        GeneralName::DNSName(name) => self.dns_names.push((*name).to_owned()),
+                        GeneralName::IPAddress(ip) => self.ip_addresses.extend(ip_address(ip)),
+                        _ => {}
+                    }
+                }
+            }
+            ParsedExtension::ExtendedKeyUsage(usage) => {
+                self.extended_usage = Some(ExtendedUsage {
+                    server: usage.any || usage.server_auth,
+                    client: usage.any || usage.client_auth,
+                });
+            }
+            ParsedExtension::KeyUsage(usage) => self.signs_certificates = usage.key_cert_sign(),
+            _ => {
+                let arcs = extension.oid.iter();
+                if arcs.is_some_and(|arcs| arcs.eq(Attributes::OID)) {
+                    let json = serde_json::from_slice::<Attributes>(extension.value);
+                    self.attributes = json.map(|json| json.attrs).unwrap_or_default();
+                }
+            }
+        }
+    }
 }
 
 /// The JSON of the extension in which a Fabric CA keeps attributes (fabric-ca
@@ -133,9 +168,8 @@ impl fmt::Debug for Certificate {
 
 /// The fingerprint of the public key in a PEM certificate; `None` if it cannot be read.
 pub fn key_fingerprint(pem: &[u8]) -> Option<String> {
-    Certificate::parse(pem)
-        .ok()
-        .map(|certificate| certificate.key_fingerprint.clone())
+    let certificate = Certificate::parse(pem).ok()?;
+    Some(certificate.key_fingerprint.clone())
 }
 
 /// `sha256:<hex>` of a DER SubjectPublicKeyInfo.
@@ -163,7 +197,7 @@ impl Certificate {
         if !rest.is_empty() {
             return Err("there is extra data after its X.509 structure".to_owned());
         }
-        let mut facts = Fields {
+        let mut fields = Fields {
             pem: bytes.to_vec(),
             key_fingerprint: fingerprint(read.public_key().raw),
             common_name: read
@@ -200,50 +234,11 @@ impl Certificate {
             der: Vec::new(),
         };
         for extension in read.extensions() {
-            match extension.parsed_extension() {
-                ParsedExtension::SubjectKeyIdentifier(id) => {
-                    facts.subject_key_id = Some(id.0.to_vec())
-                }
-                ParsedExtension::AuthorityKeyIdentifier(id) => {
-                    facts.authority_key_id = id.key_identifier.as_ref().map(|id| id.0.to_vec());
-                }
-                ParsedExtension::SubjectAlternativeName(names) => {
-                    for name in &names.general_names {
-                        match name {
-                            GeneralName::DNSName(name) => facts.dns_names.push((*name).to_owned()),
-                            GeneralName::IPAddress(octets) => {
-                                facts.ip_addresses.extend(ip_address(octets))
-                            }
-                            _ => {}
-                        }
-                    }
-                }
-                ParsedExtension::ExtendedKeyUsage(usage) => {
-                    let server = usage.any || usage.server_auth;
-                    facts.extended_usage = Some(ExtendedUsage {
-                        server,
-                        client: usage.any || usage.client_auth,
-                    });
-                }
-                ParsedExtension::KeyUsage(usage) => {
-                    facts.signs_certificates = usage.key_cert_sign()
-                }
-                _ if extension
-                    .oid
-                    .iter()
-                    .is_some_and(|arcs| arcs.eq(Attributes::OID)) =>
-                {
-                    let read = serde_json::from_slice(extension.value);
-                    facts.attributes = read
-                        .map(|attributes: Attributes| attributes.attrs)
-                        .unwrap_or_default();
-                }
-                _ => {}
-            }
+            fields.read_extension(extension);
         }
         drop(read);
-        facts.der = der;
-        Ok(Self(Arc::new(facts)))
+        fields.der = der;
+        Ok(Self(Arc::new(fields)))
     }
 
     /// Only its PEM block, without the rest of the file.
@@ -268,11 +263,8 @@ impl Certificate {
 
     /// Its names for TLS, as text: DNS names first.
     pub fn sans(&self) -> Vec<String> {
-        self.dns_names
-            .iter()
-            .cloned()
-            .chain(self.ip_addresses.iter().map(ToString::to_string))
-            .collect()
+        let addresses = self.ip_addresses.iter().map(ToString::to_string);
+        self.dns_names.iter().cloned().chain(addresses).collect()
     }
 
     /// Whether a TLS client that dials this host accepts the certificate, by Go's rules
@@ -344,26 +336,24 @@ impl Certificate {
 
 fn key_kind(key: &SubjectPublicKeyInfo<'_>) -> KeyKind {
     let algorithm = key.algorithm.algorithm.to_id_string();
-    let curve = || {
-        let oid = key
-            .algorithm
-            .parameters
-            .as_ref()
-            .and_then(|curve| Some(curve.as_oid().ok()?.to_id_string()));
-        match oid.as_deref() {
-            Some("1.3.132.0.33") => "P-224".to_owned(),
-            Some("1.2.840.10045.3.1.7") => "P-256".to_owned(),
-            Some("1.3.132.0.34") => "P-384".to_owned(),
-            Some("1.3.132.0.35") => "P-521".to_owned(),
-            Some(other) => other.to_owned(),
-            None => "of an unnamed curve".to_owned(),
-        }
-    };
     match algorithm.as_str() {
-        "1.2.840.10045.2.1" => KeyKind::Ecdsa(curve()),
+        "1.2.840.10045.2.1" => KeyKind::Ecdsa(curve_name(key)),
         "1.2.840.113549.1.1.1" => KeyKind::Rsa(key.parsed().map_or(0, |key| key.key_size())),
         "1.3.101.112" => KeyKind::Ed25519,
         _ => KeyKind::Other(algorithm),
+    }
+}
+
+fn curve_name(key: &SubjectPublicKeyInfo<'_>) -> String {
+    let parameters = key.algorithm.parameters.as_ref();
+    let oid = parameters.and_then(|curve| Some(curve.as_oid().ok()?.to_id_string()));
+    match oid.as_deref() {
+        Some("1.3.132.0.33") => "P-224".to_owned(),
+        Some("1.2.840.10045.3.1.7") => "P-256".to_owned(),
+        Some("1.3.132.0.34") => "P-384".to_owned(),
+        Some("1.3.132.0.35") => "P-521".to_owned(),
+        Some(other) => other.to_owned(),
+        None => "of an unnamed curve".to_owned(),
     }
 }
 
@@ -373,9 +363,10 @@ pub(super) fn without_zeros(bytes: &[u8]) -> &[u8] {
 }
 
 fn ip_address(octets: &[u8]) -> Option<IpAddr> {
-    let v4 = || <[u8; 4]>::try_from(octets).ok().map(IpAddr::from);
-    let v6 = || <[u8; 16]>::try_from(octets).ok().map(IpAddr::from);
-    v4().or_else(v6)
+    match <[u8; 4]>::try_from(octets) {
+        Ok(v4) => Some(v4.into()),
+        Err(_) => <[u8; 16]>::try_from(octets).ok().map(IpAddr::from),
+    }
 }
 
 /// `*` matches exactly one label, the first.

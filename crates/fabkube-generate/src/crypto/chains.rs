@@ -2,6 +2,8 @@
 //! (`fabric/msp/mspimpl.go`, `getUniqueValidationChain`).
 
 use super::certificate::Certificate;
+use super::msp::{MspFolder, PemFile};
+use super::plan::Usage;
 use fabkube_model::diag::Code;
 use time::{Duration, OffsetDateTime};
 
@@ -32,8 +34,9 @@ pub(super) enum Fault {
 }
 
 impl Authorities {
-    /// Removes duplicates, as Go's certificate pools do.
-    pub fn new(roots: Vec<Certificate>, intermediates: Vec<Certificate>) -> Self {
+    /// The signing CAs or the TLS CAs of an MSP.
+    pub fn of(msp: &MspFolder, usage: Usage) -> Self {
+        let [(_, roots), (_, intermediates)] = msp.authorities(usage);
         Self {
             roots: unique(roots),
             intermediates: unique(intermediates),
@@ -42,6 +45,10 @@ impl Authorities {
 
     pub fn all(&self) -> impl Iterator<Item = &Certificate> {
         self.roots.iter().chain(&self.intermediates)
+    }
+
+    pub fn contains(&self, certificate: &Certificate) -> bool {
+        self.all().any(|ca| ca.is_same_as(certificate))
     }
 
     /// The only chain from a certificate to a root. Fabric verifies it as of the certificate's
@@ -82,14 +89,14 @@ impl<'c> Walk<'c> {
         };
         let authorities = self.authorities;
         for (index, candidate) in authorities.all().enumerate() {
-            let repeats = |of: &&Certificate| {
-                (&of.subject, &of.key_fingerprint)
-                    == (&candidate.subject, &candidate.key_fingerprint)
-            };
-            if candidate.subject != last.issuer
-                || chain.iter().any(repeats)
-                || self.signatures == MOST_SIGNATURES
-            {
+            if candidate.subject != last.issuer || self.signatures == MOST_SIGNATURES {
+                continue;
+            }
+            let is_cycle = chain.iter().any(|link| {
+                link.subject == candidate.subject
+                    && link.key_fingerprint == candidate.key_fingerprint
+            });
+            if is_cycle {
                 continue;
             }
             self.signatures += 1;
@@ -121,10 +128,8 @@ pub(super) fn upwards<T>(
     certificate: impl Fn(&T) -> &Certificate,
 ) -> Vec<T> {
     let mut line: Vec<_> = own.into_iter().collect();
-    while let Some(last) = line
-        .last()
-        .map(&certificate)
-        .filter(|last| last.subject != last.issuer)
+    while let Some(last) = line.last().map(&certificate)
+        && last.subject != last.issuer
         && let Some(next) = others
             .iter()
             .position(|other| last.is_issued_by(certificate(other)))
@@ -134,11 +139,12 @@ pub(super) fn upwards<T>(
     line
 }
 
-fn unique(certificates: Vec<Certificate>) -> Vec<Certificate> {
+/// The readable certificates of these files without duplicates, as in Go's certificate pools.
+fn unique(files: &[PemFile]) -> Vec<Certificate> {
     let mut kept: Vec<Certificate> = Vec::new();
-    for certificate in certificates {
-        if !kept.iter().any(|other| other.is_same_as(&certificate)) {
-            kept.push(certificate);
+    for certificate in files.iter().flat_map(PemFile::certificate) {
+        if !kept.iter().any(|other| other.is_same_as(certificate)) {
+            kept.push(certificate.clone());
         }
     }
     kept

@@ -22,9 +22,10 @@ impl FromStr for Recipient {
     /// The error does not repeat the text, which may be a private key.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let text = text.trim();
-        let of_ssh = |_| text.parse().map(|key| Self::Ssh(Box::new(key)));
-        let parsed = text.parse().map(Self::Age).or_else(of_ssh);
-        parsed.map_err(|_| "expected a public key: `age1…`, `ssh-ed25519 …` or `ssh-rsa …`")
+        text.parse()
+            .map(Self::Age)
+            .or_else(|_| text.parse().map(|key| Self::Ssh(Box::new(key))))
+            .map_err(|_| "expected a public key: `age1…`, `ssh-ed25519 …` or `ssh-rsa …`")
     }
 }
 

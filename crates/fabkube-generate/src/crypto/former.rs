@@ -4,7 +4,7 @@
 use super::found::{self, FoundPair};
 use super::issue::Issuer;
 use super::key::{Fit, PrivateKey};
-use super::msp::{MspFolder, PemFile, files_with_keys};
+use super::msp::{MspFolder, PemFile, files_with_keys, private_keys};
 use super::plan::{Member, Usage};
 use super::revocations::{List, Revocations};
 use super::signature::Signed;
@@ -65,11 +65,8 @@ impl FormerCa {
 }
 
 fn key_in(store: &Store, dir: &Path, of: &Certificate) -> Result<Option<PrivateKey>, Stop> {
-    let files = files_with_keys(store, dir)?;
-    let mut keys = files
-        .iter()
-        .filter_map(|file| PrivateKey::parse(file.bytes.expose()));
-    Ok(keys.find(|key| key.fits(of) != Fit::No))
+    let keys = private_keys(store, dir)?;
+    Ok(keys.into_iter().find(|key| key.fits(of) != Fit::No))
 }
 
 /// The folders `renewed-…` in a folder, the newest first.
@@ -94,16 +91,14 @@ pub(super) fn kept_authorities(store: &Store, org: &Org) -> Result<Vec<FormerCa>
                 let Some(root) = root.filter(|root| root.is_issued_by(root)) else {
                     continue;
                 };
-                let successor = store.read(&layout::successor(&dir, usage))?;
-                let successor = successor.and_then(|pem| Certificate::parse(&pem).ok());
-                let is_genuine = |successor: &Certificate| {
-                    successor.is_ca
-                        && successor.subject == root.subject
-                        && successor.signed_by(&root) == Signed::Yes
-                };
+                let successor = store
+                    .read(&layout::successor(&dir, usage))?
+                    .and_then(|pem| Certificate::parse(&pem).ok())
+                    .filter(|successor| successor.is_ca && successor.subject == root.subject)
+                    .filter(|successor| successor.signed_by(&root) == Signed::Yes);
                 let former = FormerCa {
                     usage,
-                    successor: successor.filter(is_genuine),
+                    successor,
                     // Without anything else that the file contains.
                     certificate: Certificate::parse(root.block().as_bytes())
                         .map_err(Stop::Internal)?,
@@ -123,7 +118,7 @@ pub(super) fn kept_authorities(store: &Store, org: &Org) -> Result<Vec<FormerCa>
     Ok(all)
 }
 
-/// What a member had last from a former CA.
+/// The last pair that a former CA issued to a member.
 pub(super) struct Kept {
     /// The folder `renewed-…`.
     pub dir: PathBuf,
@@ -140,11 +135,10 @@ pub(super) fn kept_by(
     former: &FormerCa,
 ) -> Result<Option<Kept>, Stop> {
     for dir in kept_dirs(store, &layout::member_dir(org, member))? {
-        let pair = pair(store, org, member, former.usage, &dir)?.filter(|pair| {
-            let certificate = pair.certificate();
-            certificate.is_some_and(|certificate| certificate.is_issued_by(&former.certificate))
-        });
-        if let Some(pair) = pair {
+        if let Some(pair) = pair(store, org, member, former.usage, &dir)?
+            && let Some(certificate) = pair.certificate()
+            && certificate.is_issued_by(&former.certificate)
+        {
             let msp = MspFolder::read_unchecked(store, &dir.join("msp"))?;
             return Ok(Some(Kept { dir, pair, msp }));
         }
@@ -180,6 +174,13 @@ pub(super) fn pair(
 
 /// A certificate with its private key, as PEM.
 type Pair = (Certificate, Zeroizing<String>);
+
+fn whole(found: FoundPair) -> Option<Pair> {
+    match found.pair {
+        found::Pair::Whole(certificate, key) => Some((certificate, key.into_pem())),
+        _ => None,
+    }
+}
 
 /// The keys by which channels once knew a consenter. They cannot be printed.
 pub struct FormerKeys {
@@ -221,21 +222,17 @@ pub fn former_keys(network: &Network, store: &Store) -> Result<Vec<FormerKeys>, 
         channels.any(|channel| matches!(channel.config.consensus(), Some(Consensus::Bft { .. })));
     let mut found = Vec::new();
     for node in network.nodes().filter(|node| node.role == Role::Orderer) {
-        let (org, member) = (network.org(node.id.org()), Member::Node(node));
+        let org = network.org(node.id.org());
+        let member = Member::Node(node);
         for kept in kept_dirs(store, &layout::member_dir(org, member))? {
-            let read = |usage| {
-                let pair = pair(store, org, member, usage, &kept)?;
-                Ok::<_, Stop>(pair.and_then(|found| match found.pair {
-                    found::Pair::Whole(certificate, key) => Some((certificate, key.into_pem())),
-                    _ => None,
-                }))
-            };
-            let identity = read(Usage::Identity)?.filter(|_| is_bft);
-            found.extend(read(Usage::Tls)?.map(|tls| FormerKeys {
-                holder: node.common_name.clone(),
-                tls,
-                identity,
-            }));
+            let identity = pair(store, org, member, Usage::Identity, &kept)?.and_then(whole);
+            if let Some(tls) = pair(store, org, member, Usage::Tls, &kept)?.and_then(whole) {
+                found.push(FormerKeys {
+                    holder: node.common_name.clone(),
+                    tls,
+                    identity: if is_bft { identity } else { None },
+                });
+            }
         }
     }
     Ok(found)

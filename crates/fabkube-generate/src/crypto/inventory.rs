@@ -5,7 +5,7 @@ use super::found::{self, FoundOrg, FoundPair};
 use super::plan::{Member, Usage};
 use super::revocations::Revocations;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Network, Org};
+use fabkube_model::network::{Network, Org, Role};
 use fabkube_model::store::Store;
 use std::path::PathBuf;
 
@@ -81,36 +81,26 @@ pub(super) fn entries(org: &Org, found: &FoundOrg, store: &Store) -> Vec<Entry> 
         is_revoked: false,
     };
     let revocations = Revocations::of(&found.msp);
-    let authorities = Usage::BOTH.map(|usage| {
-        entry(
-            EntryRole::Ca,
-            usage,
-            usage.ca_name(org),
-            found.authority(usage),
-        )
-    });
-    let members = Member::all(org)
-        .zip(&found.members)
-        .flat_map(|(member, found)| {
-            let is_revoked = found
-                .identity
-                .certificate()
-                .is_some_and(|certificate| revocations.has(certificate));
-            member.pairs().iter().map(move |&usage| Entry {
+    let mut entries = Vec::new();
+    for usage in Usage::BOTH {
+        let pair = found.authority(usage);
+        entries.push(entry(EntryRole::Ca, usage, usage.ca_name(org), pair));
+    }
+    for (member, found) in found.members_of(org) {
+        let identity = found.identity.certificate();
+        let is_revoked = identity.is_some_and(|certificate| revocations.has(certificate));
+        for &usage in member.pairs() {
+            let name = member.common_name().to_owned();
+            entries.push(Entry {
                 is_revoked,
-                ..entry(
-                    role(member),
-                    usage,
-                    member.common_name().to_owned(),
-                    found.pair(usage),
-                )
-            })
-        });
-    authorities.into_iter().chain(members).collect()
+                ..entry(role(member), usage, name, found.pair(usage))
+            });
+        }
+    }
+    entries
 }
 
 fn role(member: Member<'_>) -> EntryRole {
-    use fabkube_model::network::Role;
     match member {
         Member::Node(node) => match node.role {
             Role::Orderer => EntryRole::Orderer,

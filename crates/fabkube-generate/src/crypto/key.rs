@@ -1,7 +1,7 @@
 //! Reads private keys: parses the types that Fabric and company CAs use, and passes others through
 //! unchanged.
 
-use super::armor::{self, Block};
+use super::armor;
 use super::certificate::{self, Certificate, KeyKind};
 use super::secret::Secret;
 use super::{der, signer};
@@ -70,25 +70,20 @@ impl PrivateKey {
     /// time.
     fn without_public(bytes: &[u8]) -> Option<Self> {
         let text = str::from_utf8(bytes).ok()?;
-        let is_key =
-            |label: &str| label.ends_with("PRIVATE KEY") && !label.starts_with("ENCRYPTED");
-        let Block {
-            label,
-            is_encrypted,
-            der,
-        } = armor::find(text, is_key)?;
-        let encoding = match label {
+        let block = armor::find(text, |label| {
+            label.ends_with("PRIVATE KEY") && !label.starts_with("ENCRYPTED")
+        })?;
+        let encoding = match block.label {
             "EC PRIVATE KEY" => Encoding::Sec1,
             "RSA PRIVATE KEY" => Encoding::Pkcs1,
             _ => Encoding::Pkcs8,
         };
-        if is_encrypted || der.is_empty() {
+        if block.is_encrypted || block.der.is_empty() {
             return None;
         }
-        let text = Zeroizing::new(text.to_owned());
         Some(Self {
-            text,
-            der,
+            text: Zeroizing::new(text.to_owned()),
+            der: block.der,
             encoding,
             public: None,
         })
@@ -160,23 +155,24 @@ impl PrivateKey {
     /// The secret to derive passwords from: the scalar of a P-256 key, whatever its file format,
     /// otherwise the DER.
     fn material(&self, kind: &KeyKind) -> Zeroizing<Vec<u8>> {
-        let is_p256 = matches!(kind, KeyKind::Ecdsa(curve) if curve == "P-256");
-        let scalar = || {
-            let in_pkcs8 = |der| der::content(der::children(der)?.get(2)?);
-            let sec1 = match self.encoding {
-                Encoding::Pkcs8 => in_pkcs8(&self.der)?,
-                Encoding::Sec1 | Encoding::Pkcs1 => &self.der,
-            };
-            der::content(der::children(sec1)?.get(1)?)
-        };
-        let Some(scalar) = scalar().filter(|_| is_p256) else {
-            return self.der.clone();
+        let scalar = match (kind, self.ec_scalar()) {
+            (KeyKind::Ecdsa(curve), Some(scalar)) if curve == "P-256" => scalar,
+            _ => return self.der.clone(),
         };
         // Some tools leave out leading zeros.
         let mut material = Zeroizing::new(vec![0; 32]);
         let zeros = 32_usize.saturating_sub(scalar.len());
         material.splice(zeros.., scalar.iter().copied());
         material
+    }
+
+    /// The private scalar, provided that this is a key on an elliptic curve.
+    fn ec_scalar(&self) -> Option<&[u8]> {
+        let sec1 = match self.encoding {
+            Encoding::Pkcs8 => der::content(der::children(&self.der)?.get(2)?)?,
+            Encoding::Sec1 | Encoding::Pkcs1 => &self.der,
+        };
+        der::content(der::children(sec1)?.get(1)?)
     }
 }
 
@@ -193,16 +189,14 @@ pub fn password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
         .expose()
         .and_then(|text| PrivateKey::without_public(text.as_bytes()))
         .and_then(|key| key.derive(&identity.key_kind, purpose));
-    Secret::new(
-        &identity.key_fingerprint,
-        &format!("password {purpose}"),
-        value,
-    )
+    let purpose = format!("password {purpose}");
+    Secret::new(&identity.key_fingerprint, &purpose, value)
 }
 
 /// Whether a file contains an encrypted private key, in either format of openssl.
 pub(super) fn is_encrypted(bytes: &[u8]) -> bool {
-    let find = |is_wanted: fn(&str) -> bool| armor::find(str::from_utf8(bytes).ok()?, is_wanted);
-    find(|label| label == "ENCRYPTED PRIVATE KEY").is_some()
-        || find(|label| label.ends_with("PRIVATE KEY")).is_some_and(|block| block.is_encrypted)
+    let text = str::from_utf8(bytes).unwrap_or_default();
+    armor::find(text, |label| label == "ENCRYPTED PRIVATE KEY").is_some()
+        || armor::find(text, |label| label.ends_with("PRIVATE KEY"))
+            .is_some_and(|block| block.is_encrypted)
 }

@@ -45,10 +45,10 @@ pub(super) const RENEWED: &str = "renewed";
 /// Adds [`GITIGNORE`], unless the store has such a file. Call it before the first key is written.
 pub(super) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
     let path = Path::new(".gitignore");
-    match store.has(path)? {
-        true => Ok(()),
-        false => store.add(path, GITIGNORE.as_bytes(), Mode::Public),
+    if store.has(path)? {
+        return Ok(());
     }
+    store.add(path, GITIGNORE.as_bytes(), Mode::Public)
 }
 
 /// Whether this is the name of a folder with old certificates.
@@ -188,7 +188,10 @@ pub(super) fn certificates_of_orderer(dir: &Path) -> [PathBuf; 2] {
     [dir.join("tls/server.crt"), dir.join("msp/signcerts")]
 }
 
-/// Whether a name can be a single folder or file name.
-pub(super) fn is_plain(name: &str) -> bool {
-    !name.is_empty() && name != "." && name != ".." && !name.contains(['/', '\\', '\0'])
+/// Checks that a name can be a single folder or file name.
+pub(super) fn check_name(name: &str) -> Result<(), String> {
+    if matches!(name, "" | "." | "..") || name.contains(['/', '\\', '\0']) {
+        return Err(format!("`{name}` is not a valid folder name"));
+    }
+    Ok(())
 }

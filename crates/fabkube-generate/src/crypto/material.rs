@@ -6,7 +6,7 @@ use super::certificate::Certificate;
 use super::chains::upwards;
 use super::former::FormerCa;
 use super::msp::MspFolder;
-use super::plan::Usage;
+use super::plan::{Member, Usage};
 use super::reissue::with_name_of_issuer;
 use super::revocations::Revocations;
 use super::secret::Secret;
@@ -139,36 +139,26 @@ impl OrgPublic {
     /// The certificates that the org cannot run without: those of its CAs, its nodes, its
     /// administrators and its Fabric CA.
     pub fn certificates(&self, org: &Org) -> Vec<HeldCertificate<'_>> {
-        let held = |holder: &str, usage, certificate| HeldCertificate {
-            holder: holder.to_owned(),
-            usage,
-            certificate,
+        let mut all = Vec::new();
+        let mut add = |holder: &str, usage, certificate| {
+            all.push(HeldCertificate {
+                holder: holder.to_owned(),
+                usage,
+                certificate,
+            });
         };
-        let authorities = [(Usage::Identity, &self.ca), (Usage::Tls, &self.tlsca)]
-            .map(|(usage, certificate)| held(&usage.ca_name(org), usage, certificate));
-        let nodes = org
-            .nodes
-            .iter()
-            .map(|node| &node.common_name)
-            .zip(&self.nodes);
-        let users = org.users.iter().zip(&self.users);
-        let admins = users
-            .filter(|(user, _)| user.admin)
-            .map(|(user, public)| (&user.common_name, public));
-        let members = nodes.chain(admins).flat_map(|(holder, public)| {
-            [
-                held(holder, Usage::Identity, &public.certificate),
-                held(holder, Usage::Tls, &public.tls.certificate),
-            ]
-        });
-        let fabric_ca = org.fabric_ca.as_ref().zip(self.fabric_ca.as_ref());
-        let fabric_ca =
-            fabric_ca.map(|(ca, tls)| held(&ca.common_name, Usage::Tls, &tls.certificate));
-        authorities
-            .into_iter()
-            .chain(members)
-            .chain(fabric_ca)
-            .collect()
+        add(&Usage::Identity.ca_name(org), Usage::Identity, &self.ca);
+        add(&Usage::Tls.ca_name(org), Usage::Tls, &self.tlsca);
+        for (member, public) in Member::all(org).zip(self.nodes.iter().chain(&self.users)) {
+            if member.is_essential() {
+                add(member.common_name(), Usage::Identity, &public.certificate);
+                add(member.common_name(), Usage::Tls, &public.tls.certificate);
+            }
+        }
+        if let (Some(ca), Some(tls)) = (&org.fabric_ca, &self.fabric_ca) {
+            add(&ca.common_name, Usage::Tls, &tls.certificate);
+        }
+        all
     }
 
     /// What the admin port of its orderers trusts, as PEM: the TLS certificates of its
@@ -206,16 +196,12 @@ impl OrgPublic {
 
     /// The root and intermediate CAs that verify its TLS certificates, as PEM.
     pub fn tls_roots(&self) -> Vec<u8> {
-        let MspFolder {
-            tlscacerts,
-            tlsintermediatecerts,
-            ..
-        } = &self.msp;
-        tlscacerts
+        let files = self
+            .msp
+            .tlscacerts
             .iter()
-            .chain(tlsintermediatecerts)
-            .flat_map(|file| file.bytes.iter().copied())
-            .collect()
+            .chain(&self.msp.tlsintermediatecerts);
+        files.flat_map(|file| &file.bytes).copied().collect()
     }
 
     /// Like [`Self::ca_chain`], for its TLS CA.
@@ -231,24 +217,17 @@ impl OrgPublic {
             Usage::Identity => (&self.ca, &self.authorities[0]),
             Usage::Tls => (&self.tlsca, &self.authorities[1]),
         };
-        if all
-            .iter()
-            .any(|certificate| certificate.key_fingerprint == pinned)
-        {
+        if all.iter().any(|ca| ca.key_fingerprint == pinned) {
             return pinned.to_owned();
         }
-        let issued = |issuer: &&Certificate| {
-            let of_member = |member: &IdentityPublic| match authority {
+        let issuer = all.iter().find(|issuer| {
+            let mut members = self.nodes.iter().chain(&self.users);
+            members.any(|member| match authority {
                 Usage::Identity => member.certificate.is_issued_by(issuer),
                 Usage::Tls => member.tls.certificate.is_issued_by(issuer),
-            };
-            self.nodes.iter().chain(&self.users).any(of_member)
-        };
-        all.iter()
-            .find(issued)
-            .unwrap_or(own)
-            .key_fingerprint
-            .clone()
+            })
+        });
+        issuer.unwrap_or(own).key_fingerprint.clone()
     }
 }
 
@@ -300,12 +279,8 @@ impl Material {
             if network.has_member(&org.msp_id) {
                 known.msp_id.clone_from(&org.msp_id);
             }
-            for (authority, pinned) in [
-                (Usage::Identity, &mut known.ca),
-                (Usage::Tls, &mut known.tlsca),
-            ] {
-                *pinned = public.pin(authority, pinned);
-            }
+            known.ca = public.pin(Usage::Identity, &known.ca);
+            known.tlsca = public.pin(Usage::Tls, &known.tlsca);
             if let Some(admin) = public.admin(org) {
                 known.admin.clone_from(&admin.certificate.key_fingerprint);
             }
@@ -313,24 +288,14 @@ impl Material {
                 keys.retain(|name, _| org.nodes.iter().any(|node| &node.common_name == name));
             }
             for (node, public) in org.nodes.iter().zip(&public.nodes) {
-                for (keys, is_named, certificate) in [
-                    (
-                        &mut known.consenters,
-                        network.is_consenter(node.id),
-                        &public.tls.certificate,
-                    ),
-                    (
-                        &mut known.signers,
-                        network.is_signing_consenter(node.id),
-                        &public.certificate,
-                    ),
-                ] {
-                    if is_named || keys.contains_key(&node.common_name) {
-                        keys.insert(
-                            node.common_name.clone(),
-                            certificate.key_fingerprint.clone(),
-                        );
-                    }
+                let name = &node.common_name;
+                if network.is_consenter(node.id) || known.consenters.contains_key(name) {
+                    let key = public.tls.certificate.key_fingerprint.clone();
+                    known.consenters.insert(name.clone(), key);
+                }
+                if network.is_signing_consenter(node.id) || known.signers.contains_key(name) {
+                    let key = public.certificate.key_fingerprint.clone();
+                    known.signers.insert(name.clone(), key);
                 }
             }
         }
@@ -339,10 +304,6 @@ impl Material {
 
 /// A CA and those of the CAs above it that are here, one PEM block each.
 fn chain(own: &Certificate, authorities: &[Certificate]) -> Vec<String> {
-    upwards(Some(own), authorities.iter().collect(), |certificate| {
-        certificate
-    })
-    .into_iter()
-    .map(Certificate::block)
-    .collect()
+    let chain = upwards(Some(own), authorities.iter().collect(), |ca| ca);
+    chain.into_iter().map(Certificate::block).collect()
 }

@@ -1,5 +1,4 @@
-//! Finds missing keys, certificates and MSP files, and checks whether they can be generated. `make`
-//! generates them.
+//! Finds missing keys, certificates and MSP files, and checks whether they can be generated.
 
 use super::Request;
 use super::found::{self, FoundOrg, Pair};
@@ -55,8 +54,8 @@ impl Missing {
             .filter(|a| found.authority(*a).lacks_certificate())
             .collect();
         let shape = Shape::of(org, found);
-        let members = Member::all(org).zip(&found.members).enumerate();
-        let members = members.filter_map(|(index, (member, found))| {
+        let mut members = Vec::new();
+        for (index, (member, found)) in found.members_of(org).enumerate() {
             let pairs: Vec<Usage> = member
                 .generated()
                 .iter()
@@ -64,42 +63,33 @@ impl Missing {
                 .filter(|usage| found.pair(*usage).lacks_certificate())
                 .collect();
             let files = shape.files(org, index, member, found);
-            (!pairs.is_empty() || !files.is_empty()).then_some(MissingOfMember {
-                index,
-                pairs,
-                files,
-            })
-        });
+            if !pairs.is_empty() || !files.is_empty() {
+                members.push(MissingOfMember {
+                    index,
+                    pairs,
+                    files,
+                });
+            }
+        }
         Self {
             authorities,
-            members: members.collect(),
+            members,
             files: shape.missing,
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        let Self {
-            authorities,
-            members,
-            files,
-        } = self;
-        authorities.is_empty() && members.is_empty() && files.is_empty()
+        self.authorities.is_empty() && self.members.is_empty() && self.files.is_empty()
     }
 
     /// Reports every missing file, or only the folder if all of it is missing.
     pub fn report(&self, request: &Request<'_>, org: &Org, problems: &mut Problems) {
         let mut report = |path: &Path, what: &str| {
-            problems.push(
-                Problem::new(
-                    Code::FK0301,
-                    format!("{what} is missing, and this command does not generate it"),
-                )
-                .at(&Place::file(&request.store.path(path)))
-                .help(
-                    "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
-                     render` without `--frozen` or `--check`",
-                ),
-            );
+            let message = format!("{what} is missing, and this command does not generate it");
+            let help = "on the machine with the network's keys, run `fabkube apply`, or `fabkube \
+                        render` without `--frozen` or `--check`";
+            let place = request.store.place(path);
+            problems.push(Problem::new(Code::FK0301, message).at(&place).help(help));
         };
         let members: Vec<Member<'_>> = Member::all(org).collect();
         let bare = self
@@ -108,16 +98,12 @@ impl Missing {
             .filter(|missing| missing.pairs.len() == members[missing.index].pairs().len())
             .count();
         if self.authorities.len() == Usage::BOTH.len() && bare == members.len() {
-            return report(
-                &org.dir(),
-                &format!("the crypto material of `{}`", org.domain),
-            );
+            let what = format!("the crypto material of `{}`", org.domain);
+            return report(&org.dir(), &what);
         }
         for authority in &self.authorities {
-            report(
-                &layout::authority_certificate(org, *authority),
-                "the certificate of the CA",
-            );
+            let path = layout::authority_certificate(org, *authority);
+            report(&path, "the certificate of the CA");
         }
         for file in &self.files {
             report(&file.path, "the file");
@@ -126,10 +112,11 @@ impl Missing {
             let member = members[missing.index];
             let name = member.common_name();
             match missing.pairs.as_slice() {
-                [] => missing
-                    .files
-                    .iter()
-                    .for_each(|file| report(&file.path, "the file")),
+                [] => {
+                    for file in &missing.files {
+                        report(&file.path, "the file");
+                    }
+                }
                 [Usage::Identity] => report(
                     &layout::certificate(org, member, Usage::Identity),
                     "the signing certificate",
@@ -158,7 +145,7 @@ impl Missing {
         self.check_names(org, problems);
         for authority in Usage::BOTH {
             let pair = found.authority(authority);
-            let place = Place::file(&request.store.path(&pair.path));
+            let place = request.store.place(&pair.path);
             if matches!(pair.pair, Pair::Missing) {
                 let mut pairs = found.members.iter().map(|member| member.pair(authority));
                 let Some(orphan) = pairs.find(|pair| pair.certificate().is_some()) else {
@@ -168,7 +155,7 @@ impl Missing {
                     "a CA of `{}` is missing, but certificates that it issued exist",
                     org.domain
                 );
-                let orphan = Place::file(&request.store.path(&orphan.path));
+                let orphan = request.store.place(&orphan.path);
                 problems.push(
                     Problem::new(Code::FK0308, message)
                         .at(&place)
@@ -198,14 +185,10 @@ impl Missing {
             );
             let missing = wanted
                 .iter()
-                .map(|member| layout::certificate(org, *member, authority));
-            let missing = missing.map(|path| Place::file(&request.store.path(&path)));
-            problems.push(
-                Problem::new(Code::FK0308, message)
-                    .at(&place)
-                    .at_all(missing)
-                    .help(help),
-            );
+                .map(|member| layout::certificate(org, *member, authority))
+                .map(|path| request.store.place(&path));
+            let problem = Problem::new(Code::FK0308, message).at(&place);
+            problems.push(problem.at_all(missing).help(help));
         }
     }
 
@@ -226,28 +209,17 @@ impl Missing {
 
     fn check_names(&self, org: &Org, problems: &mut Problems) {
         let members: Vec<Member<'_>> = Member::all(org).collect();
-        let mut report = |reason: String, place: &Place| {
-            problems.push(
-                Problem::new(Code::FK0314, reason)
-                    .at(place)
-                    .help("change the name in crypto-config.yaml"),
-            );
+        let mut report = |checked: Result<(), String>, place: &Place| {
+            if let Err(reason) = checked {
+                let help = "change the name in crypto-config.yaml";
+                problems.push(Problem::new(Code::FK0314, reason).at(place).help(help));
+            }
         };
-        let plain = |name: &str| match layout::is_plain(name) {
-            true => Ok(()),
-            false => Err(format!("`{name}` is not a valid folder name")),
-        };
-        for authority in &self.authorities {
-            let name = authority.ca_name(org);
-            let checks = [
-                plain(&org.domain),
-                plain(&name),
-                issue::check(&Profile::of_authority(org, *authority)),
-            ];
-            checks
-                .into_iter()
-                .filter_map(Result::err)
-                .for_each(|reason| report(reason, &org.place));
+        for &authority in &self.authorities {
+            let profile = Profile::of_authority(org, authority);
+            report(layout::check_name(&org.domain), &org.place);
+            report(layout::check_name(&authority.ca_name(org)), &org.place);
+            report(issue::check(&profile), &org.place);
         }
         for missing in &self.members {
             let member = members[missing.index];
@@ -255,14 +227,10 @@ impl Missing {
                 Member::Node(node) => &node.place,
                 Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => &org.place,
             };
-            let profiles = missing
-                .pairs
-                .iter()
-                .map(|usage| issue::check(&Profile::of_member(org, member, *usage)));
-            let checks = std::iter::once(plain(member.common_name())).chain(profiles);
-            checks
-                .filter_map(Result::err)
-                .for_each(|reason| report(reason, place));
+            report(layout::check_name(member.common_name()), place);
+            for &usage in &missing.pairs {
+                report(issue::check(&Profile::of_member(org, member, usage)), place);
+            }
         }
     }
 }

@@ -186,26 +186,21 @@ pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Check
     let found = found::read(network, store, problems)?;
     let without_ca = recorded::check(request, &found, problems)?;
     let missing = missing_of(network, &found);
-    let orgs = network
-        .orgs
-        .par_iter()
-        .zip(&found)
-        .zip(&missing)
-        .enumerate();
-    let of_orgs = orgs.filter(|(index, _)| !without_ca.contains(index)).map(
-        |(_, ((org, found), missing))| {
+    let of_orgs: Vec<Problems> = (&network.orgs, &found, &missing)
+        .into_par_iter()
+        .filter(|(org, ..)| !without_ca.contains(&org.id.index()))
+        .map(|(org, found, missing)| {
             let mut problems = Problems::new();
-            match request.policy.generate {
-                Generate::Never => missing.report(request, org, &mut problems),
-                Generate::Missing | Generate::InMemory => {
-                    missing.check(request, org, found, &mut problems)
-                }
+            if request.policy.generate == Generate::Never {
+                missing.report(request, org, &mut problems);
+            } else {
+                missing.check(request, org, found, &mut problems);
             }
             Check::new(request, org, found, missing).run(&mut problems);
             problems
-        },
-    );
-    for of_org in of_orgs.collect::<Vec<Problems>>() {
+        })
+        .collect();
+    for of_org in of_orgs {
         problems.append(of_org);
     }
     problems.stop_on_errors()?;
@@ -214,13 +209,10 @@ pub fn check<'a>(request: &Request<'a>, problems: &mut Problems) -> Result<Check
         found,
         missing,
     };
-    if checked.lacks_keys() {
+    if checked.lacks_keys() && store.generate().writes() {
         store.try_adding()?;
         for (org, missing) in network.orgs.iter().zip(&checked.missing) {
-            for dir in generate::made(org, missing)
-                .iter()
-                .filter(|_| store.generate().writes())
-            {
+            for dir in generate::made(org, missing) {
                 store.dir().writable(dir.as_ref())?;
             }
         }

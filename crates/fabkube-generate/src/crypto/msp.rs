@@ -3,8 +3,9 @@
 
 use super::armor;
 use super::certificate::{self, Certificate};
+use super::key::PrivateKey;
 use super::plan::Usage;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, SecretBytes};
 use fabkube_model::guard;
 use fabkube_model::store::{Generate, Store};
@@ -38,6 +39,30 @@ impl PemFile {
             .certificate
             .get_or_init(|| Certificate::parse(&self.bytes));
         read.as_ref().map_err(String::as_str)
+    }
+
+    fn holds_pem(&self) -> bool {
+        self.certificate().is_ok() || certificate::holds_pem(&self.bytes)
+    }
+
+    /// Reports a private key in this file of the folder `dir`, or that Fabric would skip the file.
+    fn check(&self, store: &Store, dir: &Path, problems: &mut Problems) {
+        let name = &self.name;
+        let path = dir.join(name);
+        check_public(store, &path, &self.bytes, problems);
+        if self.holds_pem() || name.starts_with('.') {
+            return;
+        }
+        let endings = [".pem", ".crt", ".cer", ".cert"];
+        let problem = if endings.iter().any(|ending| name.ends_with(ending)) {
+            Problem::new(Code::FK0306, format!("`{name}` contains no certificate"))
+                .help("restore the file from a backup, or delete it")
+        } else {
+            let message = format!("`{name}` is not a PEM file, so Fabric ignores it");
+            Problem::new(Code::FK0316, message)
+                .help("move it out of the folder; if it was a certificate, restore it")
+        };
+        problems.push(problem.at(&store.place(&path)));
     }
 }
 
@@ -73,7 +98,7 @@ impl MspFolder {
     /// Reads the folder `below` of a store, without its private keys. Missing folders count as
     /// empty.
     pub fn read(store: &Store, below: &Path, problems: &mut Problems) -> Result<Self, Stop> {
-        Reading::begin(store, below, Some(problems))?.folder(|_| true)
+        Self::read_folders(store, below, Some(problems), |_| true)
     }
 
     /// Reads a folder that configtx.yaml names. It can be anywhere, so only certificates and
@@ -82,21 +107,52 @@ impl MspFolder {
         let store = Store::new(Dir::anywhere(dir)?, Generate::Never);
         let mut msp = Self::read(&store, Path::new(""), problems)?;
         for (_, files) in msp.folders_mut() {
-            let public =
-                |file: PemFile| Some(PemFile::new(file.name, only_certificates(file.bytes)?));
-            *files = files.drain(..).filter_map(public).collect();
+            *files = files
+                .drain(..)
+                .filter_map(|file| Some(PemFile::new(file.name, only_certificates(file.bytes)?)))
+                .collect();
         }
         Ok(msp)
     }
 
     /// Like [`MspFolder::read`], but without reporting problems.
     pub fn read_unchecked(store: &Store, below: &Path) -> Result<Self, Stop> {
-        Reading::begin(store, below, None)?.folder(|_| true)
+        Self::read_folders(store, below, None, |_| true)
     }
 
     /// Reads only what defines administrators: `admincerts` and `config.yaml`. Reports no problems.
     pub fn read_administration(store: &Store, below: &Path) -> Result<Self, Stop> {
-        Reading::begin(store, below, None)?.folder(|folder| folder == "admincerts")
+        Self::read_folders(store, below, None, |folder| folder == "admincerts")
+    }
+
+    /// Reads `config.yaml`, and the files of the folders that are wanted.
+    fn read_folders(
+        store: &Store,
+        below: &Path,
+        mut problems: Option<&mut Problems>,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> Result<Self, Stop> {
+        // Listing the folder once is faster than looking for each of its seven possible folders.
+        let names = store.list(below)?;
+        let mut msp = Self::default();
+        for (folder, files) in msp.folders_mut() {
+            if !is_wanted(folder) || !names.iter().any(|name| name == folder) {
+                continue;
+            }
+            let dir = below.join(folder);
+            let read = |name: &str| store.read(&dir.join(name));
+            *files = read_files(store.list(&dir)?, read, PemFile::new)?;
+            if let Some(problems) = problems.as_deref_mut() {
+                for file in &*files {
+                    file.check(store, &dir, problems);
+                }
+            }
+            files.retain(PemFile::holds_pem);
+        }
+        if names.iter().any(|name| name == "config.yaml") {
+            msp.config = store.read(&below.join("config.yaml"))?;
+        }
+        Ok(msp)
     }
 
     /// The folder `msp` among public files, which are given by paths like `msp/cacerts/ca.pem`.
@@ -200,91 +256,18 @@ impl MspFolder {
         }
     }
 
+    /// Whether `admincerts` has this certificate.
+    pub(super) fn lists_admin(&self, certificate: &Certificate) -> bool {
+        let mut listed = self.admincerts.iter().flat_map(PemFile::certificate);
+        listed.any(|admin| admin.is_same_as(certificate))
+    }
+
     /// The certificates of CAs and administrators, with their folders.
     pub(super) fn certificates(&self) -> impl Iterator<Item = (&'static str, &PemFile)> {
-        let folders = self
-            .folders()
+        self.folders()
             .into_iter()
-            .filter(|(folder, _)| !["crls", "signcerts"].contains(folder));
-        folders.flat_map(|(folder, files)| files.iter().map(move |file| (folder, file)))
-    }
-}
-
-/// Reads one folder of a store.
-struct Reading<'a> {
-    store: &'a Store,
-    below: &'a Path,
-    /// Listing the folder once is faster than looking for each of its seven possible folders.
-    names: Vec<String>,
-    /// `None` if problems are not to be reported.
-    problems: Option<&'a mut Problems>,
-}
-
-impl<'a> Reading<'a> {
-    fn begin(
-        store: &'a Store,
-        below: &'a Path,
-        problems: Option<&'a mut Problems>,
-    ) -> Result<Self, Stop> {
-        Ok(Self {
-            store,
-            below,
-            names: store.list(below)?,
-            problems,
-        })
-    }
-
-    fn has(&self, name: &str) -> bool {
-        self.names.iter().any(|other| other == name)
-    }
-
-    /// `config.yaml`, and the files of the folders that are wanted.
-    fn folder(mut self, is_wanted: impl Fn(&str) -> bool) -> Result<MspFolder, Stop> {
-        let mut msp = MspFolder::default();
-        for (folder, files) in msp.folders_mut() {
-            if is_wanted(folder) && self.has(folder) {
-                *files = self.files(folder)?;
-            }
-        }
-        if self.has("config.yaml") {
-            msp.config = self.store.read(&self.below.join("config.yaml"))?;
-        }
-        Ok(msp)
-    }
-
-    fn files(&mut self, folder: &str) -> Result<Vec<PemFile>, Stop> {
-        let dir = self.below.join(folder);
-        let names = self.store.list(&dir)?;
-        let read = |name: &str| self.store.read(&dir.join(name));
-        let mut found = files(names, read, PemFile::new)?;
-        found.retain(|file| {
-            let holds = file.certificate().is_ok() || certificate::holds_pem(&file.bytes);
-            let Some(problems) = self.problems.as_deref_mut() else {
-                return holds;
-            };
-            check_public(self.store, &dir.join(&file.name), &file.bytes, problems);
-            if !holds && !file.name.starts_with('.') {
-                let place = Place::file(&self.store.path(&dir.join(&file.name)));
-                let is_certificate = [".pem", ".crt", ".cer", ".cert"]
-                    .iter()
-                    .any(|end| file.name.ends_with(end));
-                let (code, what, help) = if is_certificate {
-                    let help = "restore the file from a backup, or delete it";
-                    (Code::FK0306, "contains no certificate", help)
-                } else {
-                    let help = "move it out of the folder; if it was a certificate, restore it";
-                    (
-                        Code::FK0316,
-                        "is not a PEM file, so Fabric ignores it",
-                        help,
-                    )
-                };
-                let message = format!("`{}` {what}", file.name);
-                problems.push(Problem::new(code, message).at(&place).help(help));
-            }
-            holds
-        });
-        Ok(found)
+            .filter(|(folder, _)| !["crls", "signcerts"].contains(folder))
+            .flat_map(|(folder, files)| files.iter().map(move |file| (folder, file)))
     }
 }
 
@@ -297,43 +280,35 @@ pub fn only_certificates(bytes: Vec<u8>) -> Option<Vec<u8>> {
         .filter(|block| ["CERTIFICATE", "X509 CRL"].contains(&block.tag()))
         .map(|block| armor::write(block.tag(), block.contents()))
         .collect();
-    let is_visible = |byte: &&u8| !byte.is_ascii_whitespace();
     if public.is_empty() {
         None
-    } else if bytes
-        .iter()
-        .filter(is_visible)
-        .eq(public.as_bytes().iter().filter(is_visible))
-    {
+    } else if visible(&bytes).eq(visible(public.as_bytes())) {
         Some(bytes)
     } else {
         Some(public.into_bytes())
     }
 }
 
+fn visible(bytes: &[u8]) -> impl Iterator<Item = &u8> {
+    bytes.iter().filter(|byte| !byte.is_ascii_whitespace())
+}
+
 /// Splits a file into one file per certificate, because Fabric reads only the first certificate of
 /// each file.
 pub(super) fn split(path: &Path, bytes: &[u8]) -> Vec<PemFile> {
-    let blocks: Vec<_> = pem::parse_many(bytes)
-        .unwrap_or_default()
-        .into_iter()
-        .filter(|block| block.tag() == "CERTIFICATE")
-        .collect();
+    let mut blocks = pem::parse_many(bytes).unwrap_or_default();
+    blocks.retain(|block| block.tag() == "CERTIFICATE");
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-    let name = |index: usize| {
-        if blocks.len() > 1 {
-            format!("{stem}-{}.pem", index + 1)
-        } else {
-            format!("{stem}.pem")
-        }
-    };
-    let file = |(index, block): (usize, &pem::Pem)| {
-        PemFile::new(
-            name(index),
-            armor::write("CERTIFICATE", block.contents()).into_bytes(),
-        )
-    };
-    blocks.iter().enumerate().map(file).collect()
+    let mut files = Vec::new();
+    for (number, block) in (1..).zip(&blocks) {
+        let name = match blocks.len() {
+            1 => format!("{stem}.pem"),
+            _ => format!("{stem}-{number}.pem"),
+        };
+        let text = armor::write("CERTIFICATE", block.contents());
+        files.push(PemFile::new(name, text.into_bytes()));
+    }
+    files
 }
 
 /// A file of a folder with private keys, which may also be a certificate. Its memory is wiped.
@@ -347,34 +322,39 @@ pub(super) struct SecretFile {
 /// them reports that, and existing files are never replaced. A certificate that we may not read is
 /// an error, because its CA would seem to be missing.
 pub(super) fn files_with_keys(store: &Store, dir: &Path) -> Result<Vec<SecretFile>, Stop> {
-    let is_certificate = |name: &str| {
-        [".pem", ".crt", ".cer"]
-            .iter()
-            .any(|ending| name.ends_with(ending))
-    };
+    let endings = [".pem", ".crt", ".cer"];
     let names = match store.list(dir) {
         Err(error) if error.is_denied() => return Ok(Vec::new()),
         names => names?,
     };
     let read = |name: &str| match store.read_secret(&dir.join(name)) {
-        Err(error) if error.is_denied() && !is_certificate(name) => Ok(None),
+        Err(error) if error.is_denied() && !endings.iter().any(|end| name.ends_with(end)) => {
+            Ok(None)
+        }
         read => read,
     };
-    files(names, read, |name, bytes| SecretFile { name, bytes })
+    read_files(names, read, |name, bytes| SecretFile { name, bytes })
 }
 
-/// The files (not folders) among these names.
-fn files<B, F>(
+/// The readable private keys in a folder.
+pub(super) fn private_keys(store: &Store, dir: &Path) -> Result<Vec<PrivateKey>, Stop> {
+    let files = files_with_keys(store, dir)?;
+    let contents = files.iter().map(|file| file.bytes.expose());
+    Ok(contents.filter_map(PrivateKey::parse).collect())
+}
+
+/// Reads the files (not folders) among these names.
+fn read_files<B, F>(
     names: Vec<String>,
     read: impl Fn(&str) -> Result<Option<B>, fs::Error>,
     file: impl Fn(String, B) -> F,
 ) -> Result<Vec<F>, Stop> {
     let mut found = Vec::new();
-    // Skip unfinished files of a killed run.
-    for name in names
-        .into_iter()
-        .filter(|name| !name.starts_with(fs::TEMPORARY))
-    {
+    for name in names {
+        // Skip unfinished files of a killed run.
+        if name.starts_with(fs::TEMPORARY) {
+            continue;
+        }
         match read(&name) {
             Ok(Some(bytes)) => found.push(file(name, bytes)),
             Ok(None) => {}
@@ -392,7 +372,7 @@ pub(super) fn check_public(store: &Store, path: &Path, bytes: &[u8], problems: &
                        published with the certificate";
         problems.push(
             Problem::new(Code::FK0362, message)
-                .at(&Place::file(&store.path(path)))
+                .at(&store.place(path))
                 .help(
                     "move the key into its own file; if others already have copies of this file, \
                      the key is compromised",

@@ -52,50 +52,39 @@ impl OuConfig {
 
     /// The effective node OUs: those with a name, or none if NodeOUs are not enabled.
     pub(super) fn roles(&self) -> Vec<(OuRole, &OuIdentifier)> {
-        let Some(NodeOus {
-            enable: Some(true),
-            client,
-            peer,
-            admin,
-            orderer,
-        }) = &self.node_ous
-        else {
-            return Vec::new();
+        let ous = match &self.node_ous {
+            Some(ous) if ous.enable == Some(true) => ous,
+            _ => return Vec::new(),
         };
         [
-            (OuRole::Client, client),
-            (OuRole::Peer, peer),
-            (OuRole::Admin, admin),
-            (OuRole::Orderer, orderer),
+            (OuRole::Client, &ous.client),
+            (OuRole::Peer, &ous.peer),
+            (OuRole::Admin, &ous.admin),
+            (OuRole::Orderer, &ous.orderer),
         ]
         .into_iter()
         .filter_map(|(role, identifier)| Some((role, identifier.as_ref()?)))
         .filter(|(_, identifier)| !identifier.name().is_empty())
         .collect()
     }
-}
 
-impl OuConfig {
     /// The file for an MSP in which the CA at this path issues identities too. A role can name only
     /// one CA, so it names none.
     pub(super) fn with_second_ca(&self, path: &str) -> Vec<u8> {
-        let units = self.organizational_unit_identifiers.iter().flatten();
-        let units = units.flat_map(|unit| {
-            [unit.path(), path].map(
-                |path| json!({"Certificate": path, "OrganizationalUnitIdentifier": unit.name()}),
-            )
-        });
+        let mut units = Vec::new();
+        for unit in self.organizational_unit_identifiers.iter().flatten() {
+            let name = unit.name();
+            for path in [unit.path(), path] {
+                units.push(json!({"Certificate": path, "OrganizationalUnitIdentifier": name}));
+            }
+        }
         let mut roles = json!({"Enable": self.has_node_ous()});
         for (role, unit) in self.roles() {
             roles[format!("{role:?}OUIdentifier")] =
                 json!({"OrganizationalUnitIdentifier": unit.name()});
         }
-        let units: Vec<_> = units.collect();
-        format!(
-            "OrganizationalUnitIdentifiers: {}\nNodeOUs: {roles}\n",
-            json!(units)
-        )
-        .into_bytes()
+        let units = json!(units);
+        format!("OrganizationalUnitIdentifiers: {units}\nNodeOUs: {roles}\n").into_bytes()
     }
 }
 

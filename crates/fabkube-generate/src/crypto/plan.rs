@@ -107,10 +107,12 @@ impl<'a> Member<'a> {
     /// Whether the network cannot do without it: it is a node, or the administrator as whom fabkube
     /// acts.
     pub fn is_essential(self) -> bool {
-        matches!(
-            self,
-            Member::Node(_) | Member::User(User { admin: true, .. })
-        )
+        matches!(self, Member::Node(_)) || self.is_admin()
+    }
+
+    /// Whether it is the org's `Admin`.
+    pub fn is_admin(self) -> bool {
+        matches!(self, Member::User(user) if user.admin)
     }
 
     /// Whether a name on the command line means it.
@@ -227,14 +229,15 @@ impl Profile {
             (Usage::Tls, Member::FabricCa(ca)) => (Purpose::Tls, ca.sans.clone()),
             (Usage::Tls, Member::Chaincode(server)) => (Purpose::Tls, server.sans.clone()),
         };
-        let named = member.named().filter(|_| usage == Usage::Identity);
+        let attributes = match (usage, member.named()) {
+            (Usage::Identity, Some(user)) => user.attributes.clone(),
+            _ => BTreeMap::new(),
+        };
         Self {
             subject: subject(org, own),
             purpose,
             sans,
-            attributes: named
-                .map(|user| user.attributes.clone())
-                .unwrap_or_default(),
+            attributes,
             lifetime: org.ca.lifetime,
         }
     }

@@ -3,10 +3,10 @@
 
 use super::found::{FoundOrg, Pair};
 use super::layout;
-use super::plan::{Member, Usage};
+use super::plan::Usage;
 use super::{PinnedKey, Request, Rooted};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::lock;
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::lock::{self, OrgLock};
 use fabkube_model::network::{Org, OrgKind, Role};
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
@@ -50,8 +50,10 @@ fn check_rooted(
     problems: &mut Problems,
 ) -> bool {
     let org = request.network.org(rooted.org);
-    let gone = |authority: &Usage| matches!(found.authority(*authority).pair, Pair::Missing);
-    let Some(authority) = Usage::BOTH.into_iter().find(gone) else {
+    let Some(authority) = Usage::BOTH
+        .into_iter()
+        .find(|&usage| matches!(found.authority(usage).pair, Pair::Missing))
+    else {
         return true;
     };
     let message = format!(
@@ -61,9 +63,7 @@ fn check_rooted(
     problems.push(
         Problem::new(Code::FK0407, message)
             .at(&rooted.place)
-            .at(&Place::file(
-                &request.store.path(&layout::authority_dir(org, authority)),
-            ))
+            .at(&request.store.place(&layout::authority_dir(org, authority)))
             .help(
                 "restore the CA from a backup, because the channel accepts no other CA; if the \
                  keys are in another folder, add `--crypto-dir DIR`; to start a new network, move \
@@ -78,7 +78,7 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
     let Some(known) = request.lock.orgs.get(&lock::key(&org.dir())) else {
         return true;
     };
-    let place = |below: &Path| Place::file(&request.store.path(below));
+    let store = request.store;
     let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
     if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
         let message = format!("a CA of `{}` was only partly replaced", org.domain);
@@ -105,13 +105,10 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
             continue;
         }
         // An MSP may contain several CAs: the recorded one need not be the one that issues.
-        let is_here = || {
-            found
-                .authorities(authority)
-                .iter()
-                .any(|certificate| &certificate.key_fingerprint == remembered)
-        };
-        if here.is_some() && found.msp_knows_issuer(authority) && is_here() {
+        if here.is_some()
+            && found.msp_knows_issuer(authority)
+            && found.has_authority(authority, remembered)
+        {
             continue;
         }
         if here.is_none() {
@@ -126,7 +123,7 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
                         new network, use `--new-network`";
             problems.push(
                 Problem::new(Code::FK0302, message)
-                    .at(&place(&dir))
+                    .at(&store.place(&dir))
                     .help(help),
             );
             return false;
@@ -137,7 +134,7 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
         );
         problems.push(
             Problem::new(Code::FK0303, message)
-                .at(&place(&pair.path))
+                .at(&store.place(&pair.path))
                 .help(
                     "if a colleague has replaced the CA, get their `fabkube.lock`; otherwise, \
                      restore the org's folders `ca`, `tlsca` and `msp` from a backup; to start a \
@@ -145,6 +142,14 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
                 ),
         );
     }
+    problems.extend(changed_consenters(store, org, found, known));
+    problems.extend(changed_admin(store, org, found, known));
+    true
+}
+
+/// The problems of consenters whose keys are not the recorded ones.
+fn changed_consenters(store: &Store, org: &Org, found: &FoundOrg, known: &OrgLock) -> Vec<Problem> {
+    let mut problems = Vec::new();
     let of_consenters = [
         (PinnedKey::Tls, Usage::Tls, &known.consenters),
         (PinnedKey::Signing, Usage::Identity, &known.signers),
@@ -167,7 +172,7 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
                     Code::FK0304,
                     format!("the {} of the consenter `{name}` {what}", key.as_str()),
                 )
-                .at(&place(&pair.path))
+                .at(&store.place(&pair.path))
                 .help(format!(
                     "restore the certificate and its key from a backup, because the channel \
                      identifies the orderer by them; if they are lost or have leaked, run \
@@ -176,26 +181,27 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
             );
         }
     }
-    let mut members = Member::all(org).zip(&found.members);
-    if let Some((admin, found)) =
-        members.find(|(member, _)| matches!(member, Member::User(user) if user.admin))
-        && !known.admin.is_empty()
-        && !found.identity.is_broken()
-        && found.identity.fingerprint().as_ref() != Some(&known.admin)
-    {
-        let message = format!(
-            "the key of `{}` in `fabkube.lock` was not found, but can still be used",
-            admin.common_name()
-        );
-        let help = "if somebody else may have the old key, revoke its certificate: `fabkube \
-                    crypto revoke FILE`";
-        problems.push(
-            Problem::new(Code::FK0372, message)
-                .at(&place(&found.identity.path))
-                .help(help),
-        );
+    problems
+}
+
+/// The problem of an `Admin` whose key is not the recorded one.
+fn changed_admin(store: &Store, org: &Org, found: &FoundOrg, known: &OrgLock) -> Option<Problem> {
+    let (admin, found) = found
+        .members_of(org)
+        .find(|(member, _)| member.is_admin())?;
+    let pair = &found.identity;
+    let is_same = pair.fingerprint().as_ref() == Some(&known.admin);
+    if known.admin.is_empty() || pair.is_broken() || is_same {
+        return None;
     }
-    true
+    let message = format!(
+        "the key of `{}` in `fabkube.lock` was not found, but can still be used",
+        admin.common_name()
+    );
+    let help = "if somebody else may have the old key, revoke its certificate: `fabkube crypto \
+                revoke FILE`";
+    let place = store.place(&pair.path);
+    Some(Problem::new(Code::FK0372, message).at(&place).help(help))
 }
 
 fn check_pinned(
@@ -203,40 +209,32 @@ fn check_pinned(
     found: &[FoundOrg],
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let orgs = request.network.orgs.iter().zip(found);
-    let orderers = orgs
-        .flat_map(|(org, found)| org.nodes.iter().zip(&found.members))
-        .filter(|(n, _)| n.role == Role::Orderer);
-    if orderers
-        .clone()
-        .any(|(_, member)| member.tls.is_broken() || member.identity.is_broken())
-    {
-        return Ok(());
+    let mut here = BTreeSet::new();
+    for (org, found) in request.network.orgs.iter().zip(found) {
+        for (node, member) in org.nodes.iter().zip(&found.members) {
+            if node.role != Role::Orderer {
+                continue;
+            }
+            if member.tls.is_broken() || member.identity.is_broken() {
+                return Ok(());
+            }
+            here.extend(member.tls.fingerprint());
+            here.extend(member.identity.fingerprint());
+        }
     }
+    for org in request.lock.orgs.values() {
+        here.extend(org.replaced.iter().cloned());
+    }
+
+    let mut gone: Vec<_> = request.pinned.iter().collect();
+    gone.retain(|pinned| !here.contains(&pinned.fingerprint));
     let is_reported = problems.iter().any(|problem| problem.code == Code::FK0304);
-    let replaced = request
-        .lock
-        .orgs
-        .values()
-        .flat_map(|org| org.replaced.iter().cloned());
-    let here: BTreeSet<String> = orderers
-        .flat_map(|(_, member)| [member.tls.fingerprint(), member.identity.fingerprint()])
-        .flatten()
-        .chain(replaced)
-        .collect();
-    let gone: Vec<_> = request
-        .pinned
-        .iter()
-        .filter(|pinned| !here.contains(&pinned.fingerprint))
-        .collect();
     if gone.is_empty() || is_reported {
         return Ok(());
     }
     let strays = strays(request.store)?;
-    for pinned in gone
-        .into_iter()
-        .filter(|pinned| !strays.contains(&pinned.fingerprint))
-    {
+    gone.retain(|pinned| !strays.contains(&pinned.fingerprint));
+    for pinned in gone {
         problems.push(
             Problem::new(
                 Code::FK0305,

@@ -19,9 +19,10 @@ pub(super) struct List {
 impl List {
     /// Fails with the reason why Fabric would refuse the MSP, or all its members.
     pub fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
-        let der = match bytes.starts_with(b"-----BEGIN X509 CRL") {
-            true => pem::parse(bytes).map_err(|_| "is damaged")?.into_contents(),
-            false => bytes.to_vec(),
+        let der = if bytes.starts_with(b"-----BEGIN X509 CRL") {
+            pem::parse(bytes).map_err(|_| "is damaged")?.into_contents()
+        } else {
+            bytes.to_vec()
         };
         let (_, list) = CertificateRevocationList::from_der(&der)
             .map_err(|_| "is damaged, or does not begin with `-----BEGIN X509 CRL-----`")?;
@@ -48,10 +49,10 @@ impl List {
 
     /// Whether this CA has issued it.
     pub fn is_from(&self, authority: &Certificate) -> Signed {
-        match authority.subject_key_id.as_ref() == Some(&self.authority_key_id) {
-            true => self.signature.made_by(authority),
-            false => Signed::No,
+        if authority.subject_key_id.as_ref() != Some(&self.authority_key_id) {
+            return Signed::No;
         }
+        self.signature.made_by(authority)
     }
 }
 
@@ -70,22 +71,18 @@ impl Revocations {
     pub fn of(msp: &MspFolder) -> Self {
         let mut all = Self::default();
         for file in &msp.crls {
-            let verified = List::parse(&file.bytes).ok().and_then(|list| {
-                let mut authorities = msp.issuers(Usage::Identity);
-                Some((
-                    authorities.find(|authority| list.is_from(authority) == Signed::Yes)?,
-                    list,
-                ))
-            });
-            let Some((authority, list)) = verified else {
+            let mut authorities = msp.issuers(Usage::Identity);
+            if let Ok(list) = List::parse(&file.bytes)
+                && let Some(authority) = authorities.find(|ca| list.is_from(ca) == Signed::Yes)
+            {
+                for serial in list.serials {
+                    all.serials
+                        .entry(serial)
+                        .or_default()
+                        .push(authority.clone());
+                }
+            } else {
                 all.unverified.push(file.bytes.clone());
-                continue;
-            };
-            for serial in list.serials {
-                all.serials
-                    .entry(serial)
-                    .or_default()
-                    .push(authority.clone());
             }
         }
         all

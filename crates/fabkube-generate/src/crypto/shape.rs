@@ -11,11 +11,21 @@ use super::plan::{Member, Usage};
 use fabkube_model::network::{NodeOus, Org};
 use std::path::{Path, PathBuf};
 
+/// The files of one folder, by name.
+type Files = Vec<(String, Content)>;
+
+fn as_found(files: &[PemFile]) -> Files {
+    files
+        .iter()
+        .map(|file| (file.name.clone(), Content::Bytes(file.bytes.clone())))
+        .collect()
+}
+
 /// The public files of an org's MSPs: those of the org's own MSP, as it is or will be.
 pub(super) struct Shape {
     /// The root CAs and the intermediate CAs for each of [`Usage::BOTH`].
-    authorities: [[Vec<(String, Content)>; 2]; 2],
-    admincerts: Vec<(String, Content)>,
+    authorities: [[Files; 2]; 2],
+    admincerts: Files,
     config: Option<Content>,
     /// The TLS CA, and the CAs above it.
     tls_ca: Content,
@@ -26,12 +36,6 @@ pub(super) struct Shape {
 impl Shape {
     /// Folders that another tool has filled do not change.
     pub fn of(org: &Org, found: &FoundOrg) -> Self {
-        let as_found = |files: &[PemFile]| {
-            files
-                .iter()
-                .map(|file| (file.name.clone(), Content::Bytes(file.bytes.clone())))
-                .collect::<Vec<_>>()
-        };
         let msp = &found.msp;
         let mut shape = Self {
             authorities: Usage::BOTH
@@ -43,10 +47,7 @@ impl Shape {
         };
         let [signing, tls] = Usage::BOTH.map(|authority| Line::of(org, found, authority));
         if tls.certificates.len() > 1 {
-            let blocks = tls
-                .certificates
-                .iter()
-                .map(|(_, certificate)| certificate.block());
+            let blocks = tls.certificates.iter().map(|(_, ca)| ca.block());
             shape.tls_ca = Content::Bytes(blocks.collect::<String>().into_bytes());
         }
         if signing.place(msp).is_none() {
@@ -65,22 +66,21 @@ impl Shape {
             }
             *lists = line.contents();
             for ((folder, _), contents) in msp.authorities(line.authority).into_iter().zip(lists) {
-                contents
-                    .iter()
-                    .for_each(|(name, content)| add(Path::new(folder).join(name), content));
+                for (name, content) in contents {
+                    add(Path::new(folder).join(name), content);
+                }
             }
         }
         if shape.config.is_none() && shape.admincerts.is_empty() {
-            let admin = Member::all(org)
-                .position(|member| matches!(member, Member::User(user) if user.admin));
             if org.node_ous.has_roles(org.kind) {
                 let config = node_ous_config(org, found, &signing);
                 let content = Content::Bytes(config.into_bytes());
                 add(PathBuf::from("config.yaml"), &content);
                 shape.config = Some(content);
             }
-            if let (true, Some(index), Some(user)) =
-                (org.node_ous.lists_admins(), admin, org.admin())
+            if org.node_ous.lists_admins()
+                && let Some(index) = Member::all(org).position(Member::is_admin)
+                && let Some(user) = org.admin()
             {
                 let name = layout::certificate_name(&user.common_name);
                 add(Path::new("admincerts").join(&name), &Content::Member(index));
@@ -124,9 +124,9 @@ impl Shape {
             .flat_map(|authority| msp.authorities(authority));
         for ((folder, here), wanted) in here.zip(self.authorities.iter().flatten()) {
             if here.is_empty() {
-                wanted
-                    .iter()
-                    .for_each(|(name, content)| add(Path::new(folder).join(name), content));
+                for (name, content) in wanted {
+                    add(Path::new(folder).join(name), content);
+                }
             }
         }
         if msp.config.is_none() && msp.admincerts.is_empty() {
@@ -162,13 +162,14 @@ impl Line {
     fn of(org: &Org, found: &FoundOrg, authority: Usage) -> Self {
         let name = layout::certificate_name(&authority.ca_name(org));
         let FoundAuthority { pair, above } = found.with_above(authority);
-        let files = found
+        let others = found
             .msp
             .authorities(authority)
             .into_iter()
-            .flat_map(|(_, files)| files);
-        let of_file = |file: &PemFile| Some((file.name.clone(), file.certificate().ok()?.clone()));
-        let others = files.chain(above).filter_map(of_file).collect();
+            .flat_map(|(_, files)| files)
+            .chain(above)
+            .filter_map(|file| Some((file.name.clone(), file.certificate().ok()?.clone())))
+            .collect();
         let own = pair.certificate().map(|own| (name.clone(), own.clone()));
         Self {
             name,
@@ -190,51 +191,33 @@ impl Line {
             };
             return Some(format!("{folder}/{}", self.name));
         }
-        let own = self
-            .certificates
-            .first()
-            .filter(|_| self.issues)
-            .map(|(_, own)| own);
-        let is_own = |file: &&PemFile| {
-            own.is_some_and(|own| {
-                file.certificate()
-                    .is_ok_and(|certificate| certificate.der == own.der)
-            })
-        };
-        let of = |files: &[PemFile], folder| {
-            files
-                .iter()
-                .find(is_own)
-                .map(|file| format!("{folder}/{}", file.name))
-        };
-        let by_name = || {
-            roots
-                .iter()
-                .any(|file| file.name == self.name)
-                .then(|| format!("{root_folder}/{}", self.name))
-        };
-        of(roots, root_folder)
-            .or_else(|| of(others, other_folder))
-            .or_else(by_name)
+        if self.issues
+            && let Some((_, own)) = self.certificates.first()
+        {
+            for (folder, files) in msp.authorities(self.authority) {
+                for file in files {
+                    if file.certificate().is_ok_and(|ca| ca.der == own.der) {
+                        return Some(format!("{folder}/{}", file.name));
+                    }
+                }
+            }
+        }
+        let by_name = roots.iter().find(|file| file.name == self.name)?;
+        Some(format!("{root_folder}/{}", by_name.name))
     }
 
     /// The files for the folder of root CAs, and those for the folder of intermediate CAs.
-    fn contents(&self) -> [Vec<(String, Content)>; 2] {
-        let mut contents: Vec<(String, Content)> = self
-            .certificates
-            .iter()
-            .enumerate()
-            .map(|(index, (name, certificate))| match index {
-                // A file with a whole chain is reduced to its first certificate by the next case.
-                0 if msp::split(Path::new(name), &certificate.pem).len() == 1 => {
-                    (self.name.clone(), Content::Authority(self.authority))
-                }
-                _ => (
-                    name.clone(),
-                    Content::Bytes(certificate.block().into_bytes()),
-                ),
-            })
-            .collect();
+    fn contents(&self) -> [Files; 2] {
+        let mut contents = Files::new();
+        for (name, certificate) in &self.certificates {
+            // The CA's own file is copied as it is, unless it contains a whole chain.
+            if contents.is_empty() && msp::split(Path::new(name), &certificate.pem).len() == 1 {
+                contents.push((self.name.clone(), Content::Authority(self.authority)));
+            } else {
+                let block = certificate.block().into_bytes();
+                contents.push((name.clone(), Content::Bytes(block)));
+            }
+        }
         let root = contents
             .pop()
             .unwrap_or_else(|| (self.name.clone(), Content::Authority(self.authority)));
@@ -246,24 +229,32 @@ impl Line {
 pub(super) fn with_node_ous(org: &Org, found: &FoundOrg) -> String {
     let old = String::from_utf8_lossy(found.msp.config.as_deref().unwrap_or_default());
     let mut is_other = true;
-    let others = old.lines().filter(|line| {
+    let mut others = String::new();
+    for line in old.lines() {
         if line.starts_with(char::is_alphabetic) {
             is_other = !line.starts_with("NodeOUs:");
         }
-        is_other
-    });
-    let others: String = others.map(|line| format!("{line}\n")).collect();
+        if is_other {
+            others.extend([line, "\n"]);
+        }
+    }
     others + &node_ous_config(org, found, &Line::of(org, found, Usage::Identity))
 }
 
 /// `config.yaml` as cryptogen 2.5 writes it, with the path of the CA that issues identities. If the
 /// MSP does not contain it, or other CAs issue identities too, any CA of the MSP may give roles.
 fn node_ous_config(org: &Org, found: &FoundOrg, issuer: &Line) -> String {
-    let ca = issuer.place(&found.msp).filter(|_| {
-        let line = &issuer.certificates;
-        let mut known = found.msp.issuers(Usage::Identity);
-        known.all(|known| line.iter().any(|(_, ca)| ca.is_same_as(known)))
+    let mut known = found.msp.issuers(Usage::Identity);
+    let is_only_issuer = known.all(|known| {
+        issuer
+            .certificates
+            .iter()
+            .any(|(_, ca)| ca.is_same_as(known))
     });
+    let certificate = match issuer.place(&found.msp) {
+        Some(path) if is_only_issuer => format!("    Certificate: {path}\n"),
+        _ => String::new(),
+    };
     let roles = [
         ("Client", "client"),
         ("Peer", "peer"),
@@ -277,7 +268,7 @@ fn node_ous_config(org: &Org, found: &FoundOrg, issuer: &Line) -> String {
     let mut text = "NodeOUs:\n  Enable: true\n".to_owned();
     for (name, unit) in roles.into_iter().take(read) {
         text += &format!("  {name}OUIdentifier:\n");
-        text.extend(ca.iter().map(|ca| format!("    Certificate: {ca}\n")));
+        text += &certificate;
         text += &format!("    OrganizationalUnitIdentifier: {unit}\n");
     }
     text

@@ -51,13 +51,8 @@ impl PublicKeyData for PublicKey {
 }
 
 /// A key that signs certificates. ring's copy of it is freed without being wiped.
-pub(super) struct Signer {
-    pair: Pair,
-    algorithm: Algorithm,
-}
-
-enum Pair {
-    Ecdsa(EcdsaKeyPair),
+pub(super) enum Signer {
+    Ecdsa(EcdsaKeyPair, Algorithm),
     Ed25519(Ed25519KeyPair),
     Rsa(Box<RsaKeyPair>),
 }
@@ -70,66 +65,59 @@ impl Signer {
     }
 
     fn of_der(der: &[u8], encoding: Encoding) -> Option<Self> {
-        use Algorithm::{EcdsaP256, EcdsaP384, Ed25519, Rsa};
-        let of_pkcs8 = |der: &[u8]| {
-            let ecdsa = |signing, algorithm| {
-                let pair = EcdsaKeyPair::from_pkcs8(signing, der, &SystemRandom::new()).ok()?;
-                Some((Pair::Ecdsa(pair), algorithm))
-            };
-            let ed25519 = || {
-                let pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der).ok()?;
-                Some((Pair::Ed25519(pair), Ed25519))
-            };
-            let rsa = || Some((Pair::Rsa(Box::new(RsaKeyPair::from_pkcs8(der).ok()?)), Rsa));
-            ecdsa(&ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaP256)
-                .or_else(|| ecdsa(&ECDSA_P384_SHA384_ASN1_SIGNING, EcdsaP384))
-                .or_else(ed25519)
-                .or_else(rsa)
-        };
-        // ring requires the public key inside, which some tools omit.
-        let completed = |key: p256::SecretKey| {
-            key.to_pkcs8_der()
-                .ok()
-                .and_then(|der| of_pkcs8(der.as_bytes()))
-        };
-        let (pair, algorithm) = match encoding {
-            Encoding::Pkcs8 => {
-                of_pkcs8(der).or_else(|| completed(p256::SecretKey::from_pkcs8_der(der).ok()?))?
-            }
+        match encoding {
+            Encoding::Pkcs8 => Self::of_pkcs8(der)
+                .or_else(|| Self::of_p256(&p256::SecretKey::from_pkcs8_der(der).ok()?)),
             Encoding::Sec1 => match p256::SecretKey::from_sec1_der(der) {
-                Ok(key) => completed(key)?,
-                Err(_) => of_pkcs8(&p384_in_pkcs8(der)?)?,
+                Ok(key) => Self::of_p256(&key),
+                Err(_) => Self::of_pkcs8(&p384_in_pkcs8(der)?),
             },
-            Encoding::Pkcs1 => (Pair::Rsa(Box::new(RsaKeyPair::from_der(der).ok()?)), Rsa),
-        };
-        Some(Self { pair, algorithm })
+            Encoding::Pkcs1 => Some(Self::Rsa(Box::new(RsaKeyPair::from_der(der).ok()?))),
+        }
+    }
+
+    fn of_pkcs8(der: &[u8]) -> Option<Self> {
+        for (signing, algorithm) in [
+            (&ECDSA_P256_SHA256_ASN1_SIGNING, Algorithm::EcdsaP256),
+            (&ECDSA_P384_SHA384_ASN1_SIGNING, Algorithm::EcdsaP384),
+        ] {
+            if let Ok(pair) = EcdsaKeyPair::from_pkcs8(signing, der, &SystemRandom::new()) {
+                return Some(Self::Ecdsa(pair, algorithm));
+            }
+        }
+        if let Ok(pair) = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der) {
+            return Some(Self::Ed25519(pair));
+        }
+        Some(Self::Rsa(Box::new(RsaKeyPair::from_pkcs8(der).ok()?)))
+    }
+
+    /// Encodes the key again, because ring requires the public key inside, which some tools omit.
+    fn of_p256(key: &p256::SecretKey) -> Option<Self> {
+        Self::of_pkcs8(key.to_pkcs8_der().ok()?.as_bytes())
     }
 
     fn public(&self) -> PublicKey {
-        let bytes = match &self.pair {
-            Pair::Ecdsa(pair) => pair.public_key().as_ref().to_vec(),
-            Pair::Ed25519(pair) => pair.public_key().as_ref().to_vec(),
-            Pair::Rsa(pair) => pair.public_key().as_ref().to_vec(),
+        let (algorithm, bytes) = match self {
+            Self::Ecdsa(pair, algorithm) => (*algorithm, pair.public_key().as_ref().to_vec()),
+            Self::Ed25519(pair) => (Algorithm::Ed25519, pair.public_key().as_ref().to_vec()),
+            Self::Rsa(pair) => (Algorithm::Rsa, pair.public_key().as_ref().to_vec()),
         };
-        PublicKey {
-            algorithm: self.algorithm,
-            bytes,
-        }
+        PublicKey { algorithm, bytes }
     }
 
     /// A signature for a certificate. ECDSA signatures are low-S, as Fabric requires.
     pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
         let failed = |_| Stop::Internal("could not sign a certificate".to_owned());
         let random = SystemRandom::new();
-        match &self.pair {
-            Pair::Ecdsa(pair) => loop {
+        match self {
+            Self::Ecdsa(pair, algorithm) => loop {
                 let signature = pair.sign(&random, message).map_err(failed)?;
-                if let Some(signature) = low_s(self.algorithm, signature.as_ref()) {
+                if let Some(signature) = low_s(*algorithm, signature.as_ref()) {
                     return Ok(signature);
                 }
             },
-            Pair::Ed25519(pair) => Ok(pair.sign(message).as_ref().to_vec()),
-            Pair::Rsa(pair) => {
+            Self::Ed25519(pair) => Ok(pair.sign(message).as_ref().to_vec()),
+            Self::Rsa(pair) => {
                 let mut signature = vec![0; pair.public().modulus_len()];
                 pair.sign(&RSA_PKCS1_SHA256, &random, message, &mut signature)
                     .map_err(failed)?;
@@ -189,7 +177,8 @@ fn low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
         let signature = signature.normalize_s().unwrap_or(signature);
         return Some(signature.to_der().as_bytes().to_vec());
     }
-    // Half the order of P-384 begins with 7f ff: what is shorter or begins lower is below it.
+    // Half the order of P-384 begins with 7f ff. An S that is shorter, or that begins with a lower
+    // byte, is below it.
     let [_, s] = der::children(der).and_then(der::exactly)?;
     (s.len() < 2 + 48 || s.len() == 2 + 48 && s[2] < 0x7f).then(|| der.to_vec())
 }
@@ -208,14 +197,11 @@ pub(super) fn new_key(algorithm: KeyAlgorithm) -> Result<PrivateKey, Stop> {
                 EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &SystemRandom::new());
             let der = Zeroizing::new(made.map_err(|_| no_random("ring"))?.as_ref().to_vec());
             // The last 65 bytes are the point, so it need not be computed.
-            let point = der.len().checked_sub(65).map(|at| der[at..].to_vec());
-            (
-                der,
-                point.map(|bytes| PublicKey {
-                    algorithm: Algorithm::EcdsaP256,
-                    bytes,
-                }),
-            )
+            let public = der.last_chunk::<65>().map(|point| PublicKey {
+                algorithm: Algorithm::EcdsaP256,
+                bytes: point.to_vec(),
+            });
+            (der, public)
         }
         KeyAlgorithm::Ed25519 => {
             let mut der = Zeroizing::new([0; ED25519_PKCS8.len() + 32].to_vec());

@@ -7,7 +7,7 @@ use super::signer::MessageSigner;
 use super::{Request, former, layout, stages};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
-use fabkube_model::lock::Stage;
+use fabkube_model::lock::{OrgLock, Stage};
 use fabkube_model::network::Network;
 use fabric_proto::msp::SerializedIdentity;
 use std::fmt;
@@ -68,12 +68,12 @@ impl SigningIdentity {
         });
         certificates.push(certificate);
         let signer = Arc::new(signer);
-        let identity = |certificate| Self {
+        let identities = certificates.into_iter().map(|certificate| Self {
             msp_id: msp_id.to_owned(),
             certificate,
             signer: signer.clone(),
-        };
-        Ok(certificates.into_iter().map(identity).collect())
+        });
+        Ok(identities.collect())
     }
 
     /// An identity from a certificate and its private key in PEM, or why they cannot sign.
@@ -158,26 +158,16 @@ pub fn administrators(
 /// sign the update with the new ones.
 pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<SigningIdentity>, Stop> {
     let mut found = Vec::new();
-    for org in network
-        .orgs
-        .iter()
-        .filter(|org| org.node_ous.lists_admins())
-    {
+    for org in &network.orgs {
+        if !org.node_ous.lists_admins() {
+            continue;
+        }
         let Some(admin) = org.admin() else { continue };
         let dir = layout::member_dir(org, Member::User(admin));
-        for name in store
-            .list(&dir)?
-            .into_iter()
-            .filter(|name| layout::is_kept(name))
-        {
-            // A renewal keeps no key.
-            let former = SigningIdentity::read_below(
-                store,
-                &dir.join(name).join("msp"),
-                &org.msp_id,
-                &mut Problems::new(),
-            );
-            found.extend(former.into_iter().flatten());
+        for name in store.list(&dir)? {
+            if layout::is_kept(&name) {
+                found.extend(readable(store, &dir.join(name).join("msp"), &org.msp_id));
+            }
         }
     }
     Ok(found)
@@ -187,19 +177,21 @@ pub fn former_administrators(network: &Network, store: &Dir) -> Result<Vec<Signi
 /// In a channel of two orgs, each must sign its own removal.
 pub fn removed_administrators(request: &Request<'_>) -> Vec<SigningIdentity> {
     let Request { network, store, .. } = *request;
-    let is_in_files = |msp_id: &str| {
-        network.has_member(msp_id) || network.orgs.iter().any(|org| org.msp_id == msp_id)
-    };
     let mut found = Vec::new();
-    for (folder, org) in &request.lock.orgs {
-        if !org.msp_id.is_empty() && !is_in_files(&org.msp_id) {
+    for (folder, OrgLock { msp_id, .. }) in &request.lock.orgs {
+        let is_in_files =
+            network.has_member(msp_id) || network.orgs.iter().any(|org| org.msp_id == *msp_id);
+        if !msp_id.is_empty() && !is_in_files {
             let dir = layout::admin_msp(Path::new(folder));
-            let read =
-                SigningIdentity::read_below(store.dir(), &dir, &org.msp_id, &mut Problems::new());
-            found.extend(read.into_iter().flatten());
+            found.extend(readable(store.dir(), &dir, msp_id));
         }
     }
     found
+}
+
+/// The identities of an MSP folder; none if it cannot sign, as after a renewal, which keeps no key.
+fn readable(store: &Dir, dir: &Path, msp_id: &str) -> Vec<SigningIdentity> {
+    SigningIdentity::read_below(store, dir, msp_id, &mut Problems::new()).unwrap_or_default()
 }
 
 fn unsupported_key(certificate: &Certificate) -> String {

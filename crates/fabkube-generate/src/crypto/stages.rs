@@ -15,7 +15,7 @@ use super::msp::{MspFolder, PemFile};
 use super::ou_config::OuConfig;
 use super::plan::{Member, Usage};
 use super::{Request, key_fingerprint, layout};
-use fabkube_model::diag::{Code, Place, Problem, Stop};
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::lock::{self, Lock, Replacing, Stage};
 use fabkube_model::network::{Network, Org};
 use fabkube_model::store::Keys;
@@ -77,8 +77,9 @@ fn rewind_member(
 
     let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
     let is_early = replacing.is_some_and(|replacing| replacing.stage == Stage::Trust);
-    let Some(kept) = kept.filter(|_| is_early) else {
-        return Ok(());
+    let kept = match kept {
+        Some(kept) if is_early => kept,
+        _ => return Ok(()),
     };
     let is_needed = request.policy.keys == Keys::Needed && member.is_essential();
     if is_needed
@@ -89,11 +90,9 @@ fn rewind_member(
             "`{}` needs its old private key until channels trust the new CA",
             member.common_name()
         );
-        let problem = Problem::new(Code::FK0307, message);
-        let problem = problem.at(&Place::file(&store.path(&kept.pair.path)));
-        return Err(problem
-            .help("run `fabkube crypto unseal`, or copy this folder `renewed-…` with its keys")
-            .into());
+        let help = "run `fabkube crypto unseal`, or copy this folder `renewed-…` with its keys";
+        let problem = Problem::new(Code::FK0307, message).at(&store.place(&kept.pair.path));
+        return Err(problem.help(help).into());
     }
     match former.usage {
         Usage::Tls => found.tls = kept.pair,
@@ -119,16 +118,17 @@ fn trust(msp: &mut MspFolder, former: &FormerCa, stage: Stage, listed: &[PemFile
         Usage::Tls => &mut msp.tlscacerts,
     };
     let name = layout::certificate_name(layout::authority_folder(former.usage));
-    let index = if stage == Stage::Trust {
-        0
-    } else {
-        roots.len()
+    let index = match stage {
+        Stage::Trust => 0,
+        Stage::Switch => roots.len(),
     };
     roots.insert(index, renamed(&name, &former.certificate.pem));
 
     if former.usage == Usage::Identity {
-        let old = listed.iter().filter(|file| !msp.admincerts.contains(file));
-        let old: Vec<_> = old.map(|file| renamed(&file.name, &file.bytes)).collect();
+        let unlisted = listed.iter().filter(|file| !msp.admincerts.contains(file));
+        let old: Vec<_> = unlisted
+            .map(|file| renamed(&file.name, &file.bytes))
+            .collect();
         msp.admincerts.extend(old);
         let config = msp.config.take();
         let other = format!("cacerts/former-{name}");

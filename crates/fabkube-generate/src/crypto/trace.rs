@@ -29,19 +29,18 @@ pub fn names_hosts_alone(network: &Network, store: &Store) -> Result<bool, Stop>
     Ok(found.is_some())
 }
 
-/// The first TLS certificate of the first node for which `is_it` holds.
+/// The first TLS certificate of the first node for which `matches` holds.
 fn first_of(
     network: &Network,
     store: &Store,
-    is_it: impl Fn(&Node, &Certificate) -> bool,
+    matches: impl Fn(&Node, &Certificate) -> bool,
 ) -> Result<Option<PathBuf>, Stop> {
     for org in &network.orgs {
         for node in &org.nodes {
             let path = first_certificate(org, node, store)?;
-            let certificate = store
-                .read(&path)?
-                .and_then(|bytes| Certificate::parse(&bytes).ok());
-            if certificate.is_some_and(|certificate| is_it(node, &certificate)) {
+            if let Some(bytes) = store.read(&path)?
+                && Certificate::parse(&bytes).is_ok_and(|certificate| matches(node, &certificate))
+            {
                 return Ok(Some(store.path(&path)));
             }
         }
@@ -56,13 +55,9 @@ fn first_certificate(org: &Org, node: &Node, store: &Store) -> Result<PathBuf, S
     let current = layout::certificate(org, member, Usage::Tls);
     let below = current.strip_prefix(&dir).unwrap_or(Path::new(""));
 
-    for folder in store
-        .list(&dir)?
-        .iter()
-        .filter(|name| layout::is_kept(name))
-    {
-        let kept = dir.join(folder).join(below);
-        if store.has(&kept)? {
+    for folder in store.list(&dir)? {
+        let kept = dir.join(&folder).join(below);
+        if layout::is_kept(&folder) && store.has(&kept)? {
             return Ok(kept);
         }
     }

@@ -23,13 +23,8 @@ pub struct Trusted {
 
 impl fmt::Display for Trusted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{} `{}` ({})",
-            self.kind,
-            self.name.escape_debug(),
-            self.fingerprint
-        )
+        let name = self.name.escape_debug();
+        write!(f, "{} `{name}` ({})", self.kind, self.fingerprint)
     }
 }
 
@@ -37,21 +32,17 @@ impl Trusted {
     /// All certificates in a file, because Go's TLS trusts all, even if an MSP reads only the
     /// first.
     pub fn all(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
-        let trusted = |certificate: Certificate| Self {
-            kind,
-            name: certificate.common_name.clone(),
-            fingerprint: certificate.key_fingerprint.clone(),
-        };
         let mut all: Vec<_> = Certificate::parse_all(bytes)
             .into_iter()
-            .map(trusted)
+            .map(|certificate| Self {
+                kind,
+                name: certificate.common_name.clone(),
+                fingerprint: certificate.key_fingerprint.clone(),
+            })
             .collect();
-        // Go may be able to read the rest.
-        if memchr::memmem::find_iter(bytes, "-----BEGIN")
-            .count()
-            .max(1)
-            > all.len()
-        {
+        // Go may be able to read the blocks that fabkube cannot.
+        let blocks = memchr::memmem::find_iter(bytes, "-----BEGIN").count();
+        if all.is_empty() || blocks > all.len() {
             all.push(Self::file(kind, "unreadable", bytes));
         }
         all
@@ -71,8 +62,9 @@ impl MspFolder {
     /// The certificates and revocation lists of an MSP in a channel.
     pub fn of_channel(msp: &FabricMspConfig) -> Self {
         let files = |all: &[Vec<u8>]| {
-            let file = |bytes: &Vec<u8>| PemFile::new(String::new(), bytes.clone());
-            all.iter().map(file).collect()
+            all.iter()
+                .map(|bytes| PemFile::new(String::new(), bytes.clone()))
+                .collect()
         };
         Self {
             cacerts: files(&msp.root_certs),
@@ -94,17 +86,19 @@ impl MspFolder {
             ("intermediate TLS CA", &self.tlsintermediatecerts),
             ("administrator", &self.admincerts),
         ];
-        let files = kinds
-            .into_iter()
-            .flat_map(|(kind, files)| files.iter().map(move |file| (kind, file)));
-        files
-            .flat_map(|(kind, file)| Trusted::all(kind, &file.bytes))
-            .collect()
+        let mut trusted = Vec::new();
+        for (kind, files) in kinds {
+            for file in files {
+                trusted.extend(Trusted::all(kind, &file.bytes));
+            }
+        }
+        trusted
     }
 
     /// Those of them that another folder does not have.
     pub fn trusted_beyond(&self, known: &Self) -> Vec<Trusted> {
-        let (mut all, known) = (self.trusted(), known.trusted());
+        let mut all = self.trusted();
+        let known = known.trusted();
         all.retain(|new| {
             !known
                 .iter()
@@ -126,51 +120,47 @@ pub struct ChannelMsp<'a> {
     folder: MspFolder,
     authorities: Authorities,
     revocations: Revocations,
-    /// The NodeOUs that the channel's capabilities let it read. `None` if it has or reads none.
-    node_ous: Option<Vec<(PrincipalRole, &'a FabricOuIdentifier)>>,
+    /// Empty if it has no NodeOUs, or the channel's capabilities ignore them.
+    node_ous: Vec<(PrincipalRole, &'a FabricOuIdentifier)>,
+}
+
+/// The NodeOUs that an MSP of this version reads.
+fn node_ous(
+    config: &FabricMspConfig,
+    version: MspVersion,
+) -> Vec<(PrincipalRole, &FabricOuIdentifier)> {
+    let ous = match &config.fabric_node_ous {
+        Some(ous) if ous.enable && version != MspVersion::V1_0 => ous,
+        _ => return Vec::new(),
+    };
+    let all = [
+        (PrincipalRole::Client, &ous.client_ou_identifier),
+        (PrincipalRole::Peer, &ous.peer_ou_identifier),
+        (PrincipalRole::Admin, &ous.admin_ou_identifier),
+        (PrincipalRole::Orderer, &ous.orderer_ou_identifier),
+    ];
+    all.into_iter()
+        .take(if version == MspVersion::V1_1 { 2 } else { 4 })
+        .filter_map(|(role, unit)| Some((role, unit.as_ref()?)))
+        .filter(|(_, unit)| !unit.organizational_unit_identifier.is_empty())
+        .collect()
 }
 
 impl<'a> ChannelMsp<'a> {
     pub fn new(config: &'a FabricMspConfig, version: MspVersion) -> Self {
-        use PrincipalRole::{Admin, Client, Orderer, Peer};
-        let node_ous = config.fabric_node_ous.as_ref();
-        let node_ous = node_ous
-            .filter(|ous| ous.enable && version != MspVersion::V1_0)
-            .map(|ous| {
-                let all = [
-                    (Client, &ous.client_ou_identifier),
-                    (Peer, &ous.peer_ou_identifier),
-                    (Admin, &ous.admin_ou_identifier),
-                    (Orderer, &ous.orderer_ou_identifier),
-                ];
-                let read = all
-                    .into_iter()
-                    .take(if version == MspVersion::V1_1 { 2 } else { 4 });
-                let units = read.filter_map(|(role, unit)| Some((role, unit.as_ref()?)));
-                units
-                    .filter(|(_, unit)| !unit.organizational_unit_identifier.is_empty())
-                    .collect::<Vec<_>>()
-            });
-        let parsed = |all: &[Vec<u8>]| all.iter().flat_map(|pem| Certificate::parse(pem)).collect();
         let folder = MspFolder::of_channel(config);
         Self {
             config,
-            authorities: Authorities::new(
-                parsed(&config.root_certs),
-                parsed(&config.intermediate_certs),
-            ),
+            authorities: Authorities::of(&folder, Usage::Identity),
             revocations: Revocations::of(&folder),
             folder,
-            node_ous: node_ous.filter(|units| !units.is_empty()),
+            node_ous: node_ous(config, version),
         }
     }
 
     /// Whether NodeOUs can give a certificate this role.
     pub fn defines(&self, role: PrincipalRole) -> bool {
-        self.node_ous
-            .iter()
-            .flatten()
-            .any(|(other, _)| *other == role)
+        self.node_ous.iter().any(|(other, _)| *other == role)
     }
 
     /// The roles of a certificate; none if it is invalid here.
@@ -186,17 +176,11 @@ impl<'a> ChannelMsp<'a> {
                 .contains(&unit.organizational_unit_identifier)
                 && certifier.is_none_or(|key| key == issuer.key_fingerprint)
         };
-        let of_units = self
-            .node_ous
-            .iter()
-            .flatten()
-            .filter(|(_, unit)| is_in(unit));
+        let of_units = self.node_ous.iter().filter(|(_, unit)| is_in(unit));
         let mut roles: BTreeSet<_> = of_units.map(|(role, _)| *role).collect();
-        let (required, hash) = (
-            &self.config.organizational_unit_identifiers,
-            &self.config.crypto_config,
-        );
-        let is_valid = (self.node_ous.is_none() || roles.len() == 1)
+        let required = &self.config.organizational_unit_identifiers;
+        let hash = &self.config.crypto_config;
+        let is_valid = (self.node_ous.is_empty() || roles.len() == 1)
             && (required.is_empty() || required.iter().any(is_in))
             // Nodes and SDKs sign with SHA-256.
             && hash.iter().all(|hash| ["", "SHA2"].contains(&&*hash.signature_hash_family))
@@ -205,12 +189,9 @@ impl<'a> ChannelMsp<'a> {
             return BTreeSet::new();
         }
 
-        let mut listed = self.folder.admincerts.iter().flat_map(PemFile::certificate);
-        roles.extend(
-            listed
-                .any(|admin| admin.is_same_as(certificate))
-                .then_some(PrincipalRole::Admin),
-        );
+        if self.folder.lists_admin(certificate) {
+            roles.insert(PrincipalRole::Admin);
+        }
         roles.insert(PrincipalRole::Member);
         roles
     }

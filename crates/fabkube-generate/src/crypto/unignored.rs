@@ -4,19 +4,14 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, count};
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::guard;
 use rayon::prelude::*;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Adds a warning with the files in a folder that contain a key, and that git does not ignore.
 pub fn warn_of_unignored(dir: &Dir, problems: &mut Problems) {
-    // Whatever needs a file reports why it cannot be read. git commits no targets of links.
-    let holds_key = |file: &PathBuf| {
-        let bytes = dir.read_secret(file).ok().flatten();
-        bytes.is_some_and(|bytes| guard::holds_key(bytes.expose())) && dir.link_text(file).is_none()
-    };
     let keys: Vec<PathBuf> = dir
         .committable()
         .into_par_iter()
-        .filter(holds_key)
+        .filter(|file| holds_key(dir, file))
         .collect();
     let Some(first) = keys.first() else { return };
 
@@ -36,4 +31,11 @@ pub fn warn_of_unignored(dir: &Dir, problems: &mut Problems) {
             .at_all(places)
             .help(help),
     );
+}
+
+/// Links do not count, because git does not commit their targets. Unreadable files are reported by
+/// the code that needs them.
+fn holds_key(dir: &Dir, file: &Path) -> bool {
+    let bytes = dir.read_secret(file).ok().flatten();
+    bytes.is_some_and(|bytes| guard::holds_key(bytes.expose())) && dir.link_text(file).is_none()
 }

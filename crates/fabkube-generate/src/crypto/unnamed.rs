@@ -3,7 +3,7 @@
 
 use super::layout;
 use super::plan::Member;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, count};
+use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
 use fabkube_model::network::{Network, OrgKind};
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ pub fn note_unnamed(network: &Network, store: &Store, problems: &mut Problems) -
         "found {} of unknown orgs, nodes or users",
         count(strays.len(), "folder")
     );
-    let places = strays.iter().map(|dir| Place::file(&store.path(dir)));
+    let places = strays.iter().map(|dir| store.place(dir));
     let problem = Problem::new(Code::FK0343, message).at_all(places);
     problems.push(problem.help(
         "fabkube ignores these folders, but their keys stay valid until you run `fabkube crypto \
@@ -32,11 +32,11 @@ pub fn note_unnamed(network: &Network, store: &Store, problems: &mut Problems) -
 /// The folders of orgs, nodes and users that are not in the network, sorted.
 fn folders(network: &Network, store: &Store) -> Result<Vec<PathBuf>, Stop> {
     let orgs: BTreeSet<PathBuf> = network.orgs.iter().map(|org| org.dir()).collect();
-    let members = network
+    let members: BTreeSet<PathBuf> = network
         .orgs
         .iter()
-        .flat_map(|org| Member::all(org).map(|member| layout::member_dir(org, member)));
-    let members: BTreeSet<PathBuf> = members.collect();
+        .flat_map(|org| Member::all(org).map(|member| layout::member_dir(org, member)))
+        .collect();
     let mut strays = Vec::new();
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
         let section = kind.dir("");

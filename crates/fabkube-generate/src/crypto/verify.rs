@@ -55,19 +55,12 @@ pub fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<usize, S
         );
     }
     if !absent.is_empty() {
-        let places = absent.iter().map(|dir| Place::file(&store.path(dir)));
-        let problem = Problem::new(
-            Code::FK0342,
-            format!(
-                "keys, certificates or MSP files are missing in {}",
-                count(absent.len(), "folder")
-            ),
-        );
-        problems.push(
-            problem
-                .at_all(places)
-                .help("run `fabkube crypto generate` on the machine that has the CA's key"),
-        );
+        let places = absent.iter().map(|dir| store.place(dir));
+        let folders = count(absent.len(), "folder");
+        let message = format!("keys, certificates or MSP files are missing in {folders}");
+        let problem = Problem::new(Code::FK0342, message).at_all(places);
+        let help = "run `fabkube crypto generate` on the machine that has the CA's key";
+        problems.push(problem.help(help));
     }
     note_unnamed(network, store, problems)?;
     Ok(existing)

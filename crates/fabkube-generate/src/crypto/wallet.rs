@@ -46,32 +46,20 @@ pub fn wallets(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Wal
     let mut found = found::read(network, store, problems)?;
     stages::rewind(request, &mut found)?;
     let wallets = network.orgs.iter().zip(&found).map(|(org, found)| {
-        let users = Member::all(org)
-            .zip(&found.members)
-            .filter_map(|(member, found)| {
-                let Member::User(user) = member else {
-                    return None;
-                };
-                Some((
-                    user.common_name.clone(),
-                    Arc::new(Credentials::new(&org.msp_id, found)?),
-                ))
-            });
-        let [signing, tls] = Usage::BOTH.map(|usage| found.authorities(usage));
+        let mut users = BTreeMap::new();
+        for (member, found) in found.members_of(org) {
+            if let Member::User(user) = member
+                && let Some(credentials) = Credentials::new(&org.msp_id, found)
+            {
+                users.insert(user.common_name.clone(), Arc::new(credentials));
+            }
+        }
+        let authorities = Usage::BOTH.map(|usage| found.authorities(usage));
         Wallet {
-            authorities: signing
-                .iter()
-                .chain(&tls)
-                .map(|authority| authority.key_fingerprint.clone())
-                .collect(),
-            tls_roots: tls
-                .iter()
-                .flat_map(|authority| authority.block().into_bytes())
-                .collect(),
-            former: found.former.clone(),
             revocations: Revocations::of(&found.msp),
             certificates: inventory::entries(org, found, store),
-            users: users.collect(),
+            users,
+            ..Wallet::of_authorities(&authorities, &found.former)
         }
     });
     Ok(wallets.collect())
@@ -80,16 +68,16 @@ pub fn wallets(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Wal
 impl Wallet {
     /// The wallet of someone who has no private keys.
     pub fn public(org: &OrgPublic) -> Self {
-        let authorities = org.authorities.iter().flatten();
+        Self::of_authorities(&org.authorities, &org.former)
+    }
+
+    fn of_authorities(authorities: &[Vec<Certificate>; 2], former: &[FormerCa]) -> Self {
+        let [signing, tls] = authorities;
+        let all = signing.iter().chain(tls);
         Self {
-            authorities: authorities
-                .map(|authority| authority.key_fingerprint.clone())
-                .collect(),
-            tls_roots: org.authorities[1]
-                .iter()
-                .flat_map(|authority| authority.block().into_bytes())
-                .collect(),
-            former: org.former.clone(),
+            authorities: all.map(|ca| ca.key_fingerprint.clone()).collect(),
+            tls_roots: tls.iter().flat_map(|ca| ca.block().into_bytes()).collect(),
+            former: former.to_vec(),
             ..Self::default()
         }
     }

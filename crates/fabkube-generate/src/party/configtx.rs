@@ -6,27 +6,20 @@ use fabkube_model::network::OrgKind;
 
 /// An entry of `Organizations`, and for an ordering organization also its consenters.
 pub fn entry(organization: &Organization) -> String {
-    let Organization {
-        name: _,
-        msp_id,
-        domain: _,
-        role: _,
-        files: _,
-        nodes,
-        former_cas: _,
-    } = organization;
+    let Organization { msp_id, nodes, .. } = organization;
     let is_orderer = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());
     let rule = |rule: &str| rule.replace("ID", msp_id);
     // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
     // contain.
     let anchor = msp_id.replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
-    let (readers, writers) = match is_orderer {
-        true => (rule("OR('ID.member')"), rule("OR('ID.member')")),
-        false => (
+    let (readers, writers) = if is_orderer {
+        (rule("OR('ID.member')"), rule("OR('ID.member')"))
+    } else {
+        (
             rule("OR('ID.admin', 'ID.peer', 'ID.client')"),
             rule("OR('ID.admin', 'ID.client')"),
-        ),
+        )
     };
     let mut text = format!(
         "# Organizations:\n  - &{anchor}\n    Name: {msp_id}\n    ID: {msp_id}\n    \
@@ -50,9 +43,9 @@ pub fn entry(organization: &Organization) -> String {
         return text;
     }
     text.push_str("    OrdererEndpoints:\n");
-    nodes
-        .iter()
-        .for_each(|node| text.push_str(&format!("      - {}:{}\n", node.host, node.port)));
+    for node in nodes {
+        text.push_str(&format!("      - {}:{}\n", node.host, node.port));
+    }
     text.push_str("# Consenters:\n");
     for PartyNode {
         name, host, port, ..

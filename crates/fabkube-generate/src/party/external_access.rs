@@ -93,29 +93,29 @@ impl Services {
 
     /// Reads them, or reports why it cannot.
     pub fn read(json: &[u8], place: &Place, problems: &mut Problems) -> Option<Self> {
-        let read = serde_json::from_slice(json);
-        let report = |error: serde_json::Error| {
-            let problem =
-                Problem::new(Code::FK0101, format!("invalid list of Services: {error}")).at(place);
-            problems.push(problem.help(format!("use the output of {}", Self::SOURCE)));
-        };
-        read.map_err(report).ok()
+        match serde_json::from_slice(json) {
+            Ok(services) => Some(services),
+            Err(error) => {
+                let message = format!("invalid list of Services: {error}");
+                let help = format!("use the output of {}", Self::SOURCE);
+                problems.push(Problem::new(Code::FK0101, message).at(place).help(help));
+                None
+            }
+        }
+    }
+
+    fn get(&self, namespace: &str, name: &str) -> Option<&Service> {
+        self.items.iter().find(|Service { metadata, .. }| {
+            metadata.name == name && metadata.namespace == namespace
+        })
     }
 
     /// The Service that exposes a node, and its gRPC port.
     fn of(&self, node: &Node) -> Option<(&Service, &Port)> {
-        let named = |name: &str| {
-            let is_it = |service: &&Service| {
-                service.metadata.name == name && service.metadata.namespace == node.namespace
-            };
-            self.items.iter().find(is_it)
-        };
-        let is_open =
-            |service: &&Service| ["NodePort", "LoadBalancer"].contains(&service.spec.kind.as_str());
-        let service = [named(&names::external(&node.name)), named(&node.name)]
+        let service = [&names::external(&node.name), &node.name]
             .into_iter()
-            .flatten()
-            .find(is_open)?;
+            .filter_map(|name| self.get(&node.namespace, name))
+            .find(|service| matches!(service.spec.kind.as_str(), "NodePort" | "LoadBalancer"))?;
         let port = service
             .spec
             .ports
@@ -134,19 +134,13 @@ impl ExternalAccess {
                 port,
             })
         };
-        if let Some((service, port)) = self
-            .services
-            .as_ref()
-            .and_then(|services| services.of(node))
+        if let Some(services) = &self.services
+            && let Some((service, port)) = services.of(node)
         {
             // An entry may be empty until the cloud has assigned an address.
-            let balancers = service
-                .status
-                .load_balancer
-                .ingress
-                .iter()
-                .flat_map(|LoadBalancerIngress { ip, hostname }| [ip, hostname]);
-            return match balancers.into_iter().find(|host| !host.is_empty()) {
+            let balancers = service.status.load_balancer.ingress.iter();
+            let mut hosts = balancers.flat_map(|balancer| [&balancer.ip, &balancer.hostname]);
+            return match hosts.find(|host| !host.is_empty()) {
                 Some(host) => Some(HostPort {
                     host: host.clone(),
                     port: port.port,

@@ -16,10 +16,8 @@ pub(super) fn check(
     bytes: &[u8],
     problems: &mut Problems,
 ) -> Option<FirstBlock> {
-    let Spanned {
-        value: PartyChannel { name, .. },
-        place,
-    } = channel;
+    let name = &channel.name;
+    let place = &channel.place;
     let (code, message) = match channel::first_block(bytes) {
         Ok(first) if first.channel != *name => (
             Code::FK0405,
@@ -70,7 +68,7 @@ pub(super) fn check_roots(
 ) -> Result<Vec<Problem>, Stop> {
     let mut found = Vec::new();
     for org in &first.orgs {
-        // This is only their word, so [`trust::check_block`] still asks.
+        // Anybody can claim a former CA, so [`trust::check_block`] still asks the user.
         let same = imported.iter().filter(|other| other.msp_id == org.msp_id);
         let former: Vec<_> = same.flat_map(|other| other.former_cas.clone()).collect();
         for kind in trust::known(&org.msp_id, local, imported)?

@@ -13,7 +13,7 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids, c
 use fabkube_model::fs::{Mode, NewFile};
 use fabkube_model::guard;
 use fabkube_model::input::{STRICT, given};
-use fabkube_model::lock::{self, ChannelLock, Lock, ToldNode};
+use fabkube_model::lock::{self, ChannelLock, Lock};
 use fabkube_model::network::Network;
 use fabkube_model::store::Store;
 use fabkube_model::yaml::{self, Dialect, Spanned};
@@ -60,13 +60,9 @@ impl Import {
     pub fn remember(&mut self, lock: &mut Lock) {
         lock.channels.extend(self.begun.clone());
         for organization in &self.organizations {
+            let key = lock::key(&organization.dir());
             if organization.nodes.is_empty() {
-                if lock
-                    .external_nodes
-                    .entry(lock::key(&organization.dir()))
-                    .or_default()
-                    .is_empty()
-                {
+                if lock.external_nodes.entry(key).or_default().is_empty() {
                     let what = "gives no address for any of its nodes, so channels cannot use \
                                 them until you import a newer file that does";
                     self.messages
@@ -75,23 +71,15 @@ impl Import {
                 continue;
             }
             let nodes = organization.addresses();
-            let before = lock
-                .external_nodes
-                .insert(lock::key(&organization.dir()), nodes.clone());
+            let before = lock.external_nodes.insert(key, nodes.clone());
             for (name, before) in before.unwrap_or_default() {
-                let is_at =
-                    |node: &ToldNode| node.at.clone().unwrap_or_else(|| node.address.clone());
-                match nodes.get(&name) {
-                    Some(now) if *now == before => {}
-                    Some(_) => self.messages.push(format!(
-                        "`{name}` has a new address; the old one was {}",
-                        is_at(&before)
-                    )),
-                    None => self.messages.push(format!(
-                        "`{name}` is no longer in the file; its address was {}",
-                        is_at(&before)
-                    )),
-                }
+                let old = before.at.as_ref().unwrap_or(&before.address);
+                let message = match nodes.get(&name) {
+                    Some(now) if *now == before => continue,
+                    Some(_) => format!("`{name}` has a new address; the old one was {old}"),
+                    None => format!("`{name}` is no longer in the file; its address was {old}"),
+                };
+                self.messages.push(message);
             }
         }
     }
@@ -107,14 +95,15 @@ impl Import {
         }
         for (dir, files) in &self.keys {
             // NodeOUs define the administrators now, see `check_together`.
-            let is_listed = |path: &PathBuf| path.starts_with("msp/admincerts");
-            if keys.has(&dir.join("msp/admincerts"))? && !files.keys().any(is_listed) {
+            let lists_admins = files.keys().any(|path| path.starts_with("msp/admincerts"));
+            if keys.has(&dir.join("msp/admincerts"))? && !lists_admins {
                 crypto::retire_admincerts(keys, dir)?;
             }
         }
         for (store, new) in [(keys, &self.keys), (blocks, &self.blocks)] {
             for (dir, files) in new {
-                let (mut lacking, mut renewed) = (Vec::new(), Vec::new());
+                let mut lacking = Vec::new();
+                let mut renewed = Vec::new();
                 for (path, bytes) in files {
                     match store.read(&dir.join(path))? {
                         Some(known) if known == *bytes => {}
@@ -132,7 +121,8 @@ impl Import {
                 store.add_all(dir, &lacking)?;
                 if !renewed.is_empty() {
                     let kept = crypto::take_renewed(store, dir, &renewed)?;
-                    let (renewed, kept) = (count(renewed.len(), "certificate"), store.path(&kept));
+                    let renewed = count(renewed.len(), "certificate");
+                    let kept = store.path(&kept);
                     self.messages.push(format!(
                         "renewed {renewed} of `{}`; the old files are in `{}`",
                         dir.display(),
@@ -193,31 +183,20 @@ pub fn read(
             begun.extend(first.map(|first| (first, channel.place)));
         }
     }
-    let organizations = &import.organizations;
-    other_nodes::check(organizations, local.network, local.lock, problems);
-    let known_ids = || local.network.msp_ids();
-    let imported_ids = || organizations.iter().map(|org| org.msp_id.as_str());
-    for (index, organization) in organizations.iter().enumerate() {
-        let known = known_ids().chain(imported_ids().take(index));
-        let alike = alike_msp_ids([organization.msp_id.as_str()], known);
+
+    other_nodes::check(&import.organizations, local.network, local.lock, problems);
+    let mut known_ids: Vec<&str> = local.network.msp_ids().collect();
+    for organization in &import.organizations {
+        let alike = alike_msp_ids([organization.msp_id.as_str()], known_ids.iter().copied());
         problems.extend(alike.into_iter().map(|found| found.at(&organization.place)));
+        known_ids.push(&organization.msp_id);
     }
     for (first, place) in &begun {
         let ids = first.orgs.iter().map(|org| org.msp_id.as_str());
-        let mut warnings = alike_msp_ids(ids, known_ids().chain(imported_ids()));
-        warnings.extend(first_blocks::check_members(first, local));
-        problems.extend(warnings.into_iter().map(|found| found.at(place)));
-
-        // Members may have replaced their CAs since this party has accepted the block.
-        let known = local.lock.channels.get(&first.channel);
-        let new = import.begun.get(&first.channel);
-        let Some(new) = new.filter(|new| known.is_none_or(|known| known.block != new.block)) else {
-            continue;
-        };
-        let mut found = first_blocks::check_roots(first, local, organizations)?;
-        if new.unchecked && found.is_empty() {
-            found.extend(trust::check_block(first, &new.block, local, organizations)?);
-        }
+        let mut found = alike_msp_ids(ids, known_ids.iter().copied());
+        found.extend(first_blocks::check_members(first, local));
+        problems.extend(found.into_iter().map(|problem| problem.at(place)));
+        let found = import.check_trust(first, local)?;
         problems.extend(found.into_iter().map(|problem| problem.at(place)));
     }
     problems.stop_on_errors()?;
@@ -225,13 +204,30 @@ pub fn read(
 }
 
 impl Import {
+    /// Compares the CAs and administrators in a new block with those that this party knows.
+    fn check_trust(&self, first: &FirstBlock, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
+        let organizations = &self.organizations;
+        // Members may have replaced their CAs since this party has accepted the block.
+        let known = local.lock.channels.get(&first.channel);
+        let new = match self.begun.get(&first.channel) {
+            Some(new) if known.is_none_or(|known| known.block != new.block) => new,
+            _ => return Ok(Vec::new()),
+        };
+        let mut found = first_blocks::check_roots(first, local, organizations)?;
+        if new.unchecked && found.is_empty() {
+            found.extend(trust::check_block(first, &new.block, local, organizations)?);
+        }
+        Ok(found)
+    }
+
     fn add_organization(
         &mut self,
         organization: Spanned<Organization>,
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
-        if !organization::check(&organization, local.network, problems) {
+        if let Err(problem) = organization::check(&organization, local.network) {
+            problems.push(problem);
             return Ok(());
         }
         organization::check_together(&organization, local.network, local.keys, problems)?;
@@ -246,11 +242,8 @@ impl Import {
                     .read(&dir.join(path))?
                     .is_some_and(|stored| stored != text.as_bytes());
             let renamed = is_other_list.then(|| {
-                path.replacen(
-                    "crls/",
-                    &format!("crls/{}-", &channel::sha256(text.as_bytes())[7..15]),
-                    1,
-                )
+                let digest = &channel::sha256(text.as_bytes())[7..15];
+                path.replacen("crls/", &format!("crls/{digest}-"), 1)
             });
             let has_holder = path.starts_with("orderers/") || path.starts_with("msp/admincerts/");
             let later = if has_holder || !organization.former_cas.is_empty() {
@@ -309,7 +302,8 @@ impl Import {
             local.blocks,
             problems,
         )?;
-        let (hash, locked) = (channel::sha256(&bytes), local.lock.channels.get(name));
+        let hash = channel::sha256(&bytes);
+        let locked = local.lock.channels.get(name);
         self.messages.push(trust::describe_block(name, &hash));
         let block = ChannelLock {
             unchecked: !local.trusted.contains(&hash)
@@ -337,20 +331,15 @@ fn read_file(
 ) -> Option<ImportedFile> {
     let text = String::from_utf8_lossy(bytes);
     if text.contains("PRIVATE KEY") || guard::holds_key(bytes) {
-        let problem = Problem::new(
-            Code::FK0913,
-            "this file contains a private key, which must never be sent to others",
-        );
-        problems.push(
-            problem
-                .at(&Place::file(file))
-                .help("delete the file, and tell the sender to replace the key"),
-        );
+        let message = "this file contains a private key, which must never be sent to others";
+        let problem = Problem::new(Code::FK0913, message).at(&Place::file(file));
+        problems.push(problem.help("delete the file, and tell the sender to replace the key"));
         return None;
     }
     let tree = yaml::parse(file, &text, problems)?;
     let read: ImportedFile = yaml::read(&tree.merged(Dialect::Strict, problems), STRICT, problems)?;
-    let (version, kind) = (&read.api_version, &read.kind);
+    let version = &read.api_version;
+    let kind = &read.kind;
     if (version.as_str(), kind.as_str()) != (VERSION, KIND) {
         let whole = Place::file(file);
         let place = if given(kind) { &kind.place } else { &whole };
@@ -368,6 +357,7 @@ fn read_file(
 }
 
 /// A file that another party sent, with its path in the store: `path` below `dir`.
+#[derive(Clone, Copy)]
 struct Received<'a> {
     dir: &'a Path,
     path: &'a str,
@@ -384,14 +374,10 @@ fn add(
     store: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let Received {
-        dir,
-        path,
-        bytes,
-        place,
-    } = received;
-    let files = new.entry(dir.to_path_buf()).or_default();
-    let (path, file) = (PathBuf::from(path), dir.join(path));
+    let Received { bytes, place, .. } = received;
+    let files = new.entry(received.dir.to_path_buf()).or_default();
+    let path = PathBuf::from(received.path);
+    let file = received.dir.join(&path);
     let known = match files.get(&path) {
         Some(known) => Some(known.clone()),
         None => store.read(&file)?,
@@ -405,7 +391,7 @@ fn add(
         let message = format!("a different `{}` already exists", file.display());
         problems.push(
             Problem::new(Code::FK0915, message)
-                .at(&Place::file(&store.path(&file)))
+                .at(&store.place(&file))
                 .at(place)
                 .help(
                     "find out which file is right; if it is the imported one, move yours away, \

@@ -96,40 +96,19 @@ pub fn export(
     asked: ExportOptions<'_>,
     problems: &mut Problems,
 ) -> Result<Export, Stop> {
-    let ExportOptions {
-        org,
-        channel,
-        readers,
-    } = asked;
-    let only = org.and_then(|name| network.select_org(name, problems).ok());
-    let is_asked = |block: &&ChannelBlock| channel.is_none_or(|name| block.channel == name);
-    if let (Some(name), None) = (channel, blocks.iter().find(is_asked)) {
-        let problem = Problem::new(
-            Code::FK0278,
-            format!("no genesis block was found for channel `{name}`"),
-        );
-        let known: Vec<&str> = blocks.iter().map(|block| block.channel.as_str()).collect();
-        problems.push(
-            problem
-                .at(&Place::option(&format!("--channel {name}")))
-                .help(names_or(
-                    "use one of",
-                    &known,
-                    "run `fabkube render` to generate the genesis blocks of channels without \
-                     external organizations",
-                )),
-        );
-    }
-    let orgs = network
-        .orgs
-        .iter()
-        .filter(|known| org.is_none() || only.is_some_and(|selected| selected.id == known.id));
+    let readers = asked.readers;
+    let orgs: Vec<&Org> = match asked.org {
+        Some(name) => network.select_org(name, problems).into_iter().collect(),
+        None => network.orgs.iter().collect(),
+    };
+    let blocks = select_blocks(blocks, asked.channel, problems);
     let organizations: Vec<Organization> = orgs
+        .into_iter()
         .map(|org| organization(network, public, org, readers, problems))
         .collect();
     let mut fingerprints: Vec<_> = organizations.iter().flat_map(trust::describe).collect();
     let mut channels = Vec::new();
-    for block in blocks.iter().filter(is_asked) {
+    for block in &blocks {
         if let Readers::Elsewhere(outside) = readers {
             check_addresses(network, block, outside, problems)?;
         }
@@ -148,14 +127,37 @@ pub fn export(
     };
     let yaml = yaml::to_text(&yaml::value_of(&written).map_err(Stop::Internal)?);
     if guard::holds_key(yaml.as_bytes()) {
-        let mut blocks = blocks.iter().filter(is_asked);
-        let block = blocks.find(|block| guard::holds_key(&block.bytes));
+        let block = blocks.iter().find(|block| guard::holds_key(&block.bytes));
         let source = block.map_or("crypto-config", |block| &block.file);
         return Err(Problem::private_key("the export")
             .at(&Place::option(source))
             .into());
     }
     Ok(Export { yaml, fingerprints })
+}
+
+/// The genesis block of one channel, or all of them.
+fn select_blocks<'b>(
+    blocks: &'b [ChannelBlock],
+    channel: Option<&str>,
+    problems: &mut Problems,
+) -> Vec<&'b ChannelBlock> {
+    let mut selected: Vec<_> = blocks.iter().collect();
+    let Some(name) = channel else { return selected };
+    selected.retain(|block| block.channel == name);
+    if selected.is_empty() {
+        let message = format!("no genesis block was found for channel `{name}`");
+        let place = Place::option(&format!("--channel {name}"));
+        let known: Vec<&str> = blocks.iter().map(|block| block.channel.as_str()).collect();
+        let help = names_or(
+            "use one of",
+            &known,
+            "run `fabkube render` to generate the genesis blocks of channels without external \
+             organizations",
+        );
+        problems.push(Problem::new(Code::FK0278, message).at(&place).help(help));
+    }
+    selected
 }
 
 fn organization(
@@ -167,16 +169,12 @@ fn organization(
 ) -> Organization {
     let of_org = public.org(org.id);
     let mut files = files(&of_org.msp);
-    for (node, public) in org
-        .nodes
-        .iter()
-        .zip(&of_org.nodes)
-        .filter(|(node, _)| node.role == Role::Orderer)
-    {
+    for (node, public) in org.nodes.iter().zip(&of_org.nodes) {
+        if node.role != Role::Orderer {
+            continue;
+        }
         // The certificates that configtx.yaml names for a consenter.
-        let (name, text) = (&node.common_name, |pem: &[u8]| {
-            String::from_utf8_lossy(pem).into_owned()
-        });
+        let name = &node.common_name;
         files.insert(
             format!("orderers/{name}/tls/server.crt"),
             text(&public.tls.certificate.pem),
@@ -222,10 +220,8 @@ fn dialled(
         Readers::Elsewhere(outside) => outside,
     };
     // Hosts that are set in `expose` resolve everywhere.
-    if let Some(address) = node
-        .exposure
-        .as_ref()
-        .and_then(|exposure| exposure.address(Listener::Grpc))
+    if let Some(exposure) = &node.exposure
+        && let Some(address) = exposure.address(Listener::Grpc)
     {
         return node_at(address, None);
     }
@@ -239,22 +235,7 @@ fn dialled(
         if is_known {
             return node_at(address, None);
         }
-        let message = format!(
-            "others cannot connect to `{}`: it is not exposed, or its external address is unknown",
-            node.name
-        );
-        problems.push(
-            Problem::new(Code::FK0911, message)
-                .at(&node.place)
-                .help(format!(
-                    "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, \
-                     domain: {}.example.org}}}}` (`fabkube explain exposure`); if it is exposed \
-                     already, add `--node-ip IP` or `--services FILE` to this command (`fabkube \
-                     explain parties`)",
-                    node.role.as_str(),
-                    network.name
-                )),
-        );
+        problems.push(not_exposed(network, node));
         return None;
     };
     let external = ExternalNode { address, at };
@@ -272,6 +253,22 @@ fn dialled(
         ));
     }
     node_at(external.address, Some(external.at))
+}
+
+fn not_exposed(network: &Network, node: &Node) -> Problem {
+    let message = format!(
+        "others cannot connect to `{}`: it is not exposed, or its external address is unknown",
+        node.name
+    );
+    Problem::new(Code::FK0911, message)
+        .at(&node.place)
+        .help(format!(
+            "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, domain: \
+             {}.example.org}}}}` (`fabkube explain exposure`); if it is exposed already, add \
+             `--node-ip IP` or `--services FILE` to this command (`fabkube explain parties`)",
+            node.role.as_str(),
+            network.name
+        ))
 }
 
 /// The address of a node in its own cluster.
@@ -300,24 +297,33 @@ fn is_known_by_domain(network: &Network, node: &Node, address: &HostPort) -> boo
 
 /// The public files of an org's MSP, by their paths.
 fn files(msp: &MspFolder) -> BTreeMap<String, String> {
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    let of_folders = msp
-        .folders()
-        .into_iter()
-        .filter(|(folder, _)| *folder != "signcerts");
-    let mut files: BTreeMap<String, String> = of_folders
-        .flat_map(|(folder, files)| {
-            files
-                .iter()
-                .map(move |file| (format!("msp/{folder}/{}", file.name), text(&file.bytes)))
-        })
-        .collect();
-    files.extend(
-        msp.config
-            .iter()
-            .map(|config| ("msp/config.yaml".to_owned(), text(config))),
-    );
-    files
+    let mut all = BTreeMap::new();
+    for (folder, files) in msp.folders() {
+        if folder != "signcerts" {
+            for file in files {
+                all.insert(format!("msp/{folder}/{}", file.name), text(&file.bytes));
+            }
+        }
+    }
+    if let Some(config) = &msp.config {
+        all.insert("msp/config.yaml".to_owned(), text(config));
+    }
+    all
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+/// Whether other clusters can connect to an address, directly or through a redirection.
+fn is_reachable(address: &HostPort, network: &Network, outside: &ExternalAccess) -> bool {
+    let mut own = network
+        .nodes()
+        .filter(|node| within(node).as_ref() == Some(address));
+    let mut external = network.external_nodes.iter();
+    !is_inner(&address.host, &network.cluster_domain)
+        || own.any(|node| outside.address_of(node).is_some())
+        || external.any(|node| node.address == *address)
 }
 
 /// Reports a genesis block with addresses that only work in this cluster: external nodes could
@@ -331,20 +337,10 @@ fn check_addresses(
     let addresses = channel::first_block(&block.bytes)
         .map_err(Stop::Internal)?
         .addresses;
-    let is_reachable = |address: &HostPort| {
-        let is_at = |node: &Node| {
-            within(node).as_ref() == Some(address) && outside.address_of(node).is_some()
-        };
-        network.nodes().any(is_at)
-            || network
-                .external_nodes
-                .iter()
-                .any(|node| node.address == *address)
-    };
-    let is_unknown = |address: &&HostPort| {
-        is_inner(&address.host, &network.cluster_domain) && !is_reachable(address)
-    };
-    if let Some(first) = addresses.iter().find(is_unknown) {
+    let unreachable = addresses
+        .iter()
+        .find(|address| !is_reachable(address, network, outside));
+    if let Some(first) = unreachable {
         let message = format!(
             "the genesis block of channel `{}` contains addresses that only work in this cluster: \
              `{first}`",

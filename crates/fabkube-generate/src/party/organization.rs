@@ -1,7 +1,7 @@
 //! The description of an organization in a party's file, and its checks.
 
 use crate::crypto::{self, MspFolder};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::ToldNode;
 use fabkube_model::network::{HostPort, Network, OrgKind, Role};
 use fabkube_model::store::Store;
@@ -36,12 +36,12 @@ impl Organization {
 
     /// Its nodes by name, as the lock file has them.
     pub fn addresses(&self) -> BTreeMap<String, ToldNode> {
-        let told = |node: &PartyNode| ToldNode {
-            address: node.address().to_string(),
-            at: node.at.clone(),
-        };
-        let nodes = self.nodes.iter();
-        nodes.map(|node| (node.name.clone(), told(node))).collect()
+        let addresses = self.nodes.iter().map(|node| {
+            let address = node.address().to_string();
+            let at = node.at.clone();
+            (node.name.clone(), ToldNode { address, at })
+        });
+        addresses.collect()
     }
 
     pub fn kind(&self) -> Option<OrgKind> {
@@ -54,6 +54,27 @@ impl Organization {
     pub fn dir(&self) -> PathBuf {
         let kind = self.kind().unwrap_or(OrgKind::Peer);
         kind.dir(&self.domain)
+    }
+
+    /// The first value that `export` never writes, and that is unsafe to use.
+    fn invalid_value(&self) -> Option<String> {
+        let of_nodes = self.nodes.iter().flat_map(|node| [&node.name, &node.host]);
+        let mut words = [&self.msp_id, &self.domain].into_iter().chain(of_nodes);
+        if let Some(word) = words.find(|word| !is_plain(word)) {
+            return Some(word.clone());
+        }
+        if self.name.contains(char::is_control) {
+            return Some(self.name.clone());
+        }
+        if let Some(path) = self.files.keys().find(|path| !is_exported(path)) {
+            return Some(path.clone());
+        }
+        self.nodes
+            .iter()
+            .flat_map(|node| [Some(node.address().to_string()), node.at.clone()])
+            .flatten()
+            .find(|address| address.parse::<HostPort>().is_err())
+            .or_else(|| self.kind().is_none().then(|| self.role.clone()))
     }
 }
 
@@ -87,56 +108,21 @@ pub fn role_name(kind: OrgKind) -> &'static str {
     }
 }
 
-/// Checks a single organization, and returns whether it is valid.
-pub fn check(
-    organization: &Spanned<Organization>,
-    network: &Network,
-    problems: &mut Problems,
-) -> bool {
-    let Organization {
-        name,
-        msp_id,
-        domain,
-        role,
-        files,
-        nodes,
-        former_cas: _,
-    } = &organization.value;
-    let mut refused = |message: String, help: &str| {
-        problems.push(
-            Problem::new(Code::FK0914, message)
-                .at(&organization.place)
-                .help(help),
-        );
-        false
-    };
-    let mut words = [msp_id, domain]
-        .into_iter()
-        .chain(nodes.iter().flat_map(|node| [&node.name, &node.host]));
-    let places: Vec<String> = nodes
-        .iter()
-        .flat_map(|node| [Some(node.address().to_string()), node.at.clone()])
-        .flatten()
-        .collect();
-    let strange = words
-        .find(|word| !is_plain(word))
-        .or(Some(name).filter(|name| name.contains(char::is_control)));
-    let strange = strange.or_else(|| files.keys().find(|path| !is_exported(path)));
-    let strange = strange.or_else(|| {
-        places
-            .iter()
-            .find(|place| place.parse::<HostPort>().is_err())
-    });
-    let (Some(_), None) = (organization.kind(), strange) else {
+/// Checks a single organization.
+pub fn check(organization: &Spanned<Organization>, network: &Network) -> Result<(), Problem> {
+    const ASK_AGAIN: &str =
+        "ask the sender for the file again, and compare its `sha256sum` by phone";
+
+    let name = &organization.name;
+    let msp_id = &organization.msp_id;
+    let domain = &organization.domain;
+    let refusal = |message: String| Problem::new(Code::FK0914, message).at(&organization.place);
+    if let Some(value) = organization.invalid_value() {
         let message = format!(
-            "an organization contains a value that `fabkube export` never writes: {:?}",
-            strange.unwrap_or(role)
+            "an organization contains a value that `fabkube export` never writes: {value:?}"
         );
-        return refused(
-            message,
-            "ask the sender for the file again, and compare its `sha256sum` by phone",
-        );
-    };
+        return Err(refusal(message).help(ASK_AGAIN));
+    }
     if let Some(own) = network
         .orgs
         .iter()
@@ -147,19 +133,15 @@ pub fn check(
              domain (`{domain}`) as `{name}` in this file",
             own.short_name
         );
-        return refused(
-            message,
+        return Err(refusal(message).help(
             "if you run this organization, do not import the file; if another company runs it, \
              remove it from crypto-config.yaml",
-        );
+        ));
     }
-    match crypto::check_of_others(files, network.fabric_version) {
-        Ok(()) => true,
-        Err(reason) => refused(
-            format!("the organization `{name}` cannot be imported: {reason}"),
-            "ask the sender for the file again, and compare its `sha256sum` by phone",
-        ),
-    }
+    crypto::check_of_others(&organization.files, network.fabric_version).map_err(|reason| {
+        let message = format!("the organization `{name}` cannot be imported: {reason}");
+        refusal(message).help(ASK_AGAIN)
+    })
 }
 
 /// Reports an MSP that is only invalid together with the files that exist here, because its folder
@@ -189,7 +171,7 @@ pub fn check_together(
         problems.push(
             Problem::new(Code::FK0915, message)
                 .at(&organization.place)
-                .at(&Place::file(&keys.path(&msp)))
+                .at(&keys.place(&msp))
                 .help(help),
         );
     }
@@ -199,25 +181,27 @@ pub fn check_together(
 /// Whether a word is safe as an ID, a host or the name of a node, which become parts of paths and
 /// of text to copy.
 fn is_plain(word: &str) -> bool {
-    let is_usual = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     word.starts_with(|c: char| c.is_ascii_alphanumeric())
-        && word.chars().all(is_usual)
+        && word
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
         && !word.contains("..")
+}
+
+fn is_file_name(name: &str) -> bool {
+    !name.is_empty()
+        && !name.starts_with('.')
+        && !name.contains(|c: char| c.is_control() || c == '\\')
 }
 
 /// Whether `export` writes files with this path.
 fn is_exported(path: &str) -> bool {
     let parts: Vec<&str> = path.split('/').collect();
-    let is_usual = |name: &str| {
-        !name.is_empty()
-            && !name.starts_with('.')
-            && !name.contains(|c: char| c.is_control() || c == '\\')
-    };
     match parts.as_slice() {
         ["msp", "config.yaml"] => true,
-        ["msp", folder, name] => MSP_FOLDERS.contains(folder) && is_usual(name),
+        ["msp", folder, name] => MSP_FOLDERS.contains(folder) && is_file_name(name),
         ["orderers", node, "tls", "server.crt"] => is_plain(node),
-        ["orderers", node, "msp", "signcerts", name] => is_plain(node) && is_usual(name),
+        ["orderers", node, "msp", "signcerts", name] => is_plain(node) && is_file_name(name),
         _ => false,
     }
 }

@@ -46,15 +46,13 @@ impl Known<'_> {
     }
 }
 
-/// Reports imported nodes that belong to this party, or to another organization that was imported
-/// now or before.
-pub(super) fn check(
+/// The nodes of this party, and those of earlier imports that this one does not replace.
+fn known_nodes<'a>(
     imported: &[Spanned<Organization>],
-    network: &Network,
-    lock: &Lock,
-    problems: &mut Problems,
-) {
-    let mut known: Vec<Known<'_>> = Vec::new();
+    network: &'a Network,
+    lock: &'a Lock,
+) -> Vec<Known<'a>> {
+    let mut known = Vec::new();
     for org in &network.orgs {
         for node in &org.nodes {
             let address = HostPort {
@@ -74,24 +72,21 @@ pub(super) fn check(
             }));
         }
     }
-    // Only the new addresses of these organizations count, because their nodes may have exchanged
-    // addresses.
-    let is_imported = |dir: &str| {
-        imported
-            .iter()
-            .any(|organization| lock::key(&organization.dir()) == dir)
-    };
-    for (dir, nodes) in lock
-        .external_nodes
-        .iter()
-        .filter(|(dir, _)| !is_imported(dir))
-    {
+    for (dir, nodes) in &lock.external_nodes {
+        // Only an organization's new addresses count, because its nodes may have exchanged them.
+        if imported.iter().any(|org| lock::key(&org.dir()) == *dir) {
+            continue;
+        }
         let is_named = network
             .channels
             .iter()
             .any(|channel| channel.has_elsewhere(Path::new(dir)));
         known.extend(nodes.iter().map(|(name, node)| {
-            let address = node.address.parse().ok().filter(|_| is_named);
+            let address = if is_named {
+                node.address.parse().ok()
+            } else {
+                None
+            };
             Known {
                 dir: dir.into(),
                 name,
@@ -100,6 +95,18 @@ pub(super) fn check(
             }
         }));
     }
+    known
+}
+
+/// Reports imported nodes that belong to this party, or to another organization that was imported
+/// now or before.
+pub(super) fn check(
+    imported: &[Spanned<Organization>],
+    network: &Network,
+    lock: &Lock,
+    problems: &mut Problems,
+) {
+    let mut known = known_nodes(imported, network, lock);
     for organization in imported {
         let dir = organization.dir();
         let theirs = organization.nodes.iter().map(|node| Known {
@@ -110,11 +117,9 @@ pub(super) fn check(
         });
         let theirs: Vec<Known<'_>> = theirs.collect();
         for node in &theirs {
-            let others = known.iter().filter(|other| other.dir != dir);
-            if let Some((other, shared)) = others
-                .filter_map(|other| Some((other, node.shares(other)?)))
-                .next()
-            {
+            let mut others = known.iter().filter(|other| other.dir != dir);
+            let conflict = others.find_map(|other| Some((other, node.shares(other)?)));
+            if let Some((other, shared)) = conflict {
                 let message = format!(
                     "the node `{}` of `{}` and the node `{}` of `{}` have {shared}",
                     node.name,

@@ -6,7 +6,7 @@ use super::organization::Organization;
 use crate::channel::FirstBlock;
 use crate::crypto::{MspFolder, Trusted};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::lock::{self, ToldNode};
+use fabkube_model::lock;
 use fabkube_model::network::OrgKind;
 use fabkube_model::network::populate::elsewhere;
 use fabkube_model::yaml::Spanned;
@@ -24,10 +24,8 @@ pub(super) fn known(
         .map(|org| org.msp())
         .collect();
     for org in local.network.orgs.iter().filter(|org| org.msp_id == msp_id) {
-        all.push(MspFolder::read_unchecked(
-            local.keys,
-            &org.dir().join("msp"),
-        )?);
+        let dir = org.dir().join("msp");
+        all.push(MspFolder::read_unchecked(local.keys, &dir)?);
     }
     let members = [OrgKind::Orderer, OrgKind::Peer]
         .into_iter()
@@ -47,53 +45,45 @@ pub(super) fn check_organization(
     earlier: &[Spanned<Organization>],
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let (dir, new) = (organization.dir(), organization.msp());
+    let dir = organization.dir();
+    let new = organization.msp();
     let mut folders = known(&organization.msp_id, local, earlier)?;
     folders.push(MspFolder::read_unchecked(local.keys, &dir.join("msp"))?);
-    folders.extend(
-        earlier
-            .iter()
-            .filter(|other| other.dir() == dir)
-            .map(|other| other.msp()),
-    );
+    for other in earlier.iter().filter(|other| other.dir() == dir) {
+        folders.push(other.msp());
+    }
+
+    let name = &organization.msp_id;
+    let mut ask = |added: &Trusted, message: String| {
+        if !local.trusted.contains(&added.fingerprint) {
+            let help = format!(
+                "ask the company that runs `{name}` whether its own `fabkube export` prints this \
+                 fingerprint; if so, add `--trust {}`",
+                added.fingerprint
+            );
+            problems.push(
+                Problem::new(Code::FK0917, message)
+                    .at(&organization.place)
+                    .help(help),
+            );
+        }
+    };
     let locked = local.lock.external_nodes.get(&lock::key(&dir));
-    let new_addresses =
-        addresses(organization).filter(|_| locked != Some(&organization.addresses()));
+    let has_new_addresses = locked != Some(&organization.addresses());
     for known in folders.iter().filter(|folder| !folder.cacerts.is_empty()) {
-        // It decides who is an administrator.
-        let roles = new.config.as_ref().filter(|_| known.config.is_none());
-        let roles = roles.map(|config| Trusted::file("NodeOUs in", "msp/config.yaml", config));
-        let others = roles.into_iter().chain(new_addresses.clone());
-        for added in new.trusted_beyond(known).into_iter().chain(others) {
-            if !local.trusted.contains(&added.fingerprint) {
-                let name = &organization.msp_id;
-                let is_address = new_addresses
-                    .as_ref()
-                    .is_some_and(|new| new.fingerprint == added.fingerprint);
-                let message = match is_address {
-                    true => format!(
-                        "this file changes the {added}: {}",
-                        address_lines(organization)
-                            .iter()
-                            .map(|line| line.trim())
-                            .collect::<Vec<_>>()
-                            .join("; ")
-                    ),
-                    false => {
-                        format!("this file adds the {added} to the known organization `{name}`")
-                    }
-                };
-                let help = format!(
-                    "ask the company that runs `{name}` whether its own `fabkube export` prints \
-                     this fingerprint; if so, add `--trust {}`",
-                    added.fingerprint
-                );
-                problems.push(
-                    Problem::new(Code::FK0917, message)
-                        .at(&organization.place)
-                        .help(help),
-                );
-            }
+        let mut additions = new.trusted_beyond(known);
+        if known.config.is_none() {
+            additions.extend(node_ous(&new));
+        }
+        for added in additions {
+            let message = format!("this file adds the {added} to the known organization `{name}`");
+            ask(&added, message);
+        }
+        if has_new_addresses && let Some(added) = addresses(organization) {
+            let lines = address_lines(organization);
+            let trimmed: Vec<_> = lines.iter().map(|line| line.trim()).collect();
+            let message = format!("this file changes the {added}: {}", trimmed.join("; "));
+            ask(&added, message);
         }
     }
     Ok(())
@@ -113,18 +103,19 @@ pub(super) fn check_block(
         if is_own && folders.is_empty() {
             folders.push(MspFolder::default());
         }
-        let added = folders
-            .first()
-            .into_iter()
-            .flat_map(|folder| msp.trusted_beyond(folder));
-        lines.extend(added.map(|trusted| format!("\n`{id}` has the {trusted}")));
-        let policies = block.foreign_policies(&id).into_iter().filter(|_| is_own);
-        lines.extend(policies.map(|policy| {
-            format!(
-                "\nothers can satisfy the policy `{}` of `{id}`",
-                policy.escape_debug()
-            )
-        }));
+        if let Some(folder) = folders.first() {
+            for trusted in msp.trusted_beyond(folder) {
+                lines.push(format!("\n`{id}` has the {trusted}"));
+            }
+        }
+        if is_own {
+            for policy in block.foreign_policies(&id) {
+                let policy = policy.escape_debug();
+                lines.push(format!(
+                    "\nothers can satisfy the policy `{policy}` of `{id}`"
+                ));
+            }
+        }
     }
     let message = format!(
         "the genesis block of `{}` lets others act for an organization",
@@ -141,21 +132,20 @@ pub(super) fn check_block(
 /// Lines with the fingerprints of an organization, to compare by phone.
 pub(super) fn describe(organization: &Organization) -> Vec<String> {
     let msp = organization.msp();
-    let roles = msp
-        .config
-        .iter()
-        .map(|config| Trusted::file("NodeOUs in", "msp/config.yaml", config));
-    let lines = msp
-        .trusted()
-        .into_iter()
-        .chain(roles)
-        .chain(addresses(organization))
-        .map(|trusted| format!("  {trusted}"));
-    [format!("{}:", organization.msp_id)]
-        .into_iter()
-        .chain(lines)
-        .chain(address_lines(organization))
-        .collect()
+    let mut trusted = msp.trusted();
+    trusted.extend(node_ous(&msp));
+    trusted.extend(addresses(organization));
+
+    let mut lines = vec![format!("{}:", organization.msp_id)];
+    lines.extend(trusted.iter().map(|trusted| format!("  {trusted}")));
+    lines.extend(address_lines(organization));
+    lines
+}
+
+/// The `config.yaml` of an MSP, which decides who is an administrator.
+fn node_ous(msp: &MspFolder) -> Option<Trusted> {
+    let config = msp.config.as_ref()?;
+    Some(Trusted::file("NodeOUs in", "msp/config.yaml", config))
 }
 
 /// One fingerprint for all addresses of an organization, if it has any.
@@ -166,14 +156,15 @@ fn addresses(organization: &Organization) -> Option<Trusted> {
 }
 
 fn address_lines(organization: &Organization) -> Vec<String> {
-    let line = |(name, node): (String, ToldNode)| match node.at {
+    let nodes = organization.addresses().into_iter();
+    let lines = nodes.map(|(name, node)| match node.at {
         Some(at) => format!("    {name}: {}, which will resolve to {at}", node.address),
         None => format!("    {name}: {}", node.address),
-    };
-    organization.addresses().into_iter().map(line).collect()
+    });
+    lines.collect()
 }
 
-/// The same for a block.
+/// The line with the fingerprint of a genesis block.
 pub(super) fn describe_block(channel: &str, hash: &str) -> String {
     format!("the genesis block of `{channel}` ({hash})")
 }

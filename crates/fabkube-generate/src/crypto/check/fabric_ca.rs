@@ -65,20 +65,22 @@ impl Check<'_> {
     /// Fabric CA rejects a second CA with the same subject and issuer (fabric-ca `lib/server.go`,
     /// addCA).
     fn one_subject(&self, [ca, tlsca]: [&FoundPair; 2]) -> Option<Problem> {
-        let (one, other) = (ca.certificate()?, tlsca.certificate()?);
-        (one.subject == other.subject && one.issuer == other.issuer).then(|| {
-            let message = format!(
-                "the CA and the TLS CA of `{}` have the same subject (`{}`), so a Fabric CA \
-                 cannot serve both",
-                self.org.domain, one.common_name
-            );
-            let problem = Problem::new(Code::FK0721, message)
-                .at(&self.place(ca))
-                .at(&self.place(tlsca));
-            problem.help(
-                "turn the Fabric CA off in values.yaml with `orgs: {<Domain>: {ca: {enabled: \
-                 false}}}`, or give the org a separate TLS CA with another subject",
-            )
-        })
+        let one = ca.certificate()?;
+        let other = tlsca.certificate()?;
+        if one.subject != other.subject || one.issuer != other.issuer {
+            return None;
+        }
+        let message = format!(
+            "the CA and the TLS CA of `{}` have the same subject (`{}`), so a Fabric CA cannot \
+             serve both",
+            self.org.domain, one.common_name
+        );
+        let problem = Problem::new(Code::FK0721, message)
+            .at(&self.place(ca))
+            .at(&self.place(tlsca));
+        Some(problem.help(
+            "turn the Fabric CA off in values.yaml with `orgs: {<Domain>: {ca: {enabled: \
+             false}}}`, or give the org a separate TLS CA with another subject",
+        ))
     }
 }

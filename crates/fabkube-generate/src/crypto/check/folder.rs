@@ -40,22 +40,11 @@ fn read(files: &[PemFile]) -> Vec<(&str, &Certificate)> {
         .collect()
 }
 
-/// The signing CAs or the TLS CAs of an MSP.
-pub(super) fn authorities(msp: &MspFolder, usage: Usage) -> Authorities {
-    let [roots, intermediates] = msp.authorities(usage).map(|(_, files)| {
-        let certificates = read(files).into_iter();
-        certificates
-            .map(|(_, certificate)| certificate.clone())
-            .collect()
-    });
-    Authorities::new(roots, intermediates)
-}
-
 impl Folder<'_> {
     pub fn findings(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         for usage in Usage::BOTH {
-            let known = authorities(self.msp, usage);
+            let known = Authorities::of(self.msp, usage);
             for (folder, files) in self.msp.authorities(usage) {
                 for (name, certificate) in read(files) {
                     let file = Path::new(folder).join(name);
@@ -65,12 +54,9 @@ impl Folder<'_> {
         }
         findings.extend(self.ou_certificates());
         findings.extend(self.administrators());
-        findings.extend(
-            self.msp
-                .crls
-                .iter()
-                .filter_map(|file| self.revocation_list(file)),
-        );
+        for file in &self.msp.crls {
+            findings.extend(self.revocation_list(file));
+        }
         findings
     }
 
@@ -190,7 +176,7 @@ impl Folder<'_> {
     /// Checks the certificates that node OUs name, grouped by path because usually all OUs name the
     /// same one.
     fn ou_certificates(&self) -> Vec<Finding> {
-        let authorities = authorities(self.msp, Usage::Identity);
+        let authorities = Authorities::of(self.msp, Usage::Identity);
         let mut units: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for (_, identifier) in self.config.roles() {
             if !identifier.path().is_empty() {
@@ -198,18 +184,19 @@ impl Folder<'_> {
                 names.push(format!("`{}`", identifier.name()));
             }
         }
-        let finding = |(path, names): (&str, Vec<String>)| {
-            let is_known = |named| authorities.all().any(|ca| ca.is_same_as(named));
+
+        let mut findings = Vec::new();
+        for (path, names) in units {
             let (code, what) = match self.msp.file(path).map(PemFile::certificate) {
                 None => (Code::FK0410, "it does not exist"),
-                Some(Ok(named)) if !is_known(named) => (
+                Some(Ok(named)) if !authorities.contains(named) => (
                     Code::FK0336,
                     "it is not in `cacerts` or `intermediatecerts`",
                 ),
                 // A damaged file is reported elsewhere.
-                Some(_) => return None,
+                Some(_) => continue,
             };
-            Some(Finding {
+            findings.push(Finding {
                 code,
                 message: format!(
                     "`NodeOUs` uses the certificate `{path}` for {}, but {what}",
@@ -218,9 +205,9 @@ impl Folder<'_> {
                 file: PathBuf::from("config.yaml"),
                 help: "set `Certificate` to the certificate of the CA that issues the org's \
                        identities: `cacerts/FILE` or `intermediatecerts/FILE`",
-            })
-        };
-        units.into_iter().filter_map(finding).collect()
+            });
+        }
+        findings
     }
 
     /// Fabric verifies administrators when it sets up the MSP.
@@ -238,13 +225,14 @@ impl Folder<'_> {
                        `config.yaml` with `AdminOUIdentifier` to the MSP folder",
             }];
         }
-        let known = authorities(self.msp, Usage::Identity);
+        let known = Authorities::of(self.msp, Usage::Identity);
         let may_administer = |unit: &String| {
             roles.iter().any(|(role, identifier)| {
                 matches!(role, OuRole::Admin | OuRole::Client) && identifier.name() == unit
             })
         };
-        let finding = |(name, certificate): (&str, &Certificate)| {
+        let mut findings = Vec::new();
+        for (name, certificate) in read(&self.msp.admincerts) {
             let (code, what) = match known.chain(certificate) {
                 // A folder without CAs is filled later or reported elsewhere.
                 Err(fault) if !known.roots.is_empty() => (fault.code(), fault.message(certificate)),
@@ -256,19 +244,16 @@ impl Folder<'_> {
                         certificate.common_name
                     ),
                 ),
-                _ => return None,
+                _ => continue,
             };
-            Some(Finding {
+            findings.push(Finding {
                 code,
                 message: format!("the certificate of the administrator {what}"),
                 file: Path::new("admincerts").join(name),
                 help: "have a CA of the MSP reissue the certificate with `OU=admin`, or move it \
                        out of `admincerts`",
-            })
-        };
-        read(&self.msp.admincerts)
-            .into_iter()
-            .filter_map(finding)
-            .collect()
+            });
+        }
+        findings
     }
 }

@@ -9,7 +9,7 @@ use crate::crypto::layout;
 use crate::crypto::missing::PublicFile;
 use crate::crypto::ou_config::{OuIdentifier, OuRole};
 use crate::crypto::plan::{Member, Usage};
-use fabkube_model::diag::{Code, Place, Problem};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
 
 impl Check<'_> {
@@ -74,49 +74,44 @@ impl Check<'_> {
             }
             _ => return None,
         };
-        let which = if usage == Usage::Tls {
-            "TLS certificate"
-        } else {
-            "identity"
+        let which = match usage {
+            Usage::Identity => "identity",
+            Usage::Tls => "TLS certificate",
         };
         let message = format!("the {which} of `{}` {what}", certificate.common_name);
-        Some(
-            self.of_member(member, pair, Code::FK0333, message)
-                .help(reissue_help(member)),
-        )
+        let problem = self.of_member(member, pair, Code::FK0333, message);
+        Some(problem.help(reissue_help(member)))
     }
 
     /// Checks an identity as the org's MSP does: it needs exactly one chain to a root, and one role
     /// by its OUs.
     pub(super) fn identity(&self, member: Member<'_>, pair: &FoundPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
-        let name = &certificate.common_name;
-        let refused = |code: Code, what: String, help: &str| {
-            Some(self.of_member(member, pair, code, what).help(help))
-        };
-        let issuer = match self.authorities.chain(certificate) {
-            Ok(chain) => chain.get(1).copied()?,
+        match self.authorities.chain(certificate) {
+            Ok(chain) => self.role(member, pair, chain.get(1)?),
             // Reported by `issued`.
-            Err(Fault::Stranger) => return None,
+            Err(Fault::Stranger) => None,
             Err(fault) => {
                 let message = format!("the identity of {}", fault.message(certificate));
                 let help = match fault {
                     Fault::Several(_) => fault.help().to_owned(),
                     _ => reissue_help(member),
                 };
-                return refused(fault.code(), message, &help);
+                let problem = self.of_member(member, pair, fault.code(), message);
+                Some(problem.help(help))
             }
-        };
+        }
+    }
+
+    /// Checks that the OUs of an identity give it exactly one role, and the right one.
+    fn role(&self, member: Member<'_>, pair: &FoundPair, issuer: &Certificate) -> Option<Problem> {
+        let certificate = pair.certificate()?;
+        let name = &certificate.common_name;
         let roles = self.config.roles();
         if roles.is_empty() {
             return None;
         }
-        let names = |roles: &[(OuRole, &OuIdentifier)]| {
-            let names = roles
-                .iter()
-                .map(|(_, identifier)| format!("`{}`", identifier.name()));
-            names.collect::<Vec<_>>().join(", ")
-        };
+        let refusal = |message| self.of_member(member, pair, Code::FK0335, message);
         let own: Vec<(OuRole, &OuIdentifier)> = certificate
             .units
             .iter()
@@ -127,18 +122,18 @@ impl Check<'_> {
             [] => {
                 let message = format!(
                     "the identity of `{name}` has no OU that defines its role: one of {}",
-                    names(&roles)
+                    unit_names(&roles)
                 );
                 let help = "have it reissued for the same key, with the OU of its role";
-                return refused(Code::FK0335, message, help);
+                return Some(refusal(message).help(help));
             }
             several => {
                 let message = format!(
                     "the identity of `{name}` has more than one OU that defines a role: {}",
-                    names(several)
+                    unit_names(several)
                 );
                 let help = "have it reissued for the same key, with only one of them";
-                return refused(Code::FK0335, message, help);
+                return Some(refusal(message).help(help));
             }
         };
         // A certifier that is not a CA of the MSP is reported elsewhere.
@@ -146,7 +141,7 @@ impl Check<'_> {
             .planned
             .file(identifier.path())
             .and_then(|file| file.certificate().ok())
-            .filter(|certifier| self.authorities.all().any(|ca| ca.is_same_as(certifier)));
+            .filter(|certifier| self.authorities.contains(certifier));
         if certifier.is_some_and(|certifier| !issuer.is_same_as(certifier)) {
             let message = format!(
                 "the OU `{}` of `{name}` is valid only if `{}` issued the certificate, but \
@@ -156,7 +151,7 @@ impl Check<'_> {
             );
             let help =
                 "have it reissued by the CA that `msp/config.yaml` names, or change that file";
-            return refused(Code::FK0335, message, help);
+            return Some(refusal(message).help(help));
         }
         self.wrong_role(member, pair, role)
     }
@@ -172,13 +167,9 @@ impl Check<'_> {
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => OuRole::Client,
         };
         // `admincerts` may list an administrator by its certificate.
-        let named = wanted == OuRole::Admin
-            && self.found.msp.admincerts.iter().any(|file| {
-                file.certificate()
-                    .is_ok_and(|admin| admin.is_same_as(certificate))
-            });
-        // `Check::named_user` reports the others.
-        if role == wanted || named || member.named().is_some() {
+        let is_listed = wanted == OuRole::Admin && self.found.msp.lists_admin(certificate);
+        // `Check::named_user` reports the roles of named users.
+        if role == wanted || is_listed || member.named().is_some() {
             return None;
         }
         let message = format!(
@@ -224,8 +215,8 @@ impl Check<'_> {
             Usage::Identity => layout::member_msp(self.org, member).join("cacerts"),
             Usage::Tls => layout::tls_ca(self.org, member),
         };
-        let is_to_come = |file: &PublicFile| file.path.starts_with(&folder);
-        if authorities.is_empty() && (usage == Usage::Tls || to_come.iter().any(is_to_come)) {
+        let is_planned = to_come.iter().any(|file| file.path.starts_with(&folder));
+        if authorities.is_empty() && (usage == Usage::Tls || is_planned) {
             return None;
         }
         let message = format!(
@@ -234,7 +225,12 @@ impl Check<'_> {
         );
         let problem = self
             .of_member(member, pair, Code::FK0338, message)
-            .at(&Place::file(&self.store.path(&folder)));
+            .at(&self.store.place(&folder));
         Some(problem.help(format!("save the certificate of the issuing CA in {what}")))
     }
+}
+
+fn unit_names(roles: &[(OuRole, &OuIdentifier)]) -> String {
+    let names: Vec<_> = roles.iter().map(|(_, unit)| unit.name()).collect();
+    format!("`{}`", names.join("`, `"))
 }

@@ -68,7 +68,7 @@ impl<'a> Check<'a> {
         let config = OuConfig::read(&file, found.msp.config.as_ref(), &mut config_problems);
         let fabric_version = request.network.fabric_version;
         let planned = planned(org, found, missing);
-        let authorities = folder::authorities(&planned, Usage::Identity);
+        let authorities = Authorities::of(&planned, Usage::Identity);
         let findings = Folder {
             msp: &planned,
             config: &config,
@@ -98,6 +98,9 @@ impl<'a> Check<'a> {
         self.node_ous(problems);
         problems.extend(self.config_problems.iter().cloned());
         self.own_folder(problems);
+        for usage in Usage::BOTH {
+            problems.extend(self.issuer_outside_msp(usage));
+        }
         for authority in Usage::BOTH {
             let pair = self.found.authority(authority);
             let code = match authority {
@@ -114,10 +117,7 @@ impl<'a> Check<'a> {
         }
         problems.extend(self.revoked_administrators());
         problems.extend(self.fabric_ca());
-        let members: Vec<_> = Member::all(self.org)
-            .zip(&self.found.members)
-            .enumerate()
-            .collect();
+        let members: Vec<_> = self.found.members_of(self.org).enumerate().collect();
         let found: Vec<Problem> = members
             .into_par_iter()
             .flat_map_iter(|(index, (member, found))| self.member(index, member, found))
@@ -126,7 +126,7 @@ impl<'a> Check<'a> {
     }
 
     fn place(&self, pair: &FoundPair) -> Place {
-        Place::file(&self.store.path(&pair.path))
+        self.store.place(&pair.path)
     }
 
     fn node_ous(&self, problems: &mut Problems) {
@@ -153,12 +153,12 @@ impl<'a> Check<'a> {
         problems.push(
             Problem::new(Code::FK0317, message)
                 .at(&self.org.place)
-                .at(&Place::file(&self.store.path(&layout::org_msp(self.org))))
+                .at(&self.store.place(&layout::org_msp(self.org)))
                 .help(help),
         );
     }
 
-    /// Checks the org's own MSP folder, and that it contains the CAs that issued to members.
+    /// Reports the findings about the org's own MSP folder.
     fn own_folder(&self, problems: &mut Problems) {
         let dir = layout::org_msp(self.org);
         for finding in &self.findings {
@@ -168,56 +168,49 @@ impl<'a> Check<'a> {
             let about =
                 files.find(|(folder, file)| Path::new(folder).join(&file.name) == finding.file);
             for pair in Usage::BOTH.map(|authority| self.found.authority(authority)) {
-                if about.is_some_and(|(_, file)| {
-                    pair.certificate()
-                        .is_some_and(|certificate| certificate.pem == file.bytes)
-                }) {
+                if let Some((_, file)) = about
+                    && pair.certificate().is_some_and(|ca| ca.pem == file.bytes)
+                {
                     problem = problem.at(&self.place(pair));
                 }
             }
             problems.push(problem);
         }
+    }
+
+    /// Checks that the org's own MSP folder contains the CA that issued to members.
+    fn issuer_outside_msp(&self, usage: Usage) -> Option<Problem> {
         let msp = &self.found.msp;
-        for usage in Usage::BOTH {
-            let [(folder, _), _] = msp.authorities(usage);
-            let below = dir.join(folder);
-            if self
-                .missing
-                .files
-                .iter()
-                .any(|file| file.path.starts_with(&below))
-            {
-                continue;
-            }
-            let strangers: Vec<&Certificate> = Member::all(self.org)
-                .zip(&self.found.members)
-                .filter(|(member, _)| usage == Usage::Identity || member.is_server())
-                .filter_map(|(_, found)| found.pair(usage).certificate())
-                .filter(|certificate| {
-                    !certificate.is_issued_by_one_of(msp.issuers(usage))
-                        && self.issued_by(certificate, usage)
-                })
-                .collect();
-            let Some(first) = strangers.first() else {
-                continue;
-            };
-            let others = more(strangers.len(), 1);
-            let message = format!(
-                "`msp/{folder}` does not contain the CA that issued the certificate of \
-                 `{}`{others}",
-                first.common_name
-            );
-            let problem =
-                Problem::new(Code::FK0338, message).at(&Place::file(&self.store.path(&below)));
-            problems.push(problem.help(
-                "save the certificate of that CA in this folder, because channels trust only the \
-                 CAs in the org's `msp` folder",
-            ));
+        let [(folder, _), _] = msp.authorities(usage);
+        let below = layout::org_msp(self.org).join(folder);
+        let planned = &self.missing.files;
+        if planned.iter().any(|file| file.path.starts_with(&below)) {
+            return None;
         }
+        let strangers: Vec<&Certificate> = self
+            .found
+            .members_of(self.org)
+            .filter(|(member, _)| usage == Usage::Identity || member.is_server())
+            .filter_map(|(_, found)| found.pair(usage).certificate())
+            .filter(|certificate| {
+                !msp.has_issued(certificate, usage) && self.issued_by(certificate, usage)
+            })
+            .collect();
+        let first = strangers.first()?;
+        let others = more(strangers.len(), 1);
+        let message = format!(
+            "`msp/{folder}` does not contain the CA that issued the certificate of `{}`{others}",
+            first.common_name
+        );
+        let problem = Problem::new(Code::FK0338, message).at(&self.store.place(&below));
+        Some(problem.help(
+            "save the certificate of that CA in this folder, because channels trust only the CAs \
+             in the org's `msp` folder",
+        ))
     }
 
     fn problem_of(&self, finding: &Finding, dir: &Path) -> Problem {
-        let place = Place::file(&self.store.path(&dir.join(&finding.file)));
+        let place = self.store.place(&dir.join(&finding.file));
         Problem::new(finding.code, &finding.message)
             .at(&place)
             .help(finding.help)
@@ -233,7 +226,8 @@ impl<'a> Check<'a> {
         if !member.pairs().contains(&Usage::Identity) {
             return Vec::new();
         }
-        let (own, org) = (&found.msp, &self.found.msp);
+        let own = &found.msp;
+        let org = &self.found.msp;
         // Usually, it is a copy of the org's folder with the member's own certificate.
         if self.missing.is_empty()
             && own.config == org.config
@@ -244,12 +238,11 @@ impl<'a> Check<'a> {
 
         let dir = layout::member_msp(self.org, member);
         let mut problems = Problems::new();
-        let config = match own.config == org.config {
-            true => self.config.clone(),
-            false => {
-                let file = self.store.path(&dir.join("config.yaml"));
-                OuConfig::read(&file, own.config.as_ref(), &mut problems)
-            }
+        let config = if own.config == org.config {
+            self.config.clone()
+        } else {
+            let file = self.store.path(&dir.join("config.yaml"));
+            OuConfig::read(&file, own.config.as_ref(), &mut problems)
         };
         let findings = Folder {
             msp: own,
@@ -288,7 +281,7 @@ impl<'a> Check<'a> {
             };
             let mut stranger = self.issued(pair, usage);
             // Flows sign as the administrator.
-            if !matches!(member, Member::User(user) if user.admin) {
+            if !member.is_admin() {
                 stranger = stranger.map(|problem| with_severity_for(member, problem));
             }
             let known = stranger.is_none();

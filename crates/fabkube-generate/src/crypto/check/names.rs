@@ -77,14 +77,10 @@ impl Check<'_> {
                 (Code::FK0313, reissue.to_owned())
             }
         };
-        let missing: Vec<String> = missing
-            .into_iter()
-            .map(|name| format!("`{name}`"))
-            .collect();
         let message = format!(
-            "the TLS certificate of `{}` is not valid for {}",
+            "the TLS certificate of `{}` is not valid for `{}`",
             member.common_name(),
-            missing.join(", ")
+            missing.join("`, `")
         );
         Some(Problem::new(code, message).at(&self.place(pair)).help(help))
     }

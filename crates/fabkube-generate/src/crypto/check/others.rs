@@ -1,12 +1,13 @@
 //! Checks the public files of an external organization.
 
-use super::folder::{Folder, authorities};
+use super::folder::Folder;
 use crate::crypto::certificate::Certificate;
+use crate::crypto::chains::Authorities;
 use crate::crypto::issue;
 use crate::crypto::msp::MspFolder;
 use crate::crypto::ou_config::OuConfig;
 use crate::crypto::plan::Usage;
-use fabkube_model::diag::{Problems, Severity};
+use fabkube_model::diag::{Problem, Problems, Severity};
 use fabkube_model::network::FabricVersion;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,11 +24,11 @@ pub fn check_of_others(
             .iter()
             .map(|(path, text)| (Path::new(path), text.as_bytes())),
     );
-    let [identity, tls] = Usage::BOTH.map(|usage| authorities(&msp, usage));
-    for (path, text) in files
-        .iter()
-        .filter(|(path, _)| *path != "msp/config.yaml" && !path.starts_with("msp/crls/"))
-    {
+    let [identity, tls] = Usage::BOTH.map(|usage| Authorities::of(&msp, usage));
+    for (path, text) in files {
+        if path == "msp/config.yaml" || path.starts_with("msp/crls/") {
+            continue;
+        }
         let certificate = Certificate::parse(text.as_bytes())
             .map_err(|reason| format!("`{path}` is not a valid certificate: {reason}"))?;
         let issuers = match path.split('/').collect::<Vec<_>>().as_slice() {
@@ -49,40 +50,43 @@ pub fn check_of_others(
     if let Some(root) = roots.find(|root| root.not_after < issue::now()) {
         return Err(format!("the CA `{}` has expired", root.common_name));
     }
+
+    let folder = Folder {
+        msp: &msp,
+        config: &read_config(&msp, &identity)?,
+        admins_to_come: false,
+        fabric_version,
+    };
+    let mut findings = folder.findings().into_iter();
+    match findings.find(|finding| finding.code.severity() == Severity::Error) {
+        Some(finding) => Err(finding.message),
+        None => Ok(()),
+    }
+}
+
+/// Reads `config.yaml`, and checks that its OUs name only CAs of the MSP.
+fn read_config(msp: &MspFolder, authorities: &Authorities) -> Result<OuConfig, String> {
     let mut problems = Problems::new();
     let file = Path::new("msp/config.yaml");
     let config = OuConfig::read(file, msp.config.as_ref(), &mut problems);
-    let is_error = |severity| severity == Severity::Error;
-    if let Some(problem) = problems.iter().find(|problem| is_error(problem.severity)) {
-        return Err(format!(
-            "its `msp/config.yaml` cannot be read: {}",
-            problem.message
-        ));
+    problems.retain(|problem| problem.severity == Severity::Error);
+    if let Some(Problem { message, .. }) = problems.iter().next() {
+        return Err(format!("its `msp/config.yaml` cannot be read: {message}"));
     }
     let units = config.organizational_unit_identifiers.iter().flatten();
     let roles = config.roles();
     for unit in units.chain(roles.iter().map(|(_, unit)| *unit)) {
         let path = unit.path();
-        let named = msp.file(path).and_then(|file| file.certificate().ok());
-        let is_authority = |named: &Certificate| identity.all().any(|ca| ca.is_same_as(named));
-        // Fabric ignores a missing certificate of a node OU, and many MSPs have such a path.
-        let is_missing = named.is_none() && (path.is_empty() || msp.at(path).is_some());
-        if !is_missing && !named.is_some_and(is_authority) {
+        let is_accepted = match msp.file(path).and_then(|file| file.certificate().ok()) {
+            Some(named) => authorities.contains(named),
+            // Fabric ignores a missing certificate of a node OU, and many MSPs have such a path.
+            None => path.is_empty() || msp.at(path).is_some(),
+        };
+        if !is_accepted {
             return Err(format!(
                 "its `msp/config.yaml` names `{path}`, which is not one of its CA certificates"
             ));
         }
     }
-
-    let folder = Folder {
-        msp: &msp,
-        config: &config,
-        admins_to_come: false,
-        fabric_version,
-    };
-    let mut findings = folder.findings().into_iter();
-    match findings.find(|finding| is_error(finding.code.severity())) {
-        Some(finding) => Err(finding.message),
-        None => Ok(()),
-    }
+    Ok(config)
 }

@@ -3,7 +3,7 @@
 use super::{Check, SOON};
 use crate::crypto::found::{self, FoundPair, Pair};
 use crate::crypto::plan::{Member, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Severity, minute};
+use fabkube_model::diag::{Code, Problem, Severity, minute};
 use fabkube_model::store::Keys;
 
 impl Check<'_> {
@@ -15,35 +15,31 @@ impl Check<'_> {
             Usage::Identity => "CA",
             Usage::Tls => "TLS CA",
         };
-        (!self.issued_by(certificate, usage)).then(|| {
-            let message = format!(
-                "the certificate of `{}` was not issued by the {what} of `{}`",
-                certificate.common_name, self.org.domain
-            );
-            Problem::new(Code::FK0309, message)
-                .at(&self.place(pair))
-                .help(
-                    "restore the CA that issued it; or, if this is not the certificate of a \
-                     consenter, move it and its key out of the `crypto-config` folder, and \
-                     fabkube generates new ones",
-                )
-        })
+        if self.issued_by(certificate, usage) {
+            return None;
+        }
+        let message = format!(
+            "the certificate of `{}` was not issued by the {what} of `{}`",
+            certificate.common_name, self.org.domain
+        );
+        let help = "restore the CA that issued it; or, if this is not the certificate of a \
+                    consenter, move it and its key out of the `crypto-config` folder, and fabkube \
+                    generates new ones";
+        let place = self.place(pair);
+        Some(Problem::new(Code::FK0309, message).at(&place).help(help))
     }
 
     pub(super) fn validity(&self, pair: &FoundPair, code: Code, help: &str) -> Option<Problem> {
         let certificate = pair.certificate()?;
-        let (begin, end) = (certificate.not_before, certificate.not_after);
+        let begin = certificate.not_before;
+        let end = certificate.not_after;
         let (code, what, help) = if self.now > end {
-            (code, format!("expired on {}", end.date()), help.to_owned())
+            (code, format!("expired on {}", end.date()), help)
         } else if self.now < begin {
-            let help = "correct this machine's clock; if it is right, wait until then".to_owned();
+            let help = "correct this machine's clock; if it is right, wait until then";
             (code, format!("is not valid before {}", minute(begin)), help)
         } else if end - self.now < SOON {
-            (
-                Code::FK0363,
-                format!("expires on {}", end.date()),
-                help.to_owned(),
-            )
+            (Code::FK0363, format!("expires on {}", end.date()), help)
         } else {
             return None;
         };
@@ -57,18 +53,15 @@ impl Check<'_> {
         member: Member<'_>,
         pair: &FoundPair,
     ) -> Option<Problem> {
+        if !pair.lacks_certificate() {
+            return None;
+        }
         let name = member.common_name();
-        pair.lacks_certificate().then(|| {
-            Problem::new(
-                Code::FK0301,
-                format!("`{name}` has its key in an HSM, but no certificate for it"),
-            )
-            .at(&self.place(pair))
-            .help(
-                "have the org's CA issue a certificate for the key in the HSM, and save it as \
-                 this file (`fabkube explain keys`)",
-            )
-        })
+        let message = format!("`{name}` has its key in an HSM, but no certificate for it");
+        let help = "have the org's CA issue a certificate for the key in the HSM, and save it as \
+                    this file (`fabkube explain keys`)";
+        let place = self.place(pair);
+        Some(Problem::new(Code::FK0301, message).at(&place).help(help))
     }
 
     pub(super) fn key(&self, member: Member<'_>, pair: &FoundPair) -> Option<Problem> {
@@ -76,9 +69,10 @@ impl Check<'_> {
             return None;
         };
         if !pair.others.is_empty() {
-            let severity = match member.is_server() {
-                true => Severity::Error,
-                false => Severity::Warning,
+            let severity = if member.is_server() {
+                Severity::Error
+            } else {
+                Severity::Warning
             };
             return self.other_key(pair, severity);
         }
@@ -88,49 +82,35 @@ impl Check<'_> {
             return None;
         }
         let name = &certificate.common_name;
-        Some(
-            match pair.encrypted.as_ref().map(|path| self.store.path(path)) {
-                Some(encrypted) => {
-                    let message = format!(
-                        "the private key of `{name}` is encrypted, but Fabric cannot read \
-                         encrypted keys"
-                    );
-                    Problem::new(Code::FK0307, message)
-                        .at(&self.place(pair))
-                        .at(&Place::file(&encrypted))
-                        .help(found::decryption_help(&encrypted))
-                }
-                None => Problem::new(
-                    Code::FK0307,
-                    format!("no private key was found for the certificate of `{name}`"),
-                )
-                .at(&self.place(pair))
-                .help(
-                    "run `fabkube crypto unseal`, or restore the key from the node's Secret \
-                     (`fabkube explain keys`); if the key file exists, check that you have \
-                     permission to read it; if the output needs no keys, add `--secrets omit`",
-                ),
-            },
-        )
+        let place = self.place(pair);
+        if let Some(encrypted) = &pair.encrypted {
+            let message = format!(
+                "the private key of `{name}` is encrypted, but Fabric cannot read encrypted keys"
+            );
+            let problem = Problem::new(Code::FK0307, message).at(&place);
+            let help = found::decryption_help(&self.store.path(encrypted));
+            return Some(problem.at(&self.store.place(encrypted)).help(help));
+        }
+        let message = format!("no private key was found for the certificate of `{name}`");
+        Some(Problem::new(Code::FK0307, message).at(&place).help(
+            "run `fabkube crypto unseal`, or restore the key from the node's Secret (`fabkube \
+             explain keys`); if the key file exists, check that you have permission to read it; if \
+             the output needs no keys, add `--secrets omit`",
+        ))
     }
 
     pub(super) fn other_key(&self, pair: &FoundPair, severity: Severity) -> Option<Problem> {
-        let (certificate, first) = (pair.certificate()?, pair.others.first()?);
+        let name = &pair.certificate()?.common_name;
+        let first = pair.others.first()?;
         let message = match pair.others.len() {
-            1 => format!(
-                "the private key next to the certificate of `{}` does not match it",
-                certificate.common_name
+            1 => format!("the private key next to the certificate of `{name}` does not match it"),
+            several => format!(
+                "none of the {several} private keys next to the certificate of `{name}` matches it"
             ),
-            several => {
-                format!(
-                    "none of the {several} private keys next to the certificate of `{}` matches it",
-                    certificate.common_name
-                )
-            }
         };
         let mut problem = Problem::new(Code::FK0330, message)
             .at(&self.place(pair))
-            .at(&Place::file(&self.store.path(first)));
+            .at(&self.store.place(first));
         problem.severity = severity;
         Some(problem.help(
             "if somebody has replaced the key, run `fabkube crypto unseal`; otherwise, restore the \

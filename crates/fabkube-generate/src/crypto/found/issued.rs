@@ -15,11 +15,10 @@ pub(in crate::crypto) struct Issued(Vec<(PathBuf, Certificate)>);
 
 impl Issued {
     pub fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
-        let (dir, mut all) = (store.dir(), Vec::new());
+        let dir = store.dir();
+        let mut all = Vec::new();
         for path in dir.walk(&org.dir())? {
-            if path.parent().is_some_and(|folder| {
-                folder.ends_with("signcerts") || folder.ends_with("admincerts")
-            }) {
+            if is_in(&path, "signcerts") || is_in(&path, "admincerts") {
                 let certificate = Certificate::parse(&dir.read(&path)?.unwrap_or_default());
                 let path = path.strip_prefix(org.dir()).unwrap_or(&path).to_owned();
                 all.extend(certificate.map(|certificate| (path, certificate)));
@@ -33,7 +32,8 @@ impl Issued {
         if msp.crls.is_empty() {
             return Ok(Self::default());
         }
-        let (revocations, mut all) = (Revocations::of(msp), Self::read(store, org)?);
+        let revocations = Revocations::of(msp);
+        let mut all = Self::read(store, org)?;
         all.0
             .retain(|(_, certificate)| revocations.has(certificate));
         Ok(all)
@@ -49,16 +49,10 @@ impl Issued {
     /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not
     /// name it any more.
     pub fn of_holder(&self, name: &str) -> Vec<Certificate> {
-        let is_in_folder = |path: &Path| {
-            path.iter().nth(1).is_some_and(|holder| holder == name)
-                && path
-                    .parent()
-                    .is_some_and(|folder| folder.ends_with("signcerts"))
-        };
-        let own = self
-            .0
-            .iter()
-            .filter(|(path, certificate)| is_in_folder(path) || certificate.common_name == name);
+        let own = self.0.iter().filter(|(path, certificate)| {
+            let is_in_own_folder = path.iter().nth(1).is_some_and(|holder| holder == name);
+            (is_in_own_folder && is_in(path, "signcerts")) || certificate.common_name == name
+        });
         own.map(|(_, certificate)| certificate.clone()).collect()
     }
 
@@ -68,11 +62,10 @@ impl Issued {
             .iter()
             .map(|certificate| certificate.key_fingerprint.clone())
             .collect();
-        let others = self
+        let mut all: Vec<_> = self
             .0
             .iter()
-            .filter(|(_, certificate)| keys.contains(&certificate.key_fingerprint));
-        let mut all: Vec<_> = others
+            .filter(|(_, certificate)| keys.contains(&certificate.key_fingerprint))
             .map(|(_, certificate)| certificate.clone())
             .chain(certificates)
             .collect();
@@ -80,4 +73,8 @@ impl Issued {
         all.dedup_by(|a, b| a.is_same_as(b));
         all
     }
+}
+
+fn is_in(file: &Path, folder: &str) -> bool {
+    file.parent().is_some_and(|parent| parent.ends_with(folder))
 }

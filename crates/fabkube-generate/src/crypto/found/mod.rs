@@ -12,7 +12,7 @@ use super::former::{self, FormerCa};
 use super::layout;
 use super::msp::{self, MspFolder, PemFile, SecretFile};
 use super::plan::{Member, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::{Network, Org};
 use fabkube_model::store::{HasKeys, Store};
 use pair::{CertificateFile, KeyFile, Parts, read_file};
@@ -90,10 +90,24 @@ impl FoundOrg {
             .collect()
     }
 
+    /// Each member of the org, with its files.
+    pub fn members_of<'f>(
+        &'f self,
+        org: &'f Org,
+    ) -> impl Iterator<Item = (Member<'f>, &'f FoundMember)> {
+        std::iter::zip(Member::all(org), &self.members)
+    }
+
+    /// Whether one of its [`Self::authorities`] has the key with this fingerprint.
+    pub fn has_authority(&self, usage: Usage, key: &str) -> bool {
+        let authorities = self.authorities(usage);
+        authorities.iter().any(|ca| ca.key_fingerprint == key)
+    }
+
     /// The MSP folders of the org and of its members, with their paths.
     pub fn msps<'f>(&'f self, org: &'f Org) -> impl Iterator<Item = (PathBuf, &'f MspFolder)> {
-        let of_members = Member::all(org)
-            .zip(&self.members)
+        let of_members = self
+            .members_of(org)
             .map(|(member, found)| (layout::member_msp(org, member), &found.msp));
         std::iter::once((layout::org_msp(org), &self.msp)).chain(of_members)
     }
@@ -181,10 +195,7 @@ fn read_org(org: &Org, store: &Store) -> Result<Read<FoundOrg>, Stop> {
 
 /// An org without its members.
 pub(super) fn read_authorities(org: &Org, store: &Store) -> Result<Read<FoundOrg>, Stop> {
-    let mut reader = Reader {
-        store,
-        problems: Problems::new(),
-    };
+    let mut reader = Reader::new(store);
     let msp = reader.msp(&layout::org_msp(org))?;
     let mut found = FoundOrg {
         ca: reader.authority(org, Usage::Identity, &msp)?,
@@ -194,28 +205,22 @@ pub(super) fn read_authorities(org: &Org, store: &Store) -> Result<Read<FoundOrg
         former: Vec::new(),
         members: Vec::new(),
     };
-    let mut former = former::kept_authorities(store, org)?;
-    let is_current = |key: &String, usage| {
-        let current = found.authorities(usage);
-        current.iter().any(|ca| ca.key_fingerprint == *key)
-    };
-    former.retain(|former| {
-        !Usage::BOTH
-            .iter()
-            .any(|&usage| is_current(former.key(), usage))
-    });
-    for former in &mut former {
+    for mut former in former::kept_authorities(store, org)? {
+        let key = former.key();
+        if found.has_authority(Usage::Identity, key) || found.has_authority(Usage::Tls, key) {
+            continue;
+        }
         // The key of a TLS CA must not be enough to bring in an identity CA.
-        let other = Usage::BOTH.into_iter().find(|&usage| usage != former.usage);
-        let is_other = |key: &String| other.is_some_and(|usage| is_current(key, usage));
-        let successor = former.successor.take();
-        former.successor = successor.filter(|successor| !is_other(&successor.key_fingerprint));
+        let other = match former.usage {
+            Usage::Identity => Usage::Tls,
+            Usage::Tls => Usage::Identity,
+        };
+        former
+            .successor
+            .take_if(|successor| found.has_authority(other, &successor.key_fingerprint));
+        found.former.push(former);
     }
-    found.former = former;
-    Ok(Read {
-        found,
-        problems: reader.problems,
-    })
+    Ok(reader.finish(found))
 }
 
 /// Reads the files of one member.
@@ -224,18 +229,13 @@ pub(super) fn read_member(
     member: Member<'_>,
     store: &Store,
 ) -> Result<Read<FoundMember>, Stop> {
-    let mut reader = Reader {
-        store,
-        problems: Problems::new(),
+    let mut reader = Reader::new(store);
+    let found = if store.has(&layout::member_dir(org, member))? {
+        reader.member(org, member)?
+    } else {
+        FoundMember::nothing(org, member)
     };
-    let found = match store.has(&layout::member_dir(org, member))? {
-        true => reader.member(org, member)?,
-        false => FoundMember::nothing(org, member),
-    };
-    Ok(Read {
-        found,
-        problems: reader.problems,
-    })
+    Ok(reader.finish(found))
 }
 
 struct Reader<'a> {
@@ -243,9 +243,19 @@ struct Reader<'a> {
     problems: Problems,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    fn new(store: &'a Store) -> Self {
+        let problems = Problems::new();
+        Self { store, problems }
+    }
+
+    fn finish<T>(self, found: T) -> Read<T> {
+        let problems = self.problems;
+        Read { found, problems }
+    }
+
     fn report(&mut self, code: Code, path: &Path, message: String, help: &str) {
-        let place = Place::file(&self.store.path(path));
+        let place = self.store.place(path);
         self.problems
             .push(Problem::new(code, message).at(&place).help(help));
     }
@@ -270,12 +280,8 @@ impl Reader<'_> {
 
     fn unreadable(&mut self, path: &Path, reason: &str) {
         let message = format!("the certificate cannot be read: {reason}");
-        self.report(
-            Code::FK0306,
-            path,
-            message,
-            "restore the file from a backup",
-        );
+        let help = "restore the file from a backup";
+        self.report(Code::FK0306, path, message, help);
     }
 
     /// A file that others may see, if it exists.
@@ -298,8 +304,9 @@ impl Reader<'_> {
         let [(folder, roots_of_msp), _] = msp.authorities(authority);
         let expected = layout::authority_certificate(org, authority);
         let dir = layout::authority_dir(org, authority);
-        let (mut certificates, mut above, mut keys) =
-            (Vec::<CertificateFile>::new(), Vec::new(), Vec::new());
+        let mut certificates = Vec::<CertificateFile>::new();
+        let mut above = Vec::new();
+        let mut keys = Vec::new();
         for SecretFile { name, bytes } in msp::files_with_keys(self.store, &dir)? {
             let path = dir.join(name);
             if path == expected || certificate::is_meant_as_certificate(bytes.expose()) {
@@ -309,39 +316,23 @@ impl Reader<'_> {
                 let in_msp = roots_of_msp
                     .iter()
                     .find(|file| file.bytes == bytes.expose());
-                certificates.push((
-                    path,
-                    in_msp.map_or_else(|| Certificate::parse(bytes.expose()), read_file),
-                ));
+                let read = in_msp.map_or_else(|| Certificate::parse(bytes.expose()), read_file);
+                certificates.push((path, read));
             } else {
                 keys.push(KeyFile::read(path, &bytes));
             }
         }
-        // The certificate with the expected name counts, unless only another one has its key here.
+
         certificates.sort_by_key(|(path, _)| path != &expected);
         let roots = layout::org_msp(org).join(folder);
-        certificates.extend(
-            roots_of_msp
-                .iter()
-                .map(|file| (roots.join(&file.name), read_file(file))),
-        );
-        let fits = |key: &KeyFile, (_, read): &CertificateFile| {
-            read.as_ref().is_ok_and(|certificate| key.fits(certificate))
-        };
-        let index = certificates
-            .iter()
-            .position(|(path, read)| path == &expected && read.is_err())
-            .or_else(|| {
-                certificates
-                    .iter()
-                    .position(|file| keys.iter().any(|key| fits(key, file)))
-            })
-            .unwrap_or(0);
-        let chosen = (!certificates.is_empty()).then(|| certificates.swap_remove(index));
+        for file in roots_of_msp {
+            certificates.push((roots.join(&file.name), read_file(file)));
+        }
+        let chosen = take_issuer(&mut certificates, &keys, &expected);
         // A folder may hold several CAs, each with its key.
         keys.retain(|key| {
-            chosen.iter().any(|chosen| fits(key, chosen))
-                || !certificates.iter().any(|other| fits(key, other))
+            chosen.iter().any(|chosen| key.fits(chosen))
+                || !certificates.iter().any(|other| key.fits(other))
         });
         let pair = Parts {
             certificate: chosen,
@@ -356,19 +347,18 @@ impl Reader<'_> {
     fn member(&mut self, org: &Org, member: Member<'_>) -> Result<FoundMember, Stop> {
         let dir = layout::member_msp(org, member);
         let msp = self.msp(&dir)?;
-        let signcert = msp.signcerts.first();
-        let signcert =
-            signcert.map(|file| (dir.join("signcerts").join(&file.name), read_file(file)));
+        let signcert = msp
+            .signcerts
+            .first()
+            .map(|file| (dir.join("signcerts").join(&file.name), read_file(file)));
         let identity = Parts {
             certificate: signcert,
             keys: self.keys(&layout::keystore(org, member))?,
             expected: layout::certificate(org, member, Usage::Identity),
             key: layout::key(org, member, Usage::Identity),
         };
-        let (expected, key) = (
-            layout::certificate(org, member, Usage::Tls),
-            layout::key(org, member, Usage::Tls),
-        );
+        let expected = layout::certificate(org, member, Usage::Tls);
+        let key = layout::key(org, member, Usage::Tls);
         let certificate = self
             .public(&expected)?
             .map(|bytes| (expected.clone(), Certificate::parse(&bytes)));
@@ -393,4 +383,23 @@ impl Reader<'_> {
             tls_ca,
         })
     }
+}
+
+/// Takes the certificate of the CA that issues: the first one that has its key here, or else the
+/// first one. A damaged file at the `expected` path always counts, so that it is reported.
+fn take_issuer(
+    certificates: &mut Vec<CertificateFile>,
+    keys: &[KeyFile],
+    expected: &Path,
+) -> Option<CertificateFile> {
+    if certificates.is_empty() {
+        return None;
+    }
+    let damaged = certificates
+        .iter()
+        .position(|(path, read)| path == expected && read.is_err());
+    let with_key = certificates
+        .iter()
+        .position(|file| keys.iter().any(|key| key.fits(file)));
+    Some(certificates.swap_remove(damaged.or(with_key).unwrap_or(0)))
 }

@@ -99,10 +99,11 @@ impl KeyFile {
     }
 
     /// Whether it certainly matches this certificate.
-    pub fn fits(&self, certificate: &Certificate) -> bool {
-        self.key
-            .as_ref()
-            .is_some_and(|key| key.fits(certificate) == Fit::Yes)
+    pub fn fits(&self, file: &CertificateFile) -> bool {
+        match (&self.key, file) {
+            (Some(key), (_, Ok(certificate))) => key.fits(certificate) == Fit::Yes,
+            _ => false,
+        }
     }
 }
 
@@ -126,65 +127,55 @@ pub struct Parts {
 impl Parts {
     /// Finds the pair, and reports its problems.
     pub fn pair(self, reader: &mut Reader<'_>) -> FoundPair {
-        let Parts {
-            certificate,
-            keys,
-            expected,
-            key,
-        } = self;
-        let path = certificate
-            .as_ref()
-            .map_or(expected, |(path, _)| path.clone());
-        let mut others = Vec::new();
-        let encrypted = keys
-            .iter()
-            .find(|file| file.is_encrypted)
-            .map(|file| file.path.clone());
-        let pair = match certificate {
-            Some((_, Ok(certificate))) => with_key(certificate, keys, &mut others),
+        match self.certificate {
+            Some((path, Ok(certificate))) => with_key(path, certificate, self.keys),
             Some((path, Err(reason))) => {
                 reader.unreadable(&path, &reason);
-                Pair::Broken
+                FoundPair::new(path, Pair::Broken)
             }
-            None => key_without_certificate(keys, &key, reader),
-        };
-        let encrypted = encrypted.filter(|_| matches!(pair, Pair::Certificate(_)));
-        FoundPair {
-            path,
-            pair,
-            others,
-            encrypted,
+            None => {
+                let pair = key_without_certificate(self.keys, &self.key, reader);
+                FoundPair::new(self.expected, pair)
+            }
         }
     }
 }
 
-/// Finds a certificate's key among these files. If there is none, the paths of other certificates'
-/// keys go into `others`.
-fn with_key(certificate: Certificate, files: Vec<KeyFile>, others: &mut Vec<PathBuf>) -> Pair {
+/// Finds a certificate's key among these files.
+fn with_key(path: PathBuf, certificate: Certificate, files: Vec<KeyFile>) -> FoundPair {
     let mut unknown = None;
-    let mut of_others = Vec::new();
-    for KeyFile { path, key, .. } in files {
-        let Some(key) = key else { continue };
-        match key.fits(&certificate) {
-            Fit::Yes => return Pair::Whole(certificate, key),
-            Fit::Unknown => unknown = unknown.or(Some(key)),
-            Fit::No => of_others.push(path),
+    let mut encrypted = None;
+    let mut others = Vec::new();
+    for file in files {
+        match file.key {
+            Some(key) => match key.fits(&certificate) {
+                Fit::Yes => return FoundPair::new(path, Pair::Whole(certificate, key)),
+                Fit::Unknown => unknown = unknown.or(Some(key)),
+                Fit::No => others.push(file.path),
+            },
+            None if file.is_encrypted => encrypted = encrypted.or(Some(file.path)),
+            None => {}
         }
     }
     match unknown {
-        Some(key) => Pair::Whole(certificate, key),
-        None => {
-            *others = of_others;
-            Pair::Certificate(certificate)
-        }
+        Some(key) => FoundPair::new(path, Pair::Whole(certificate, key)),
+        None => FoundPair {
+            path,
+            pair: Pair::Certificate(certificate),
+            others,
+            encrypted,
+        },
     }
 }
 
 /// Handles keys without a certificate: a key that can sign gets a new one; any other means that the
 /// certificate was lost.
-fn key_without_certificate(files: Vec<KeyFile>, expected: &Path, reader: &mut Reader<'_>) -> Pair {
-    let is_key = |file: &KeyFile| file.key.is_some() || file.is_encrypted || file.path == expected;
-    let mut files: Vec<KeyFile> = files.into_iter().filter(is_key).collect();
+fn key_without_certificate(
+    mut files: Vec<KeyFile>,
+    expected: &Path,
+    reader: &mut Reader<'_>,
+) -> Pair {
+    files.retain(|file| file.key.is_some() || file.is_encrypted || file.path == expected);
     if files.is_empty() {
         return Pair::Missing;
     }
@@ -209,13 +200,12 @@ fn key_without_certificate(files: Vec<KeyFile>, expected: &Path, reader: &mut Re
 
 /// The remedy for an encrypted key: neither fabkube nor Fabric asks for passwords.
 pub fn decryption_help(path: &Path) -> String {
-    let plain = path.with_file_name(layout::KEY);
-    let plain = if plain == path {
-        path.with_file_name("plain.key")
-    } else {
-        plain
-    };
-    let (path, plain) = (path.display(), plain.display());
+    let mut plain = path.with_file_name(layout::KEY);
+    if plain == path {
+        plain.set_file_name("plain.key");
+    }
+    let path = path.display();
+    let plain = plain.display();
     format!(
         "decrypt it with `openssl pkey -in {path} -out {plain}`, and move the encrypted file out \
          of the `crypto-config` folder"

@@ -1,6 +1,6 @@
 //! Generates what a member lacks: a whole new folder, or the missing files of an existing one.
 
-use super::{File, Maker, NewMember, NewPair, NewPairs, Sources};
+use super::{File, Maker, NewMember, NewPairs, Sources};
 use crate::crypto::found::{self, FoundMember, FoundPair, Pair};
 use crate::crypto::layout;
 use crate::crypto::missing::{Content, PublicFile};
@@ -21,37 +21,31 @@ impl Maker<'_> {
         let member = self.members[made.missing.index];
         let dir = layout::member_dir(self.org, member);
         let mut files = Vec::new();
-        for NewPair {
-            usage,
-            key,
-            certificate,
-        } in &made.pairs
-        {
-            // The key first.
-            files.extend(key.as_ref().map(|key| File {
-                path: layout::key(self.org, member, *usage),
-                bytes: key.pem().as_bytes(),
-                mode: Mode::Secret,
-            }));
-            files.push(File {
-                path: layout::certificate(self.org, member, *usage),
-                bytes: &certificate.pem,
-                mode: Mode::Public,
-            });
+        for pair in &made.pairs {
+            if let Some(key) = &pair.key {
+                files.push(File::key(layout::key(self.org, member, pair.usage), key));
+            }
+            let path = layout::certificate(self.org, member, pair.usage);
+            files.push(File::public(path, &pair.certificate.pem));
         }
         files.extend(self.public_files(&made.missing.files, sources)?);
         let added = self.add(&dir, &files)?;
         if !made.pairs.is_empty() {
             self.progress.step();
         }
-        let public = || files.iter().filter(|file| file.mode == Mode::Public);
-        Ok((added == Added::Folder).then(|| NewMember {
-            msp: MspFolder::among(
-                public().filter_map(|file| Some((file.path.strip_prefix(&dir).ok()?, file.bytes))),
-            ),
-            tls_ca: public()
-                .find(|file| file.path == layout::tls_ca(self.org, member))
-                .map(|file| file.bytes.to_vec()),
+        if added != Added::Folder {
+            return Ok(None);
+        }
+
+        files.retain(|file| file.mode == Mode::Public);
+        let relative = files
+            .iter()
+            .filter_map(|file| Some((file.path.strip_prefix(&dir).ok()?, file.bytes)));
+        let tls_ca_path = layout::tls_ca(self.org, member);
+        let tls_ca = files.iter().find(|file| file.path == tls_ca_path);
+        Ok(Some(NewMember {
+            msp: MspFolder::among(relative),
+            tls_ca: tls_ca.map(|file| file.bytes.to_vec()),
         }))
     }
 
@@ -69,19 +63,16 @@ impl Maker<'_> {
             let path = layout::certificate(self.org, member, usage);
             Some(FoundPair::new(path, pair))
         };
-        let (identity, tls) = (whole(Usage::Identity), whole(Usage::Tls));
-        match (new, identity, tls) {
-            (Some(NewMember { msp, tls_ca }), Some(identity), Some(tls)) => Ok((
-                index,
-                FoundMember {
-                    msp,
-                    identity,
-                    tls,
-                    tls_ca,
-                },
-            )),
-            _ => found::read_member(self.org, member, self.store).map(|read| (index, read.found)),
-        }
+        let found = match (new, whole(Usage::Identity), whole(Usage::Tls)) {
+            (Some(NewMember { msp, tls_ca }), Some(identity), Some(tls)) => FoundMember {
+                msp,
+                identity,
+                tls,
+                tls_ca,
+            },
+            _ => found::read_member(self.org, member, self.store)?.found,
+        };
+        Ok((index, found))
     }
 
     pub(super) fn public_files<'f>(
@@ -92,20 +83,13 @@ impl Maker<'_> {
         files
             .iter()
             .map(|file| {
-                Ok(File {
-                    path: file.path.clone(),
-                    bytes: self.content(&file.content, sources)?,
-                    mode: Mode::Public,
-                })
+                let bytes = self.content(&file.content, sources)?;
+                Ok(File::public(file.path.clone(), bytes))
             })
             .collect()
     }
 
-    pub(super) fn content<'c>(
-        &'c self,
-        content: &'c Content,
-        sources: Sources<'c>,
-    ) -> Result<&'c [u8], Stop> {
+    fn content<'c>(&'c self, content: &'c Content, sources: Sources<'c>) -> Result<&'c [u8], Stop> {
         let bytes = match content {
             Content::Bytes(bytes) => Some(bytes.as_slice()),
             Content::Authority(authority) => {

@@ -36,7 +36,8 @@ pub(super) fn generate(
     missing: &[Missing],
     progress: &dyn Progress,
 ) -> Result<Completed, Stop> {
-    let (now, orgs) = (issue::now(), &request.network.orgs);
+    let now = issue::now();
+    let orgs = &request.network.orgs;
     let made: Vec<String> = orgs
         .iter()
         .zip(missing)
@@ -44,28 +45,29 @@ pub(super) fn generate(
         .collect();
     layout::ignore_keys(request.store)?;
     progress.begin("generating keys", made.len());
-    let work: Vec<_> = orgs.iter().zip(found).zip(missing).collect();
-    let complete = |((org, found), missing): ((_, FoundOrg), &Missing)| {
+    let work = orgs.par_iter().zip(found).zip(missing);
+    let completed = work.map(|((org, found), missing)| {
         if missing.is_empty() {
             return Ok(found);
         }
-        let members = Member::all(org).collect();
-        let complete = Maker {
+        let maker = Maker {
             store: request.store,
             progress,
             now,
             org,
             found: &found,
             missing,
-            members,
+            members: Member::all(org).collect(),
+        };
+        let new_members = maker.run()?;
+        let mut completed = found::read_authorities(org, request.store)?.found;
+        completed.members = found.members;
+        for (index, member) in new_members {
+            completed.members[index] = member;
         }
-        .run()?;
-        Ok(complete.into(found))
-    };
-    let found: Vec<FoundOrg> = work
-        .into_par_iter()
-        .map(complete)
-        .collect::<Result<_, Stop>>()?;
+        Ok(completed)
+    });
+    let found = completed.collect::<Result<_, Stop>>()?;
     progress.end();
     Ok(Completed { found, made })
 }
@@ -133,6 +135,19 @@ struct File<'f> {
     mode: Mode,
 }
 
+impl<'f> File<'f> {
+    fn key(path: PathBuf, key: &'f PrivateKey) -> Self {
+        let bytes = key.pem().as_bytes();
+        let mode = Mode::Secret;
+        Self { path, bytes, mode }
+    }
+
+    fn public(path: PathBuf, bytes: &'f [u8]) -> Self {
+        let mode = Mode::Public;
+        Self { path, bytes, mode }
+    }
+}
+
 /// The new pairs of a member.
 struct NewPairs<'a> {
     missing: &'a MissingOfMember,
@@ -161,28 +176,9 @@ impl NewPairs<'_> {
     }
 }
 
-/// The completed parts of an org: its CAs, and the members that lacked something, by index.
-struct Complete {
-    authorities: FoundOrg,
-    members: Vec<(usize, FoundMember)>,
-}
-
-impl Complete {
-    /// Adds it to what existed before.
-    fn into(self, before: FoundOrg) -> FoundOrg {
-        let mut after = FoundOrg {
-            members: before.members,
-            ..self.authorities
-        };
-        self.members
-            .into_iter()
-            .for_each(|(index, member)| after.members[index] = member);
-        after
-    }
-}
-
 impl Maker<'_> {
-    fn run(&self) -> Result<Complete, Stop> {
+    /// Returns the members that lacked something, with their indexes.
+    fn run(&self) -> Result<Vec<(usize, FoundMember)>, Stop> {
         let authorities = Authorities {
             signing: self.authority(Usage::Identity)?,
             tls: self.authority(Usage::Tls)?,
@@ -206,16 +202,10 @@ impl Maker<'_> {
             .par_iter()
             .map(|member| self.member(member, sources))
             .collect::<Result<Vec<_>, _>>()?;
-        let members: Vec<_> = made
-            .into_par_iter()
+        made.into_par_iter()
             .zip(folders)
             .map(|(made, folder)| self.found(made, folder))
-            .collect::<Result<_, _>>()?;
-        let authorities = found::read_authorities(self.org, self.store)?.found;
-        Ok(Complete {
-            authorities,
-            members,
-        })
+            .collect()
     }
 
     /// The CA that the org has, or a new one.
@@ -224,41 +214,30 @@ impl Maker<'_> {
         if let Some(certificate) = found.certificate() {
             let mut members = self.missing.members.iter();
             let is_needed = members.any(|member| member.pairs.contains(&authority));
-            let issuer = found
-                .key()
-                .filter(|_| is_needed)
-                .map(|key| Issuer::open(certificate, key))
-                .transpose()
-                .map_err(Stop::Internal)?;
+            let issuer = match found.key() {
+                Some(key) if is_needed => {
+                    Some(Issuer::open(certificate, key).map_err(Stop::Internal)?)
+                }
+                _ => None,
+            };
             return Ok(Ready {
                 pem: certificate.pem.clone(),
                 issuer,
             });
         }
-        let new;
         let key = match found.key() {
             Some(key) => key,
-            None => {
-                new = signer::new_key(self.org.ca.key_algorithm)?;
-                &new
-            }
+            None => &signer::new_key(self.org.ca.key_algorithm)?,
         };
         let profile = Profile::of_authority(self.org, authority);
         let pem = issue::authority(&profile, key, self.now)?;
         let dir = layout::authority_dir(self.org, authority);
         let mut files = Vec::new();
         if found.key().is_none() {
-            files.push(File {
-                path: dir.join(layout::KEY),
-                bytes: key.pem().as_bytes(),
-                mode: Mode::Secret,
-            });
+            files.push(File::key(dir.join(layout::KEY), key));
         }
-        files.push(File {
-            path: layout::authority_certificate(self.org, authority),
-            bytes: pem.as_bytes(),
-            mode: Mode::Public,
-        });
+        let path = layout::authority_certificate(self.org, authority);
+        files.push(File::public(path, pem.as_bytes()));
         self.add(&dir, &files)?;
         self.progress.step();
         let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
@@ -275,8 +254,9 @@ impl Maker<'_> {
         authorities: &Authorities,
     ) -> Result<NewPairs<'l>, Stop> {
         let member = self.members[missing.index];
-        let pair = |usage: &Usage| {
-            let found = self.found.members[missing.index].pair(*usage).key();
+        let mut pairs = Vec::with_capacity(missing.pairs.len());
+        for &usage in &missing.pairs {
+            let found = self.found.members[missing.index].pair(usage).key();
             let new = match found {
                 Some(_) => None,
                 None => Some(signer::new_key(member.key_algorithm())?),
@@ -285,31 +265,20 @@ impl Maker<'_> {
             let public = key.and_then(PrivateKey::public).ok_or_else(|| {
                 Stop::Internal("a certificate was planned for a key that cannot sign".to_owned())
             })?;
-            let issuer = authorities.get(*usage).issuer.as_ref();
-            let issuer = issuer.ok_or_else(|| {
+            let issuer = authorities.get(usage).issuer.as_ref().ok_or_else(|| {
                 Stop::Internal("a certificate was planned without an issuer".to_owned())
             })?;
-            let pem = issuer.issue(
-                &Profile::of_member(self.org, member, *usage),
-                public,
-                self.now,
-            )?;
+            let profile = Profile::of_member(self.org, member, usage);
+            let pem = issuer.issue(&profile, public, self.now)?;
             let certificate = Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)?;
             certificate.signature.mark_valid(&issuer.certificate);
-            Ok(NewPair {
-                usage: *usage,
+            pairs.push(NewPair {
+                usage,
                 key: new,
                 certificate,
-            })
-        };
-        Ok(NewPairs {
-            missing,
-            pairs: missing
-                .pairs
-                .iter()
-                .map(pair)
-                .collect::<Result<_, Stop>>()?,
-        })
+            });
+        }
+        Ok(NewPairs { missing, pairs })
     }
 
     /// Writes files that are all in this folder.

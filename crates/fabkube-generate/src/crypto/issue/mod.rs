@@ -104,19 +104,19 @@ impl Issuer {
         now: OffsetDateTime,
     ) -> Result<String, Stop> {
         let ca = &self.certificate;
-        let revoked = |certificate: &&Certificate| RevokedCertParams {
+        let revoked = certificates.iter().map(|certificate| RevokedCertParams {
             serial_number: SerialNumber::from_slice(&certificate.serial),
             revocation_time: now,
             reason_code: None,
             invalidity_date: None,
-        };
+        });
         let params = CertificateRevocationListParams {
             this_update: now,
             // Fabric ignores the dates of a list.
             next_update: now + CA_LIFETIME,
             crl_number: now.unix_timestamp().unsigned_abs().into(),
             issuing_distribution_point: None,
-            revoked_certs: certificates.iter().map(revoked).collect(),
+            revoked_certs: revoked.collect(),
             key_identifier_method: KeyIdMethod::PreSpecified(
                 ca.subject_key_id.clone().unwrap_or_default(),
             ),
@@ -168,10 +168,8 @@ pub(super) fn signed(
     algorithm: &[u8],
 ) -> Result<String, Stop> {
     let signature = der::bit_string(&signer.sign(to_be_signed)?);
-    Ok(armor::write(
-        label,
-        &der::sequence(&[to_be_signed, algorithm, &signature]),
-    ))
+    let der = der::sequence(&[to_be_signed, algorithm, &signature]);
+    Ok(armor::write(label, &der))
 }
 
 /// The key identifier as Fabric computes it: all 32 bytes.
@@ -188,9 +186,12 @@ fn params(
     key: &PublicKey,
     not_before: OffsetDateTime,
 ) -> Result<CertificateParams, String> {
+    use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
+    use KeyUsagePurpose::{CrlSign, DigitalSignature, KeyCertSign, KeyEncipherment};
+
     let mut serial = [0u8; 16];
     random(&mut serial).map_err(|e| e.to_string())?;
-    // Positive, and never a byte shorter.
+    // The first two bits make the number positive, and always 16 bytes long.
     serial[0] = serial[0] & 0x7f | 0x40;
     let mut params = CertificateParams::default();
     params.serial_number = Some(SerialNumber::from_slice(&serial));
@@ -199,8 +200,6 @@ fn params(
     params.distinguished_name = subject(profile)?;
     params.subject_alt_names = sans(profile)?;
     params.key_identifier_method = KeyIdMethod::PreSpecified(key_id(key));
-    use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
-    use KeyUsagePurpose::{CrlSign, DigitalSignature, KeyCertSign, KeyEncipherment};
     (params.key_usages, params.extended_key_usages) = match profile.purpose {
         Purpose::Authority => (
             vec![DigitalSignature, KeyEncipherment, KeyCertSign, CrlSign],

@@ -55,12 +55,8 @@ impl Issuer {
         old_names: OldNames,
         now: OffsetDateTime,
     ) -> Result<Certificate, Stop> {
-        let damaged = || {
-            Stop::Internal(format!(
-                "the certificate of `{}` cannot be parsed",
-                old.common_name
-            ))
-        };
+        let name = &old.common_name;
+        let damaged = || Stop::Internal(format!("the certificate of `{name}` cannot be parsed"));
         // Issued for the CA's own key, which is then replaced by that of the old certificate,
         // because that can be of any type.
         let fresh = self.issue(profile, self.inner.key(), now)?;
@@ -73,33 +69,13 @@ impl Issuer {
         }
         let subject = with_role(fields[SUBJECT], role).ok_or_else(damaged)?;
         fields[SUBJECT] = &subject;
-        let mut extensions = extensions(&fields).ok_or_else(damaged)?;
-        let old_extensions = self::extensions(&old_fields).unwrap_or_default();
-        let names = match (names(&extensions), names(&old_extensions)) {
-            (Some(fresh), Some(old)) => Some(merged(old, fresh, old_names).ok_or_else(damaged)?),
-            _ => None,
-        };
-        if let Some(names) = &names {
-            extensions.retain(|extension| oid(extension) != Some(&NAMES));
-            extensions.push(names);
-        }
-        for extension in old_extensions {
-            let oid = oid(extension).ok_or_else(damaged)?;
-            let decided =
-                DECIDED.iter().any(|decided| decided == oid) || names.is_some() && oid == NAMES;
-            if !decided {
-                extensions.push(extension);
-            }
-        }
-        let extensions = der::tagged(EXTENSIONS, &der::sequence(&extensions));
+        let extensions = merged_extensions(&old_fields, &fields, old_names).ok_or_else(damaged)?;
         fields.retain(|field| field.first() != Some(&EXTENSIONS));
         fields.push(&extensions);
         let made = signed(&fields, algorithm, &self.signer)?;
         if made.key_fingerprint != old.key_fingerprint || !made.is_issued_by(&self.certificate) {
-            return Err(Stop::Internal(format!(
-                "the new certificate of `{}` does not match the old one",
-                old.common_name
-            )));
+            let message = format!("the new certificate of `{name}` does not match the old one");
+            return Err(Stop::Internal(message));
         }
         Ok(made)
     }
@@ -232,29 +208,50 @@ fn signed(fields: &[&[u8]], algorithm: &[u8], signer: &Signer) -> Result<Certifi
     Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)
 }
 
+/// The field with the extensions of a fresh TBSCertificate, followed by those of the old one that
+/// the profile does not define.
+fn merged_extensions(old: &[&[u8]], fresh: &[&[u8]], old_names: OldNames) -> Option<Vec<u8>> {
+    let old_extensions = extensions(old).unwrap_or_default();
+    let mut extensions = extensions(fresh)?;
+    let names = match (names(&extensions), names(&old_extensions)) {
+        (Some(fresh), Some(old)) => Some(merged_names(old, fresh, old_names)?),
+        _ => None,
+    };
+    if let Some(names) = &names {
+        extensions.retain(|extension| oid(extension) != Some(&NAMES));
+        extensions.push(names);
+    }
+    for extension in old_extensions {
+        let oid = oid(extension)?;
+        let decided =
+            DECIDED.iter().any(|decided| decided == oid) || names.is_some() && oid == NAMES;
+        if !decided {
+            extensions.push(extension);
+        }
+    }
+    Some(der::tagged(EXTENSIONS, &der::sequence(&extensions)))
+}
+
 /// The extension with the names of the old certificate, followed by additional names of the fresh
 /// one.
-fn merged(old: &[u8], fresh: &[u8], old_names: OldNames) -> Option<Vec<u8>> {
-    let names = |extension| {
-        let octets = *der::children(extension)?.last()?;
-        der::children(der::content(octets)?)
-    };
-    let (old, fresh) = (names(old)?, names(fresh)?);
-    let is_host = |name: &[u8]| name.first().is_some_and(|tag| HOSTS.contains(tag));
-    let stays =
-        |name: &&[u8]| old_names == OldNames::Kept || !is_host(name) || fresh.contains(name);
+fn merged_names(old: &[u8], fresh: &[u8], old_names: OldNames) -> Option<Vec<u8>> {
+    let old = general_names(old)?;
+    let fresh = general_names(fresh)?;
+    let kept = old.iter().filter(|name| {
+        let is_host = name.first().is_some_and(|tag| HOSTS.contains(tag));
+        old_names == OldNames::Kept || !is_host || fresh.contains(name)
+    });
     let new = fresh.iter().filter(|name| !old.contains(name));
-    let all: Vec<&[u8]> = old
-        .iter()
-        .filter(|name| stays(name))
-        .chain(new)
-        .copied()
-        .collect();
+    let all: Vec<&[u8]> = kept.chain(new).copied().collect();
     let identifier = der::tagged(0x06, &NAMES);
-    Some(der::sequence(&[
-        &identifier,
-        &der::tagged(0x04, &der::sequence(&all)),
-    ]))
+    let value = der::tagged(0x04, &der::sequence(&all));
+    Some(der::sequence(&[&identifier, &value]))
+}
+
+/// The entries of a subject alternative name extension.
+fn general_names(extension: &[u8]) -> Option<Vec<&[u8]>> {
+    let octets = *der::children(extension)?.last()?;
+    der::children(der::content(octets)?)
 }
 
 /// The extension with a certificate's names.

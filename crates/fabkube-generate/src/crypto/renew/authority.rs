@@ -1,14 +1,14 @@
 //! Renews a CA's own certificate, and finds all files that contain it.
 
 use super::replace::{Replacement, is_of_same_line};
-use super::{Choice, Holder, Renewal};
+use super::{Holder, Renewal};
 use crate::crypto::bundle;
 use crate::crypto::certificate::Certificate;
 use crate::crypto::found::{FoundAuthority, FoundOrg, Pair};
 use crate::crypto::layout;
 use crate::crypto::plan::{Member, Profile, Usage};
 use crate::crypto::reissue;
-use fabkube_model::diag::{Code, Place, Problem, Problems};
+use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::network::Org;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -17,6 +17,13 @@ use std::path::PathBuf;
 pub(super) fn is_called(name: &str, org: &Org, found: &FoundOrg, authority: Usage) -> bool {
     let own = found.authority(authority).certificate();
     authority.ca_name(org) == name || own.is_some_and(|own| own.common_name == name)
+}
+
+/// The first CA of an org that has this name.
+pub(super) fn called(name: &str, org: &Org, found: &FoundOrg) -> Option<Usage> {
+    Usage::BOTH
+        .into_iter()
+        .find(|&usage| is_called(name, org, found, usage))
 }
 
 impl Renewal<'_> {
@@ -28,16 +35,14 @@ impl Renewal<'_> {
         problems: &mut Problems,
     ) -> [Option<Certificate>; 2] {
         Usage::BOTH.map(|authority| {
-            let Choice { authorities, .. } = self.choice;
             let name = authority.ca_name(org);
-            let is_it = |name: &String| is_called(name, org, found, authority);
-            let chosen = authorities.iter().any(is_it);
-            if !chosen {
-                self.check_end(&name, org, found, authority, problems);
+            let mut chosen = self.choice.authorities.iter();
+            if !chosen.any(|name| is_called(name, org, found, authority)) {
+                problems.extend(self.expiring(org, found, authority));
                 return None;
             }
             let pair = found.authority(authority);
-            let place = Place::file(&self.request.store.path(&pair.path));
+            let place = self.request.store.place(&pair.path);
             let renewed = match &pair.pair {
                 Pair::Whole(old, key) => {
                     reissue::authority(old, key, &Profile::of_authority(org, authority), self.now)
@@ -70,36 +75,22 @@ impl Renewal<'_> {
         })
     }
 
-    /// Reports a CA that expires within the requested time.
-    fn check_end(
-        &self,
-        name: &str,
-        org: &Org,
-        found: &FoundOrg,
-        authority: Usage,
-        problems: &mut Problems,
-    ) {
+    /// The problem of a CA that expires within the requested time.
+    fn expiring(&self, org: &Org, found: &FoundOrg, authority: Usage) -> Option<Problem> {
         let pair = found.authority(authority);
-        let (Some(certificate), Some(span)) = (pair.certificate(), self.choice.expiring) else {
-            return;
-        };
-        if certificate.not_after - self.now > span {
-            return;
+        let end = pair.certificate()?.not_after;
+        if end - self.now > self.choice.expiring? {
+            return None;
         }
-        let message = format!(
-            "the CA `{}` of `{}` expires on {}",
-            name,
-            org.domain,
-            certificate.not_after.date()
+        let name = authority.ca_name(org);
+        let day = end.date();
+        let message = format!("the CA `{name}` of `{}` expires on {day}", org.domain);
+        let help = format!(
+            "renew it with `fabkube crypto renew --ca {name}`, then update the channels (`fabkube \
+             explain keys`)"
         );
-        problems.push(
-            Problem::new(Code::FK0345, message)
-                .at(&Place::file(&self.request.store.path(&pair.path)))
-                .help(format!(
-                    "renew it with `fabkube crypto renew --ca {name}`, then update the channels \
-                     (`fabkube explain keys`)"
-                )),
-        );
+        let place = self.request.store.place(&pair.path);
+        Some(Problem::new(Code::FK0345, message).at(&place).help(help))
     }
 
     /// Explains how to update the channels.
@@ -120,10 +111,11 @@ impl Renewal<'_> {
             "add the new certificate with `fabkube apply` {until}"
         ))
     }
+}
 
+impl Replacement {
     /// The replacement of a CA's old certificate in every file of its org.
-    pub(super) fn replace_authority(
-        &self,
+    pub(super) fn of_authority(
         org: &Org,
         found: &FoundOrg,
         authority: Usage,
@@ -131,11 +123,9 @@ impl Renewal<'_> {
     ) -> Option<Replacement> {
         let pair = found.authority(authority);
         let old = pair.certificate()?.clone();
-        let is_meant = |other: &Certificate| is_of_same_line(&old, other);
-        let holders = files(org, found)
+        let copies: BTreeSet<PathBuf> = files(org, found)
             .into_iter()
-            .filter(|(_, bytes)| bundle::holds(bytes, is_meant));
-        let copies: BTreeSet<PathBuf> = holders
+            .filter(|(_, bytes)| bundle::holds(bytes, |other| is_of_same_line(&old, other)))
             .map(|(path, _)| path)
             .filter(|path| path != &pair.path)
             .collect();
@@ -159,37 +149,26 @@ pub(super) fn files<'f>(org: &'f Org, found: &'f FoundOrg) -> Vec<(PathBuf, &'f 
     for authority in Usage::BOTH {
         let dir = layout::authority_dir(org, authority);
         let FoundAuthority { pair, above } = found.with_above(authority);
-        files.extend(
-            above
-                .iter()
-                .map(|file| (dir.join(&file.name), file.bytes.as_slice())),
-        );
-        files.extend(
-            pair.certificate()
-                .map(|certificate| (pair.path.clone(), certificate.pem.as_slice())),
-        );
+        for file in above {
+            files.push((dir.join(&file.name), &file.bytes));
+        }
+        if let Some(certificate) = pair.certificate() {
+            files.push((pair.path.clone(), &certificate.pem));
+        }
     }
     for (dir, msp) in found.msps(org) {
         let of_chains = msp.signcerts.iter().map(|file| ("signcerts", file));
-        let certificates = msp.certificates().chain(of_chains);
-        files.extend(
-            certificates
-                .map(|(folder, file)| (dir.join(folder).join(&file.name), file.bytes.as_slice())),
-        );
+        for (folder, file) in msp.certificates().chain(of_chains) {
+            files.push((dir.join(folder).join(&file.name), &file.bytes));
+        }
     }
-    for (member, found) in Member::all(org).zip(&found.members) {
-        files.extend(
-            found
-                .tls_ca
-                .iter()
-                .map(|bytes| (layout::tls_ca(org, member), bytes.as_slice())),
-        );
-        files.extend(
-            found
-                .tls
-                .certificate()
-                .map(|certificate| (found.tls.path.clone(), certificate.pem.as_slice())),
-        );
+    for (member, found) in found.members_of(org) {
+        if let Some(bytes) = &found.tls_ca {
+            files.push((layout::tls_ca(org, member), bytes));
+        }
+        if let Some(certificate) = found.tls.certificate() {
+            files.push((found.tls.path.clone(), &certificate.pem));
+        }
     }
     files
 }

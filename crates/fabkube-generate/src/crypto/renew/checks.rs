@@ -1,13 +1,14 @@
 //! Finds what stands in the way of a renewal, before anything is written.
 
 use super::{Job, Renewal, authority};
-use crate::crypto::found::FoundOrg;
+use crate::crypto::found::{FoundOrg, FoundPair};
 use crate::crypto::issue;
 use crate::crypto::layout;
 use crate::crypto::plan::{Member, Profile, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems};
 use fabkube_model::lock;
 use fabkube_model::network::{NodeOus, Org};
+use std::iter::zip;
 
 /// The problem of a name on the command line.
 pub(super) fn unknown(name: &str) -> Problem {
@@ -17,63 +18,55 @@ pub(super) fn unknown(name: &str) -> Problem {
     )
 }
 
-/// The same for `--ca`.
-pub(super) fn unknown_authority(name: &str) -> Problem {
-    Problem::new(Code::FK0601, format!("unknown CA `{name}`"))
-        .at(&Place::option(&format!("--ca {name}")))
-        .help(
-            "use a common name that `fabkube crypto list` prints, such as `ca.org1.example.com` or \
-             `tlsca.org1.example.com`",
-        )
+/// The problems of names after `--ca` that belong to no CA.
+pub(super) fn unknown_authorities(
+    names: &[String],
+    orgs: &[Org],
+    found: &[FoundOrg],
+) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for name in names {
+        if authority_called(name, orgs, found).is_none() {
+            let message = format!("unknown CA `{name}`");
+            let place = Place::option(&format!("--ca {name}"));
+            let help = "use a common name that `fabkube crypto list` prints, such as \
+                        `ca.org1.example.com` or `tlsca.org1.example.com`";
+            problems.push(Problem::new(Code::FK0601, message).at(&place).help(help));
+        }
+    }
+    problems
+}
+
+fn authority_called<'f>(name: &str, orgs: &[Org], found: &'f [FoundOrg]) -> Option<&'f FoundPair> {
+    zip(orgs, found)
+        .find_map(|(org, found)| Some(found.authority(authority::called(name, org, found)?)))
 }
 
 impl Renewal<'_> {
     /// Reports names that belong to no certificate.
     pub(super) fn check_names(&self, found: &[FoundOrg], problems: &mut Problems) {
-        let network = self.request.network;
-        let orgs = || network.orgs.iter().zip(found);
-        let authority_called = |name: &str| {
-            orgs().find_map(|(org, found)| {
-                let is_it = |usage: &Usage| authority::is_called(name, org, found, *usage);
-                Some(found.authority(Usage::BOTH.into_iter().find(is_it)?))
-            })
-        };
-        for name in self
-            .choice
-            .authorities
-            .iter()
-            .filter(|name| authority_called(name).is_none())
-        {
-            problems.push(unknown_authority(name));
-        }
+        let store = self.request.store;
+        let orgs = &self.request.network.orgs;
+        problems.extend(unknown_authorities(self.choice.authorities, orgs, found));
         for name in self.choice.names {
-            if let Some(pair) = authority_called(name) {
-                problems.push(
-                    Problem::new(
-                        Code::FK0601,
-                        format!("`{name}` is a CA, not a node or a user"),
-                    )
-                    .at(&Place::option(&format!("--node {name}")))
-                    .at(&Place::file(&self.request.store.path(&pair.path)))
-                    .help(format!("to renew this CA, use `--ca '{name}'`")),
-                );
+            let option = Place::option(&format!("--node {name}"));
+            if let Some(pair) = authority_called(name, orgs, found) {
+                let message = format!("`{name}` is a CA, not a node or a user");
+                let help = format!("to renew this CA, use `--ca '{name}'`");
+                let problem = Problem::new(Code::FK0601, message).at(&option);
+                problems.push(problem.at(&store.place(&pair.path)).help(help));
                 continue;
             }
-            let mut members = orgs().flat_map(|(org, found)| Member::all(org).zip(&found.members));
-            match members.find(|(member, _)| member.is_called(name)) {
-                Some((_, found))
-                    if Usage::BOTH
-                        .iter()
-                        .any(|usage| found.pair(*usage).certificate().is_some()) => {}
-                Some((_, found)) => problems.push(
-                    Problem::new(
-                        Code::FK0601,
-                        format!("`{name}` has no certificate to renew"),
-                    )
-                    .at(&Place::file(&self.request.store.path(&found.identity.path)))
-                    .help("run `fabkube crypto generate` to generate missing certificates"),
-                ),
-                None => problems.push(unknown(name).at(&Place::option(&format!("--node {name}")))),
+            let mut members = zip(orgs, found).flat_map(|(org, found)| found.members_of(org));
+            let Some((_, found)) = members.find(|(member, _)| member.is_called(name)) else {
+                problems.push(unknown(name).at(&option));
+                continue;
+            };
+            if found.identity.certificate().is_none() && found.tls.certificate().is_none() {
+                let message = format!("`{name}` has no certificate to renew");
+                let help = "run `fabkube crypto generate` to generate missing certificates";
+                let place = store.place(&found.identity.path);
+                problems.push(Problem::new(Code::FK0601, message).at(&place).help(help));
             }
         }
     }
@@ -88,9 +81,9 @@ impl Renewal<'_> {
                  this command again",
             ));
         }
-        let own = Member::all(org)
-            .zip(&found.members)
-            .find(|(member, _)| matches!(member, Member::User(user) if user.admin))
+        let own = found
+            .members_of(org)
+            .find(|(member, _)| member.is_admin())
             .and_then(|(_, found)| found.identity.certificate());
         for file in &found.msp.admincerts {
             let Ok(listed) = file.certificate() else {
@@ -107,7 +100,7 @@ impl Renewal<'_> {
                 let path = layout::org_msp(org).join("admincerts").join(&file.name);
                 problems.push(
                     Problem::new(Code::FK0335, message)
-                        .at(&Place::file(&self.request.store.path(&path)))
+                        .at(&self.request.store.place(&path))
                         .help(
                             "have the org's CA reissue the certificate for the same key, with \
                              `OU=admin` as its only role, and replace it here and in `signcerts`; \
@@ -120,7 +113,7 @@ impl Renewal<'_> {
     }
 
     pub(super) fn check(&self, job: &Job<'_>, problems: &mut Problems) {
-        let place = Place::file(&self.request.store.path(job.path));
+        let place = self.request.store.place(job.path);
         if let Err(reason) = issue::check(&Profile::of_member(job.org, job.member, job.usage)) {
             problems.push(
                 Problem::new(Code::FK0314, reason)

@@ -22,6 +22,7 @@ use super::reissue::OldNames;
 use super::{Request, recorded};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Stop, more};
 use fabkube_model::network::{NodeOus, Org, OrgKind, Role};
+use fabkube_model::store::Store;
 pub use new_authority::{NewAuthorities, NewAuthority};
 pub use new_keys::NewKeys;
 use rayon::prelude::*;
@@ -31,6 +32,12 @@ pub use revoke::{Revoked, revoke};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
+
+/// The remedy for a CA whose key is not here.
+const REISSUE_ELSEWHERE: &str = "run this command on the machine that has the CA's key; or have \
+                                 the CA reissue the certificate without changing its key \
+                                 (`fabric-ca-client reenroll --csr.keyrequest.reusekey`), and copy \
+                                 it into the `crypto-config` folder";
 
 /// Which certificates to renew: those that match any of the first four fields.
 #[derive(Clone, Debug)]
@@ -66,6 +73,28 @@ pub struct Renewed {
     pub holder: Holder,
 }
 
+impl Renewed {
+    fn new(store: &Store, replacement: &Replacement, kept: &Path) -> Self {
+        Renewed {
+            path: store.path(&replacement.path),
+            kept: store.path(&kept),
+            copies: replacement.copies.len(),
+            admincerts: replacement.admincerts.len(),
+            gained: names_beyond(&replacement.new, &replacement.old),
+            lost: names_beyond(&replacement.old, &replacement.new),
+            holder: replacement.holder,
+        }
+    }
+}
+
+/// The TLS names of a certificate that another one lacks.
+fn names_beyond(certificate: &Certificate, other: &Certificate) -> Vec<String> {
+    let others = other.sans();
+    let mut names = certificate.sans();
+    names.retain(|name| !others.contains(name));
+    names
+}
+
 /// The holder of a renewed certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holder {
@@ -93,60 +122,46 @@ pub fn renew(
         now: issue::now(),
     };
     renewal.check_names(&found, problems);
-    let here: Vec<(&Org, &FoundOrg, [Option<Certificate>; 2])> = network
-        .orgs
-        .iter()
-        .zip(&found)
-        .enumerate()
-        .filter(|(index, _)| !without_ca.contains(index))
-        .map(|(_, (org, found))| (org, found, renewal.authorities(org, found, problems)))
-        .collect();
+    let mut here = Vec::new();
+    for (org, found) in network.orgs.iter().zip(&found) {
+        if !without_ca.contains(&org.id.index()) {
+            here.push((org, found, renewal.authorities(org, found, problems)));
+        }
+    }
     let mut jobs = Vec::new();
     for (org, found, authorities) in &here {
         jobs.extend(renewal.jobs(org, found, authorities, problems));
     }
     problems.stop_on_errors()?;
+
     let mut replacements: Vec<Replacement> = Vec::new();
     for (org, found, authorities) in &here {
         for (authority, new) in Usage::BOTH.into_iter().zip(authorities) {
-            let replacement = new
-                .as_ref()
-                .and_then(|new| renewal.replace_authority(org, found, authority, new));
-            replacements.extend(replacement);
+            if let Some(new) = new {
+                replacements.extend(Replacement::of_authority(org, found, authority, new));
+            }
         }
     }
-    replacements.extend(
-        jobs.par_iter()
-            .map(|job| renewal.issue(job))
-            .collect::<Result<Vec<_>, Stop>>()?,
-    );
+    let of_members: Result<Vec<_>, Stop> = jobs
+        .par_iter()
+        .map(|(job, issuer)| renewal.issue(job, issuer))
+        .collect();
+    replacements.extend(of_members?);
+
     let kept = replace::keep(store, &replacements, renewal.now)?;
     store.keep()?;
     replace::replace(store, &replacements, renewal.now, progress)?;
-    let of_msps: Vec<Renewed> = here
-        .iter()
-        .filter(|(org, found, _)| renewal.gets_roles(org, found))
-        .map(|(org, found, _)| replace::define_by_node_ous(store, org, found))
-        .collect::<Result<_, Stop>>()?;
-    store.keep()?;
-    let renewed = |(replacement, kept): (Replacement, PathBuf)| {
-        let (before, after) = (replacement.old.sans(), replacement.new.sans());
-        let without = |mut names: Vec<String>, others: &[String]| {
-            names.retain(|name| !others.contains(name));
-            names
-        };
-        Renewed {
-            path: store.path(&replacement.path),
-            kept: store.path(&kept),
-            copies: replacement.copies.len(),
-            admincerts: replacement.admincerts.len(),
-            gained: without(after.clone(), &before),
-            lost: without(before, &after),
-            holder: replacement.holder,
+    let mut renewed = Vec::new();
+    for (replacement, kept) in replacements.iter().zip(&kept) {
+        renewed.push(Renewed::new(store, replacement, kept));
+    }
+    for (org, found, _) in &here {
+        if renewal.gets_roles(org, found) {
+            renewed.push(replace::define_by_node_ous(store, org, found)?);
         }
-    };
-    let of_certificates = replacements.into_iter().zip(kept).map(renewed);
-    Ok(of_certificates.chain(of_msps).collect())
+    }
+    store.keep()?;
+    Ok(renewed)
 }
 
 struct Renewal<'a> {
@@ -165,117 +180,99 @@ struct Job<'a> {
     role: Option<&'static str>,
     old: &'a Certificate,
     path: &'a Path,
-    issuer: Arc<Issuer>,
 }
 
 impl<'a> Renewal<'a> {
-    /// The certificates of an org's members to renew. A CA that is renewed in the same run issues
-    /// with its new certificate.
+    /// The certificates of an org's members to renew, each with its CA. A CA that is renewed in the
+    /// same run issues with its new certificate.
     fn jobs(
         &self,
         org: &'a Org,
         found: &'a FoundOrg,
         authorities: &'a [Option<Certificate>; 2],
         problems: &mut Problems,
-    ) -> Vec<Job<'a>> {
-        let is_revoked = |member: &FoundMember| {
-            member
-                .identity
-                .fingerprint()
-                .is_some_and(|key| found.revoked.has_key(&key))
-        };
-        for (member, of_member) in Member::all(org)
-            .zip(&found.members)
-            .filter(|(_, of_member)| is_revoked(of_member))
-        {
-            let is_chosen = || {
-                Usage::BOTH
-                    .iter()
-                    .any(|usage| self.is_chosen(member, of_member, *usage))
-            };
-            if self.is_named(member) || member.is_essential() && is_chosen() {
-                let name = member.common_name();
-                let problem = Problem::new(
-                    Code::FK0370,
-                    format!("the key of `{name}` is revoked, so it gets no new certificate"),
-                );
-                let help = format!("run `fabkube crypto renew --new-key --node {name}`");
-                problems.push(
-                    problem
-                        .at(&Place::file(
-                            &self.request.store.path(&of_member.identity.path),
-                        ))
-                        .help(help),
-                );
-            }
-        }
-
-        let mut jobs = Vec::new();
-        let gets_roles = self.gets_roles(org, found);
-        if gets_roles {
+    ) -> Vec<(Job<'a>, Arc<Issuer>)> {
+        self.check_revoked(org, found, problems);
+        if self.gets_roles(org, found) {
             self.check_roles(org, found, problems);
         }
-        for (authority, renewed) in Usage::BOTH.into_iter().zip(authorities) {
-            let place = Place::file(&self.request.store.path(&found.authority(authority).path));
-            let lacks_role = |member: &FoundMember| {
-                let old = member.identity.certificate();
-                gets_roles
-                    && authority == Usage::Identity
-                    && old.is_some_and(|old| old.role().is_none())
-            };
-            let chosen: Vec<_> = Member::all(org)
-                .zip(&found.members)
-                .filter(|(member, of_member)| {
-                    member.pairs().contains(&authority)
-                        && !is_revoked(of_member)
-                        && (lacks_role(of_member) || self.is_chosen(*member, of_member, authority))
-                })
-                .collect();
-            let Some((first, _)) = chosen.first() else {
+        let mut jobs = Vec::new();
+        for (usage, renewed) in Usage::BOTH.into_iter().zip(authorities) {
+            let chosen = self.chosen(org, found, usage);
+            let Some(first) = chosen.first() else {
                 continue;
             };
-            let others = more(chosen.len(), 1);
-            let remedy = "run this command on the machine that has the CA's key; or have the CA \
-                          reissue the certificate without changing its key (`fabric-ca-client \
-                          reenroll --csr.keyrequest.reusekey`), and copy it into the \
-                          `crypto-config` folder";
-            match issuer(org, found, authority, renewed.as_ref(), remedy) {
-                Ok(issuer) => {
-                    let issuer = Arc::new(issuer);
-                    for (member, of_member) in chosen {
-                        let pair = of_member.pair(authority);
-                        let (Some(old), path) = (pair.certificate(), pair.path.as_path()) else {
-                            continue;
-                        };
-                        if old.is_issued_by(&issuer.certificate) {
-                            jobs.push(Job {
-                                org,
-                                found,
-                                member,
-                                usage: authority,
-                                role: lacks_role(of_member).then(|| member.role(org.node_ous)),
-                                old,
-                                path,
-                                issuer: issuer.clone(),
-                            });
-                        } else {
-                            problems.push(issued_by_another(old, &self.request.store.path(path)));
-                        }
-                    }
-                }
+            let issuer = match issuer(org, found, usage, renewed.as_ref(), REISSUE_ELSEWHERE) {
+                Ok(issuer) => Arc::new(issuer),
                 Err(Obstacle { reason, help }) => {
-                    let message = format!(
-                        "`{}`{others} cannot be renewed: {reason}",
-                        first.common_name()
-                    );
+                    let name = first.member.common_name();
+                    let others = more(chosen.len(), 1);
+                    let message = format!("`{name}`{others} cannot be renewed: {reason}");
+                    let place = self.request.store.place(&found.authority(usage).path);
                     problems.push(Problem::new(Code::FK0308, message).at(&place).help(help));
+                    continue;
+                }
+            };
+            for job in chosen {
+                if job.old.is_issued_by(&issuer.certificate) {
+                    jobs.push((job, issuer.clone()));
+                } else {
+                    let path = self.request.store.path(job.path);
+                    problems.push(issued_by_another(job.old, &path));
                 }
             }
         }
-        for job in &jobs {
+        for (job, _) in &jobs {
             self.check(job, problems);
         }
         jobs
+    }
+
+    /// The chosen certificates of an org's members for one usage, except those of revoked keys.
+    fn chosen(&self, org: &'a Org, found: &'a FoundOrg, usage: Usage) -> Vec<Job<'a>> {
+        let gets_roles = usage == Usage::Identity && self.gets_roles(org, found);
+        let mut jobs = Vec::new();
+        for (member, files) in found.members_of(org) {
+            let pair = files.pair(usage);
+            let Some(old) = pair.certificate() else {
+                continue;
+            };
+            let lacks_role = gets_roles && old.role().is_none();
+            if member.pairs().contains(&usage)
+                && !is_revoked(found, files)
+                && (lacks_role || self.is_chosen(member, files, usage))
+            {
+                jobs.push(Job {
+                    org,
+                    found,
+                    member,
+                    usage,
+                    role: lacks_role.then(|| member.role(org.node_ous)),
+                    old,
+                    path: &pair.path,
+                });
+            }
+        }
+        jobs
+    }
+
+    /// Reports revoked members that the user has named, or that the network needs.
+    fn check_revoked(&self, org: &Org, found: &FoundOrg, problems: &mut Problems) {
+        for (member, files) in found.members_of(org) {
+            if !is_revoked(found, files) {
+                continue;
+            }
+            let is_chosen = self.is_chosen(member, files, Usage::Identity)
+                || self.is_chosen(member, files, Usage::Tls);
+            if self.is_named(member) || (member.is_essential() && is_chosen) {
+                let name = member.common_name();
+                let message =
+                    format!("the key of `{name}` is revoked, so it gets no new certificate");
+                let help = format!("run `fabkube crypto renew --new-key --node {name}`");
+                let place = self.request.store.place(&files.identity.path);
+                problems.push(Problem::new(Code::FK0370, message).at(&place).help(help));
+            }
+        }
     }
 
     /// Whether to switch an org to NodeOUs. Its MSP changes last, so that a killed run can be
@@ -291,25 +288,22 @@ impl<'a> Renewal<'a> {
         let Some(certificate) = found.pair(usage).certificate() else {
             return false;
         };
-        let lacks_names = || usage == Usage::Tls && !missing_names(member, certificate).is_empty();
-        let choice = self.choice;
-        choice
-            .expiring
-            .is_some_and(|span| certificate.not_after - self.now <= span)
-            || (choice.missing_sans && lacks_names())
-            || self.is_named(member)
+        let left = certificate.not_after - self.now;
+        let is_expiring = self.choice.expiring.is_some_and(|span| left <= span);
+        let lacks_names = self.choice.missing_sans
+            && usage == Usage::Tls
+            && !missing_names(member, certificate).is_empty();
+        is_expiring || lacks_names || self.is_named(member)
     }
 
     fn is_named(&self, member: Member<'_>) -> bool {
         self.choice.names.iter().any(|name| member.is_called(name))
     }
 
-    fn issue(&self, job: &Job<'_>) -> Result<Replacement, Stop> {
+    fn issue(&self, job: &Job<'_>, issuer: &Issuer) -> Result<Replacement, Stop> {
         let profile = Profile::of_member(job.org, job.member, job.usage);
         let old_names = self.choice.old_names;
-        let new = job
-            .issuer
-            .reissue(job.old, &profile, job.role, old_names, self.now)?;
+        let new = issuer.reissue(job.old, &profile, job.role, old_names, self.now)?;
         let admincerts = match job.usage {
             Usage::Identity => admincerts(job.org, job.found, job.old),
             Usage::Tls => Vec::new(),
@@ -331,6 +325,11 @@ impl<'a> Renewal<'a> {
             holder,
         })
     }
+}
+
+fn is_revoked(org: &FoundOrg, member: &FoundMember) -> bool {
+    let key = member.identity.fingerprint();
+    key.is_some_and(|key| org.revoked.has_key(&key))
 }
 
 /// The `admincerts` folders of an org's MSPs that contain a signing certificate.

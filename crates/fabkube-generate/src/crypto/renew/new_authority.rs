@@ -6,8 +6,8 @@
 //! has [`Replacing::unfinished`], so the next run can repeat it after an interruption.
 
 use super::authority::{files, is_called};
-use super::checks::unknown_authority;
-use super::pairs::{Holder, NewPair, below};
+use super::checks::unknown_authorities;
+use super::pairs::{Holder, below};
 use super::replace::keep_in;
 use super::revoke::open;
 use crate::crypto::former::{self, FormerCa};
@@ -17,7 +17,7 @@ use crate::crypto::msp::files_with_keys;
 use crate::crypto::plan::{Member, Profile, Usage};
 use crate::crypto::reissue::{self, OldNames};
 use crate::crypto::{Certificate, Request, bundle, layout, recorded, sealed, signer, stages};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::Mode;
 use fabkube_model::guard;
 use fabkube_model::lock::{self, Lock, Replacing, Stage};
@@ -61,35 +61,32 @@ impl NewAuthorities<'_> {
         let Request { network, store, .. } = *request;
         let found = found::read(network, store, problems)?;
         recorded::check(request, &found, problems)?;
-        // It asks for this command.
+        // This command is the remedy for a replacement that was interrupted.
         problems.retain(|problem| problem.code != Code::FK0378);
-        let orgs = || network.orgs.iter().zip(&found);
-        for name in self.names {
-            let has_it = |(org, found)| {
-                let mut usages = Usage::BOTH.into_iter();
-                usages.any(|usage| is_called(name, org, found, usage))
-            };
-            problems.extend((!orgs().any(has_it)).then(|| unknown_authority(name)));
-        }
+        problems.extend(unknown_authorities(self.names, &network.orgs, &found));
 
-        let (mut begun, mut interrupted) = (Vec::new(), Vec::new());
-        for (org, found) in orgs() {
+        let mut begun = Vec::new();
+        let mut interrupted = Vec::new();
+        for (org, found) in network.orgs.iter().zip(&found) {
             let replacing = request.lock.replacing.get(&lock::key(&org.dir()));
-            let is_named = |usage: &Usage| {
-                let mut names = self.names.iter();
-                names.any(|name| is_called(name, org, found, *usage))
-            };
+            let mut usages = Usage::BOTH.to_vec();
+            usages.retain(|&usage| {
+                self.names
+                    .iter()
+                    .any(|name| is_called(name, org, found, usage))
+            });
             let succession = Succession {
                 network,
                 store,
                 org,
                 found,
-                usages: Usage::BOTH.into_iter().filter(is_named).collect(),
+                usages,
             };
             if replacing.is_some_and(|replacing| !replacing.unfinished.is_empty()) {
                 interrupted.push(succession);
             } else if !succession.usages.is_empty() {
-                succession.check(request, replacing, problems);
+                succession.check_authorities(replacing, problems);
+                succession.check_members(problems);
                 begun.push(succession);
             }
         }
@@ -114,37 +111,35 @@ impl NewAuthorities<'_> {
 
 impl<'a> Succession<'a> {
     fn holders(&self) -> impl Iterator<Item = Holder<'a>> {
-        let (org, found) = (self.org, self.found);
-        let members = Member::all(org).zip(&found.members);
+        let org = self.org;
+        let members = self.found.members_of(org);
         members.map(move |(member, found)| Holder { org, member, found })
     }
 
     /// The pairs of a member that change with the CAs for these usages.
     fn pairs(&self, holder: Holder<'_>, usages: &[Usage]) -> Vec<Usage> {
-        let changes = |usage: &Usage| {
-            usages.contains(usage)
-                || *usage == Usage::Tls && stages::changes_both_keys(self.network, holder.member)
-        };
-        let all = holder.member.pairs().iter().rev().copied().filter(changes);
-        all.filter(|usage| holder.found.pair(*usage).certificate().is_some())
+        let changes_both = stages::changes_both_keys(self.network, holder.member);
+        let all = holder.member.pairs().iter().rev().copied();
+        all.filter(|usage| usages.contains(usage) || (*usage == Usage::Tls && changes_both))
+            .filter(|usage| holder.found.pair(*usage).certificate().is_some())
             .collect()
     }
 
-    fn check(&self, request: &Request<'_>, replacing: Option<&Replacing>, problems: &mut Problems) {
+    fn check_authorities(&self, replacing: Option<&Replacing>, problems: &mut Problems) {
         let Self { org, found, .. } = *self;
         for &usage in &self.usages {
             let pair = found.authority(usage);
             let refusal = |reason: &str, help: &str| {
                 let message = format!("`{}` cannot be replaced: {reason}", usage.ca_name(org));
-                let place = Place::file(&self.store.path(&pair.path));
+                let place = self.store.place(&pair.path);
                 Problem::new(Code::FK0374, message).at(&place).help(help)
             };
-            let is_pending = |replacing: &Replacing| {
+            let is_pending = replacing.is_some_and(|replacing| {
                 let mut former = found.former.iter().filter(|former| former.usage == usage);
                 replacing.stage == Stage::Switch
                     || former.any(|former| replacing.former.contains(former.key()))
-            };
-            if replacing.is_some_and(is_pending) {
+            });
+            if is_pending {
                 let help = "finish that with `fabkube apply` first";
                 problems.push(refusal("an earlier replacement is not finished", help));
             } else if !pair.certificate().is_some_and(|ca| ca.is_issued_by(ca)) {
@@ -156,22 +151,26 @@ impl<'a> Succession<'a> {
             {
                 // See [`FormerCa::successor`]. With sealed keys, a missing one is not lost: it is
                 // withheld from this user, who must not get a CA in this way either.
-                problems.extend(open(request, org, found, usage).err());
+                problems.extend(open(self.store, org, found, usage).err());
             }
         }
+    }
 
+    /// Checks that nodes and the administrator can keep working until they get their new keys.
+    fn check_members(&self, problems: &mut Problems) {
         for holder in self.holders().filter(|holder| holder.member.is_essential()) {
-            let (member, pairs) = (holder.member, self.pairs(holder, &self.usages));
-            let lacks_key = |usage: &&Usage| {
+            let member = holder.member;
+            let pairs = self.pairs(holder, &self.usages);
+            let without_key = pairs.iter().find(|usage| {
                 member.generated().contains(usage)
                     && !matches!(holder.found.pair(**usage).pair, Pair::Whole(..))
-            };
-            if let Some(&usage) = pairs.iter().find(lacks_key) {
+            });
+            if let Some(&usage) = without_key {
                 let message = format!(
                     "`{}` needs its old private key until channels trust the new CA",
                     member.common_name()
                 );
-                let place = Place::file(&self.store.path(&holder.found.pair(usage).path));
+                let place = self.store.place(&holder.found.pair(usage).path);
                 let help = "restore it with `fabkube crypto unseal`, or from the cluster \
                             (`fabkube explain keys`)";
                 problems.push(Problem::new(Code::FK0307, message).at(&place).help(help));
@@ -179,7 +178,7 @@ impl<'a> Succession<'a> {
             if pairs.contains(&Usage::Tls) {
                 problems.extend(holder.refuse_new_key(self.network));
                 if !self.usages.contains(&Usage::Tls) {
-                    problems.extend(open(request, org, found, Usage::Tls).err());
+                    problems.extend(open(self.store, self.org, self.found, Usage::Tls).err());
                 }
             }
         }
@@ -270,24 +269,28 @@ impl<'a> Succession<'a> {
 
         let mut issued = Vec::new();
         for holder in self.holders() {
-            let new_pair = |usage| holder.new_pair(usage, issuer(usage)?, old_names);
-            let pairs = self.pairs(holder, &usages).into_iter().map(new_pair);
-            let pairs: Vec<NewPair> = pairs.collect::<Result<_, _>>()?;
+            let mut pairs = Vec::new();
+            for usage in self.pairs(holder, &usages) {
+                pairs.push(holder.new_pair(usage, issuer(usage)?, old_names)?);
+            }
             holder.write(store, &pairs)?;
             holder.remember(&pairs, lock);
             issued.extend(pairs.into_iter().map(|pair| (holder, pair)));
         }
         if let Some(former) = former.iter().find(|former| former.usage == Usage::Identity) {
-            let identities = issued.iter().filter(|(_, pair)| pair.usage == former.usage);
-            let identities = identities.map(|(holder, pair)| (*holder, &pair.certificate));
-            self.replace_lists(former, issuer(former.usage)?, identities.collect())?;
+            let identities: Vec<_> = issued
+                .iter()
+                .filter(|(_, pair)| pair.usage == former.usage)
+                .map(|(holder, pair)| (*holder, &pair.certificate))
+                .collect();
+            self.replace_lists(former, issuer(former.usage)?, &identities)?;
         }
 
-        let new = |usage: Usage| NewAuthority {
+        let new = usages.into_iter().map(|usage| NewAuthority {
             name: usage.ca_name(org),
             members: issued.iter().filter(|(_, new)| new.usage == usage).count(),
-        };
-        Ok(usages.into_iter().map(new).collect())
+        });
+        Ok(new.collect())
     }
 
     /// Writes a CA with the name of the old one, because that is part of each client's ID in
@@ -296,7 +299,9 @@ impl<'a> Succession<'a> {
         let Self {
             store, org, found, ..
         } = *self;
-        let (usage, old, now) = (former.usage, &former.certificate, issue::now());
+        let usage = former.usage;
+        let old = &former.certificate;
+        let now = issue::now();
         let profile = Profile::of_authority(org, usage);
         let key = signer::new_key(org.ca.key_algorithm)?;
         let new = reissue::namesake(old, &profile, &key, now)?;
@@ -328,15 +333,16 @@ impl<'a> Succession<'a> {
         &self,
         former: &FormerCa,
         issuer: &Issuer,
-        identities: Vec<(Holder<'_>, &Certificate)>,
+        identities: &[(Holder<'_>, &Certificate)],
     ) -> Result<(), Stop> {
         let Self {
             store, org, found, ..
         } = *self;
         // Revoked users have a new certificate like all others, so that they are still known as
         // revoked.
-        let (old, mut revoked) = (former.revocations(), Vec::new());
-        for (holder, new) in &identities {
+        let old = former.revocations();
+        let mut revoked = Vec::new();
+        for (holder, new) in identities {
             let kept = former::kept_by(store, org, holder.member, former)?;
             let kept = kept.as_ref().and_then(|kept| kept.pair.certificate());
             if kept.is_some_and(|kept| old.has(kept)) && !holder.member.is_essential() {

@@ -44,59 +44,40 @@ impl NewKeys<'_> {
         let Request { network, store, .. } = *request;
         let found = found::read(network, store, problems)?;
         recorded::check(request, &found, problems)?;
-        // These ask for this command.
+        // This command is the remedy for a consenter's key that is lost or has changed.
         problems.retain(|problem| problem.code != Code::FK0304);
         for name in self.names {
-            if !network
-                .orgs
-                .iter()
-                .flat_map(Member::all)
-                .any(|member| member.is_called(name))
-            {
+            let mut members = network.orgs.iter().flat_map(Member::all);
+            if !members.any(|member| member.is_called(name)) {
                 problems.push(unknown(name).at(&Place::option(&format!("--node {name}"))));
             }
         }
-        let orgs = self
+        let orgs: Vec<_> = self
             .orgs
             .iter()
-            .filter_map(|name| Some(network.select_org(name, problems).ok()?.id));
-        let orgs: Vec<_> = orgs.collect();
+            .filter_map(|name| Some(network.select_org(name, problems).ok()?.id))
+            .collect();
         problems.stop_on_errors()?;
 
         let mut all = Vec::new();
         for (org, found) in network.orgs.iter().zip(&found) {
-            let is_chosen = |member: Member<'_>| {
+            let mut chosen: Vec<_> = found.members_of(org).collect();
+            chosen.retain(|(member, _)| {
                 self.names.iter().any(|name| member.is_called(name))
-                    || orgs.contains(&org.id) && member.is_essential()
-            };
-            let chosen: Vec<_> = Member::all(org)
-                .zip(&found.members)
-                .filter(|(member, _)| is_chosen(*member))
-                .collect();
+                    || (orgs.contains(&org.id) && member.is_essential())
+            });
             if chosen.is_empty() {
                 continue;
             }
             if orgs.contains(&org.id) {
                 problems.extend(keys_of_fabric_ca(org));
             }
-            let issuers = Usage::BOTH.map(|usage| {
-                open(request, org, found, usage).map_err(|problem| problems.push(problem))
-            });
-            let [Ok(signing), Ok(tls)] = issuers else {
-                continue;
-            };
-            let issuing = Issuing {
-                org,
-                found,
-                issued: Issued::read(store, org)?,
-                signing,
-                tls,
-                old_names: self.old_names,
-            };
-            for (member, found) in chosen {
-                let holder = Holder { org, member, found };
-                problems.extend(in_hsm(member).or_else(|| holder.refuse_new_key(network)));
-                all.extend(issuing.replacement(holder, problems)?);
+            if let Some(issuing) = Issuing::open(store, org, found, self.old_names, problems)? {
+                for (member, found) in chosen {
+                    let holder = Holder { org, member, found };
+                    problems.extend(in_hsm(member).or_else(|| holder.refuse_new_key(network)));
+                    all.extend(issuing.replacement(holder, problems)?);
+                }
             }
         }
         problems.stop_on_errors()?;
@@ -151,12 +132,36 @@ struct Issuing<'a> {
 }
 
 impl<'a> Issuing<'a> {
+    /// `None` if one of the CAs cannot sign, which is reported.
+    fn open(
+        store: &Store,
+        org: &'a Org,
+        found: &'a FoundOrg,
+        old_names: OldNames,
+        problems: &mut Problems,
+    ) -> Result<Option<Self>, Stop> {
+        let issuers = Usage::BOTH
+            .map(|usage| open(store, org, found, usage).map_err(|problem| problems.push(problem)));
+        let [Ok(signing), Ok(tls)] = issuers else {
+            return Ok(None);
+        };
+        Ok(Some(Self {
+            org,
+            found,
+            issued: Issued::read(store, org)?,
+            signing,
+            tls,
+            old_names,
+        }))
+    }
+
     fn replacement(
         &self,
         holder: Holder<'a>,
         problems: &mut Problems,
     ) -> Result<Option<Replacement<'a>>, Stop> {
-        let (member, name) = (holder.member, holder.member.common_name());
+        let member = holder.member;
+        let name = holder.member.common_name();
         let old = self.issued.with_same_keys(self.issued.of_holder(name));
         if old.is_empty() && member.pairs().contains(&Usage::Identity) {
             let message = format!("no old certificate of `{name}` was found, so none is revoked");

@@ -2,7 +2,7 @@
 
 use super::replace::keep_in;
 use crate::crypto::certificate::Certificate;
-use crate::crypto::found::FoundMember;
+use crate::crypto::found::{FoundMember, Pair};
 use crate::crypto::issue::{self, Issuer};
 use crate::crypto::key::PrivateKey;
 use crate::crypto::msp::PemFile;
@@ -37,8 +37,9 @@ pub(super) fn below<'f>(
     folder: &'f str,
     files: &'f [PemFile],
 ) -> impl Iterator<Item = (PathBuf, &'f Vec<u8>)> {
-    let path = move |file: &PemFile| Path::new(folder).join(&file.name);
-    files.iter().map(move |file| (path(file), &file.bytes))
+    files
+        .iter()
+        .map(move |file| (Path::new(folder).join(&file.name), &file.bytes))
 }
 
 impl Holder<'_> {
@@ -75,9 +76,12 @@ impl Holder<'_> {
         old_names: OldNames,
     ) -> Result<NewPair, Stop> {
         let Self { org, member, found } = self;
-        let (profile, now) = (Profile::of_member(org, member, usage), issue::now());
+        let profile = Profile::of_member(org, member, usage);
+        let now = issue::now();
         let old = found.pair(usage).certificate();
-        if let Some(old) = old.filter(|_| !member.generated().contains(&usage)) {
+        if let Some(old) = old
+            && !member.generated().contains(&usage)
+        {
             return Ok(NewPair {
                 usage,
                 key: None,
@@ -91,10 +95,11 @@ impl Holder<'_> {
             .ok_or_else(|| Stop::Internal("a new key cannot sign".to_owned()))?;
         let mut certificate = Certificate::parse(issuer.issue(&profile, public, now)?.as_bytes())
             .map_err(Stop::Internal)?;
-        // Chaincodes know a client by its subject, and partners dial a node by its old names. But
-        // the files define named users.
-        let old = old.filter(|_| member.named().is_none());
-        if let Some(old) = old.and_then(|old| with_key_of(old, &certificate)) {
+        // The old subject and names stay: chaincodes know a client by its subject, and partners
+        // dial a node by its names. Only named users get what values.yaml says.
+        if member.named().is_none()
+            && let Some(old) = old.and_then(|old| with_key_of(old, &certificate))
+        {
             certificate = issuer.reissue(&old, &profile, None, old_names, now)?;
         }
         Ok(NewPair {
@@ -132,19 +137,20 @@ impl Holder<'_> {
     /// can announce the new one.
     pub fn keep(self, store: &Store, usages: &[Usage]) -> Result<(), Stop> {
         let dir = layout::member_dir(self.org, self.member);
-        let within = |path: PathBuf| path.strip_prefix(&dir).map_or(path.clone(), PathBuf::from);
-        let pairs = || usages.iter().map(|&usage| (usage, self.found.pair(usage)));
-        let certificates = pairs()
-            .filter_map(|(_, pair)| Some((within(pair.path.clone()), &pair.certificate()?.pem)));
-        let listed = below("msp/admincerts", &self.found.msp.admincerts);
-        let files: Vec<_> = certificates.chain(listed).collect();
+        let within = |path: &Path| path.strip_prefix(&dir).unwrap_or(path).to_owned();
+        let mut files = Vec::new();
+        for &usage in usages {
+            let pair = self.found.pair(usage);
+            files.extend(pair.certificate().map(|old| (within(&pair.path), &old.pem)));
+        }
+        files.extend(below("msp/admincerts", &self.found.msp.admincerts));
         if files.is_empty() {
             return Ok(());
         }
         let kept = keep_in(store, &dir, &files, issue::now().date())?;
-        for (usage, pair) in pairs() {
-            let path = kept.join(within(layout::key(self.org, self.member, usage)));
-            if let Some(key) = pair.key().filter(|_| pair.certificate().is_some())
+        for &usage in usages {
+            let path = kept.join(within(&layout::key(self.org, self.member, usage)));
+            if let Pair::Whole(_, key) = &self.found.pair(usage).pair
                 && !store.has(&path)?
             {
                 store.add(&path, key.pem().as_bytes(), Mode::Secret)?;

@@ -1,6 +1,7 @@
 //! Replaces files. The old ones are copied first, and a run that is killed leaves each file either
 //! old or new.
 
+use super::pairs::below;
 use super::{Holder, Renewed};
 use crate::crypto::bundle;
 use crate::crypto::certificate::Certificate;
@@ -42,31 +43,23 @@ pub(super) fn is_of_same_line(one: &Certificate, other: &Certificate) -> bool {
 /// The newer of two files with certificates, or the second if both are equally new; `None` if
 /// neither can be a renewal of the other.
 pub fn later<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
-    let (of_one, of_other) = (Certificate::parse_all(one), Certificate::parse_all(other));
-    let are_of_same_line = of_one.len() == of_other.len()
-        && of_one
-            .iter()
-            .zip(&of_other)
-            .all(|(a, b)| is_of_same_line(a, b));
-    let validity = |all: &[Certificate]| {
-        all.first()
-            .map(|certificate| (certificate.not_before, certificate.not_after))
-    };
-    (are_of_same_line && validity(&of_one).is_some()).then_some(
-        if validity(&of_other) < validity(&of_one) {
-            one
-        } else {
-            other
-        },
-    )
+    let of_one = Certificate::parse_all(one);
+    let of_other = Certificate::parse_all(other);
+    let mut pairs = of_one.iter().zip(&of_other);
+    if of_one.len() != of_other.len() || !pairs.all(|(a, b)| is_of_same_line(a, b)) {
+        return None;
+    }
+    let first = of_one.first()?;
+    let second = of_other.first()?;
+    let is_first_newer =
+        (first.not_before, first.not_after) > (second.not_before, second.not_after);
+    Some(if is_first_newer { one } else { other })
 }
 
 /// Like [`later`], for two certificates of the same holder, which may have got a new key.
 pub fn newer<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
-    let (of_one, of_other) = (
-        Certificate::parse(one).ok()?,
-        Certificate::parse(other).ok()?,
-    );
+    let of_one = Certificate::parse(one).ok()?;
+    let of_other = Certificate::parse(other).ok()?;
     let newer = if of_other.not_before < of_one.not_before {
         one
     } else {
@@ -89,9 +82,9 @@ pub fn take_renewed(
     }
     let kept = keep_in(store, dir, &old, issue::now().date())?;
     store.keep()?;
-    renewed
-        .iter()
-        .try_for_each(|(path, bytes)| store.replace(&dir.join(path), bytes))?;
+    for (path, bytes) in renewed {
+        store.replace(&dir.join(path), bytes)?;
+    }
     Ok(kept)
 }
 
@@ -102,12 +95,13 @@ pub(super) fn keep(
     replacements: &[Replacement],
     now: OffsetDateTime,
 ) -> Result<Vec<PathBuf>, Stop> {
-    let keep = |one: &Replacement| {
+    let mut kept = Vec::new();
+    for one in replacements {
         let below = one.path.strip_prefix(&one.dir).unwrap_or(&one.path);
         let files = [(below.to_path_buf(), &one.old.pem)];
-        Ok(keep_in(store, &one.dir, &files, now.date())?.join(below))
-    };
-    replacements.iter().map(keep).collect()
+        kept.push(keep_in(store, &one.dir, &files, now.date())?.join(below));
+    }
+    Ok(kept)
 }
 
 /// Copies these files to the newest dated folder, or to a new one if that has others of the same
@@ -125,9 +119,11 @@ pub(super) fn keep_in(
     }
     loop {
         let folder = named(number);
-        let (mut new, mut is_free) = (Vec::new(), true);
+        let mut new = Vec::new();
+        let mut is_free = true;
         for (path, bytes) in files {
-            let (bytes, mode) = (bytes.as_ref(), Mode::Public);
+            let bytes = bytes.as_ref();
+            let mode = Mode::Public;
             match store.read(&folder.join(path))? {
                 Some(kept) => is_free &= kept == bytes,
                 None => new.push(NewFile { path, bytes, mode }),
@@ -167,22 +163,15 @@ pub(super) fn replace(
 }
 
 fn put(store: &Store, replacement: &Replacement, today: Date) -> Result<(), fs::Error> {
-    let Replacement {
-        path,
-        old,
-        new,
-        copies,
-        admincerts,
-        ..
-    } = replacement;
-    for dir in admincerts {
+    let Replacement { path, old, new, .. } = replacement;
+    for dir in &replacement.admincerts {
         let file = administrator_file(store, dir, replacement, today)?;
         store.replace(&file, &new.pem)?;
     }
     // The old certificate, or the one with which a killed run replaced it.
     let is_meant = |other: &Certificate| is_of_same_line(old, other);
     // The certificate itself comes last: as long as it is the old one, the next run starts again.
-    for target in copies.iter().chain([path]) {
+    for target in replacement.copies.iter().chain([path]) {
         let current = store.read(target)?.unwrap_or_default();
         store.replace(target, &bundle::with_replaced(&current, is_meant, &new.pem))?;
     }
@@ -213,17 +202,14 @@ pub(super) fn define_by_node_ous(
 /// Moves the administrators of an MSP to a folder with old certificates, and copies `config.yaml`
 /// there. An MSP with NodeOUs cannot contain certificates without a role.
 pub fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
-    let below = Path::new("msp/admincerts");
     let old = MspFolder::read_administration(store, &dir.join("msp"))?;
-    let listed = old.admincerts.iter();
-    let mut files: Vec<(PathBuf, &[u8])> = listed
-        .map(|file| (below.join(&file.name), file.bytes.as_slice()))
-        .collect();
-    let config = old.config.iter();
-    files.extend(config.map(|config| (PathBuf::from("msp/config.yaml"), config.as_slice())));
+    let mut files: Vec<_> = below("msp/admincerts", &old.admincerts).collect();
+    if let Some(config) = &old.config {
+        files.push((PathBuf::from("msp/config.yaml"), config));
+    }
     let kept = keep_in(store, dir, &files, issue::now().date())?;
     store.keep()?;
-    store.remove(&dir.join(below))?;
+    store.remove(&dir.join("msp/admincerts"))?;
     Ok(kept)
 }
 
@@ -236,13 +222,10 @@ fn administrator_file(
     replacement: &Replacement,
     today: Date,
 ) -> Result<PathBuf, fs::Error> {
-    let name = |number| {
-        dir.join(format!(
-            "{}.pem",
-            dated(&format!("{}-renewed", replacement.name), today, number)
-        ))
-    };
-    let (mut number, mut is_left) = (1, false);
+    let stem = format!("{}-renewed", replacement.name);
+    let name = |number| dir.join(format!("{}.pem", dated(&stem, today, number)));
+    let mut number = 1;
+    let mut is_left = false;
     while let Some(bytes) = store.read(&name(number))? {
         is_left = !bundle::holds(&bytes, |other| other.is_same_as(&replacement.old));
         number += 1;

@@ -9,7 +9,7 @@ use crate::crypto::issue::{self, Issuer};
 use crate::crypto::missing::Obstacle;
 use crate::crypto::plan::{Member, Usage};
 use crate::crypto::revocations::Revocations;
-use crate::crypto::{Request, layout};
+use crate::crypto::{PemFile, Request, layout};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Mode};
 use fabkube_model::network::Org;
@@ -54,11 +54,8 @@ impl<'a> Revocation<'a> {
             })
             .collect();
         let refusal = |reason: &str| {
-            Problem::new(
-                Code::FK0374,
-                format!("`{holder}` cannot be revoked here: {reason}"),
-            )
-            .at(&org.place)
+            let message = format!("`{holder}` cannot be revoked here: {reason}");
+            Problem::new(Code::FK0374, message).at(&org.place)
         };
         if new
             .iter()
@@ -69,12 +66,14 @@ impl<'a> Revocation<'a> {
                  `msp/crls`",
             ));
         }
-        let list = (!new.is_empty()).then(|| issuer.revoke(&new, issue::now()));
-        let list = list
-            .transpose()
-            .map_err(|error| refusal(&error.to_string()))?;
+        let list = if new.is_empty() {
+            None
+        } else {
+            let pem = issuer.revoke(&new, issue::now());
+            Some((new.len(), pem.map_err(|stop| refusal(&stop.to_string()))?))
+        };
         Ok(Self {
-            list: list.map(|list| (new.len(), list)),
+            list,
             org,
             found,
             holder: holder.to_owned(),
@@ -93,14 +92,10 @@ impl<'a> Revocation<'a> {
         if let Some((number, list)) = &self.list {
             let path = self.free_path(store)?;
             store.add(&path, list.as_bytes(), Mode::Public)?;
-            (revoked.certificates, revoked.list) = (*number, Some(store.path(&path)));
+            revoked.certificates = *number;
+            revoked.list = Some(store.path(&path));
         }
 
-        let is_revoked = |listed: &Certificate| {
-            self.certificates
-                .iter()
-                .any(|revoked| revoked.is_same_as(listed))
-        };
         for (dir, msp) in self.found.msps(self.org) {
             let mut successor = successor;
             // Users list themselves, as in cryptogen, and their folders need one entry.
@@ -108,12 +103,10 @@ impl<'a> Revocation<'a> {
                 .parent()
                 .and_then(Path::parent)
                 .is_some_and(|folder| folder.ends_with(layout::USERS));
-            let is_kept = is_of_user && successor.is_none();
-            for file in msp
-                .admincerts
-                .iter()
-                .filter(|file| !is_kept && file.certificate().is_ok_and(is_revoked))
-            {
+            if is_of_user && successor.is_none() {
+                continue;
+            }
+            for file in msp.admincerts.iter().filter(|file| self.revokes(file)) {
                 let path = dir.join("admincerts").join(&file.name);
                 match successor.take() {
                     Some(new) => store.replace(&path, &new.pem)?,
@@ -124,15 +117,19 @@ impl<'a> Revocation<'a> {
         Ok(revoked)
     }
 
+    fn revokes(&self, file: &PemFile) -> bool {
+        file.certificate()
+            .is_ok_and(|listed| self.certificates.iter().any(|own| own.is_same_as(listed)))
+    }
+
     fn free_path(&self, store: &Store) -> Result<PathBuf, Stop> {
         // The name in a certificate can be any text.
-        let is_usual =
-            |character: char| character.is_ascii_alphanumeric() || "@-_.".contains(character);
-        let name = self.holder.replace(|character| !is_usual(character), "_");
-        let (stem, today) = (
-            format!("{}-revoked", name.trim_start_matches('.')),
-            issue::now().date(),
+        let name = self.holder.replace(
+            |c: char| !c.is_ascii_alphanumeric() && !"@-_.".contains(c),
+            "_",
         );
+        let stem = format!("{}-revoked", name.trim_start_matches('.'));
+        let today = issue::now().date();
         let mut number = 1;
         loop {
             let path =
@@ -145,22 +142,18 @@ impl<'a> Revocation<'a> {
     }
 }
 
-/// Opens a CA that has to act for `holder`.
+/// Opens a CA that has to sign, or says why it cannot.
 pub(super) fn open(
-    request: &Request<'_>,
+    store: &Store,
     org: &Org,
     found: &FoundOrg,
     usage: Usage,
 ) -> Result<Issuer, Problem> {
     let remedy = "run this command where the CA's key is, or is unsealed (`fabkube explain leak`)";
     issuer(org, found, usage, None, remedy).map_err(|Obstacle { reason, help }| {
-        let place = Place::file(&request.store.path(&found.authority(usage).path));
-        Problem::new(
-            Code::FK0308,
-            format!("`{}` cannot sign: {reason}", usage.ca_name(org)),
-        )
-        .at(&place)
-        .help(help)
+        let message = format!("`{}` cannot sign: {reason}", usage.ca_name(org));
+        let place = store.place(&found.authority(usage).path);
+        Problem::new(Code::FK0308, message).at(&place).help(help)
     })
 }
 
@@ -185,17 +178,13 @@ pub fn revoke(
         let mut is_known = false;
         for (org, found, issued) in &orgs {
             let member = Member::all(org).find(|member| member.is_called(name));
-            let holder = given.as_ref().map_or(
-                member.map_or(name.as_str(), Member::common_name),
-                |certificate| &certificate.common_name,
-            );
+            let holder = match &given {
+                Some(certificate) => &certificate.common_name,
+                None => member.map_or(name.as_str(), Member::common_name),
+            };
             let certificates = match &given {
-                Some(given) => found
-                    .msp
-                    .has_issued(given, Usage::Identity)
-                    .then(|| given.clone())
-                    .into_iter()
-                    .collect::<Vec<_>>(),
+                Some(given) if found.msp.has_issued(given, Usage::Identity) => vec![given.clone()],
+                Some(_) => continue,
                 None => issued.of_holder(holder),
             };
             if certificates.is_empty() {
@@ -204,9 +193,12 @@ pub fn revoke(
             is_known = true;
             let certificates = issued.with_same_keys(certificates);
             let revocation = check(org, found, &certificates)
-                .and_then(|()| open(request, org, found, Usage::Identity))
+                .and_then(|()| open(store, org, found, Usage::Identity))
                 .and_then(|issuer| Revocation::new(org, found, holder, certificates, &issuer));
-            revocations.extend(revocation.map_err(|problem| problems.push(problem)));
+            match revocation {
+                Ok(revocation) => revocations.push(revocation),
+                Err(problem) => problems.push(problem),
+            }
         }
         if !is_known {
             problems.push(match given {
@@ -234,36 +226,23 @@ pub fn revoke(
 
 /// Refuses to stop a node, or to lock out the administrator.
 fn check(org: &Org, found: &FoundOrg, certificates: &[Certificate]) -> Result<(), Problem> {
-    let refusal = |message: String, help: String| {
-        Err(Problem::new(Code::FK0374, message)
-            .at(&org.place)
-            .help(help))
-    };
+    let refusal = |message: String| Problem::new(Code::FK0374, message).at(&org.place);
     if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {
-        let help = format!(
-            "replace it with `fabkube crypto renew --new-key --ca {}`",
-            ca.common_name
-        );
-        return refusal(
-            format!("`{}` is a CA, not a node or a user", ca.common_name),
-            help,
-        );
+        let name = &ca.common_name;
+        let help = format!("replace it with `fabkube crypto renew --new-key --ca {name}`");
+        return Err(refusal(format!("`{name}` is a CA, not a node or a user")).help(help));
     }
-    for (member, found) in Member::all(org)
-        .zip(&found.members)
-        .filter(|(member, _)| member.is_essential())
-    {
-        let key = found.identity.fingerprint();
-        if certificates
-            .iter()
-            .any(|certificate| key.as_ref() == Some(&certificate.key_fingerprint))
+    for (member, found) in found.members_of(org) {
+        if member.is_essential()
+            && let Some(key) = found.identity.fingerprint()
+            && certificates.iter().any(|one| one.key_fingerprint == key)
         {
             let name = member.common_name();
             let help = format!(
                 "replace its key, which revokes the old one: `fabkube crypto renew --new-key \
                  --node {name}`"
             );
-            return refusal(format!("the network cannot work without `{name}`"), help);
+            return Err(refusal(format!("the network cannot work without `{name}`")).help(help));
         }
     }
     Ok(())

@@ -13,7 +13,7 @@ use super::encryption::{self, Recipient};
 use super::key::{Fit, PrivateKey};
 use super::msp::files_with_keys;
 use super::{Certificate, layout};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, count};
+use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
 use fabkube_model::fs::{self, SecretBytes};
 use fabkube_model::store::Store;
 use rayon::prelude::*;
@@ -53,7 +53,7 @@ struct Key {
 /// The name of a sealed file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Name {
-    /// Of the key.
+    /// The path of the unencrypted key.
     path: PathBuf,
     /// See [`Key::id`].
     id: String,
@@ -124,8 +124,8 @@ pub(super) fn is_used(store: &Store) -> bool {
 fn certificates_near(store: &Store, key: &Path) -> Result<Vec<Certificate>, Stop> {
     for dir in layout::certificate_dirs(key) {
         let files = files_with_keys(store, &dir)?;
-        let found = files.iter().map(|file| file.bytes.expose());
-        let found: Vec<_> = found.flat_map(Certificate::parse_all).collect();
+        let contents = files.iter().map(|file| file.bytes.expose());
+        let found: Vec<_> = contents.flat_map(Certificate::parse_all).collect();
         if !found.is_empty() {
             return Ok(found);
         }
@@ -151,17 +151,22 @@ fn keys(store: &Store) -> Result<Vec<Key>, Stop> {
     let mut paths = store.dir().walk(Path::new(""))?;
     // Through a link, a pull request could give the key of a CA the path of a user's key.
     paths.retain(|path| !path.starts_with(layout::SEALED) && store.dir().writable(path).is_ok());
-    let read = |path: PathBuf| {
-        let file = match store.read_secret(&path) {
-            Err(error) if error.is_denied() => None,
-            file => file?,
-        };
-        let Some(file) = file else { return Ok(None) };
-        let id = identify(store, &path, file.expose())?;
-        Ok(id.map(|id| Key { path, id, file }))
-    };
-    let keys: Vec<_> = paths.into_par_iter().map(read).collect();
+    let keys: Vec<_> = paths
+        .into_par_iter()
+        .map(|path| read_key(store, path))
+        .collect();
     keys.into_iter().filter_map(Result::transpose).collect()
+}
+
+/// `None` unless the file can be read, and is the key of a certificate.
+fn read_key(store: &Store, path: PathBuf) -> Result<Option<Key>, Stop> {
+    let file = match store.read_secret(&path) {
+        Err(error) if error.is_denied() => None,
+        file => file?,
+    };
+    let Some(file) = file else { return Ok(None) };
+    let id = identify(store, &path, file.expose())?;
+    Ok(id.map(|id| Key { path, id, file }))
 }
 
 /// The distinct recipients of some lists, and their [`digest`].
@@ -176,17 +181,20 @@ fn distinct(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
 /// Seals all keys in the store for exactly this audience. Files that already have it stay
 /// unchanged.
 pub fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
-    let (keys, before) = (keys(store)?, names(store)?);
+    let keys = keys(store)?;
+    let before = names(store)?;
     let owners = distinct(&[audience.owners]);
     let everybody = distinct(&[audience.owners, audience.deployers]);
-    let of_authorities = keys.iter().filter(|key| !layout::is_deployed(&key.path));
-    let of_authorities: BTreeSet<_> = of_authorities.map(|key| &key.id).collect();
+    let ca_keys = keys.iter().filter(|key| !layout::is_deployed(&key.path));
+    let of_authorities: BTreeSet<_> = ca_keys.map(|key| &key.id).collect();
 
-    let (mut sealed, mut wanted) = (Sealed::default(), BTreeSet::new());
+    let mut sealed = Sealed::default();
+    let mut wanted = BTreeSet::new();
     for key in &keys {
-        let (recipients, audience) = match of_authorities.contains(&key.id) {
-            true => &owners,
-            false => &everybody,
+        let (recipients, audience) = if of_authorities.contains(&key.id) {
+            &owners
+        } else {
+            &everybody
         };
         let name = Name {
             path: key.path.clone(),
@@ -199,9 +207,10 @@ pub fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
             let plain = [first_line(&key.path).as_bytes(), key.file.expose()].concat();
             let file = encryption::encrypt_as_text(recipients, SecretBytes::new(plain).expose())?;
             store.replace(&name.file(), &file)?;
-            match before.iter().any(|name| name.is_of(key)) {
-                true => sealed.changed += 1,
-                false => sealed.added += 1,
+            if before.iter().any(|name| name.is_of(key)) {
+                sealed.changed += 1;
+            } else {
+                sealed.added += 1;
             }
         }
         wanted.insert(name);
@@ -211,9 +220,10 @@ pub fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
     for name in before.iter().filter(|name| !wanted.contains(name)) {
         let mut copies = keys.iter().filter(|key| key.id == name.id).peekable();
         let has_moved = copies.peek().is_some() && !name.is_current(store)?;
-        match has_moved || copies.any(|key| name.is_of(key)) {
-            true => store.remove(&name.file())?,
-            false => sealed.absent += 1,
+        if has_moved || copies.any(|key| name.is_of(key)) {
+            store.remove(&name.file())?;
+        } else {
+            sealed.absent += 1;
         }
     }
     store.keep()?;
@@ -224,17 +234,16 @@ pub fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop> {
 
 /// A clone needs the sealed keys and all certificates.
 fn warn_of_ignored(store: &Store, problems: &mut Problems) {
-    let is_needed = |path: &PathBuf| {
+    let mut ignored = store.dir().ignored();
+    ignored.retain(|path| {
         let file = store.read_secret(path).ok().flatten();
         path.starts_with(layout::SEALED)
             || file.is_some_and(|file| Certificate::parse(file.expose()).is_ok())
-    };
-    let mut ignored = store.dir().ignored();
-    ignored.retain(is_needed);
+    });
     if !ignored.is_empty() {
         let files = count(ignored.len(), "file");
         let message = format!("git ignores {files} with sealed keys or certificates");
-        let places = ignored.iter().map(|path| Place::file(&store.path(path)));
+        let places = ignored.iter().map(|path| store.place(path));
         let help = "find the rule with `git check-ignore -v FILE`, and remove it; the `.gitignore` \
                     in `crypto-config` excludes the private keys";
         let problem = Problem::new(Code::FK0375, message).at_all(places);
@@ -259,7 +268,7 @@ pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), St
     keys.retain(|key| !sealed.contains(&(&key.path, &key.id)));
     if !keys.is_empty() {
         let message = format!("{} not sealed yet", count(keys.len(), "private key"));
-        let places = keys.iter().map(|key| Place::file(&store.path(&key.path)));
+        let places = keys.iter().map(|key| store.place(&key.path));
         let help = "repeat your `fabkube crypto seal --to …` with all recipients, and commit";
         problems.push(
             Problem::new(Code::FK0375, message)

@@ -6,12 +6,12 @@ use crate::crypto::encryption::{Identities, Unopened};
 use crate::crypto::key::PrivateKey;
 use crate::crypto::layout;
 use crate::crypto::msp::files_with_keys;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{Mode, SecretBytes};
 use fabkube_model::network::Network;
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Numbers of sealed keys after [`unseal`].
 #[derive(Debug, Default)]
@@ -32,10 +32,12 @@ pub fn unseal(
     identities: &Identities,
     problems: &mut Problems,
 ) -> Result<Unsealed, Stop> {
-    let (names, here) = (names(store)?, keys(store)?);
-    let (mut opened, mut closed) = (Vec::<Key>::new(), BTreeSet::new());
+    let names = names(store)?;
+    let here = keys(store)?;
+    let mut opened = Vec::<Key>::new();
+    let mut closed = BTreeSet::new();
     for name in &names {
-        // Those that are here too, so that this command tests whether a clone could restore them.
+        // Keys that are here are opened too, to test whether a clone could restore them.
         if name.is_current(store)? && opened.iter().all(|key| key.path != name.path) {
             match open(store, name, identities)? {
                 Ok(key) => opened.push(key),
@@ -50,11 +52,10 @@ pub fn unseal(
         return Err(nothing_to_open(store, closed.len()).into());
     }
 
-    let is_here = |key: &Key| {
-        let mut here = here.iter();
-        here.any(|other| (&other.path, &other.id) == (&key.path, &key.id))
-    };
-    let (present, missing): (Vec<&Key>, Vec<&Key>) = opened.iter().partition(|key| is_here(key));
+    let (present, missing): (Vec<&Key>, Vec<&Key>) = opened.iter().partition(|key| {
+        here.iter()
+            .any(|other| other.path == key.path && other.id == key.id)
+    });
     let known: BTreeSet<_> = here.iter().chain(&opened).map(|key| &key.id).collect();
     let mut replaced = BTreeSet::new();
     for key in &missing {
@@ -73,6 +74,21 @@ pub fn unseal(
     }
     problems.stop_on_errors()?;
 
+    restore(network, store, &missing, &replaced)?;
+    Ok(Unsealed {
+        restored: missing.len(),
+        present: present.len(),
+        closed: closed.len(),
+    })
+}
+
+/// Writes the `missing` keys. It removes the `replaced` files only after their copies are on disk.
+fn restore(
+    network: &Network,
+    store: &Store,
+    missing: &[&Key],
+    replaced: &BTreeSet<PathBuf>,
+) -> Result<(), Stop> {
     layout::ignore_keys(store)?;
     let (for_backups, others): (Vec<&Key>, Vec<&Key>) = missing
         .iter()
@@ -85,17 +101,13 @@ pub fn unseal(
     replaced.iter().try_for_each(|path| store.remove(path))?;
     newer.into_iter().try_for_each(add)?;
     store.keep()?;
-    // Only the administrators' keys can show that it is the project's own.
+    // The key for backups comes last, because the administrators' keys must confirm it.
     for (key, public) in for_backups.into_iter().zip(PublicFile::read(store)?) {
         public.check(network, store)?;
         add(key)?;
         store.keep()?;
     }
-    Ok(Unsealed {
-        restored: missing.len(),
-        present: present.len(),
-        closed: closed.len(),
-    })
+    Ok(())
 }
 
 fn open(
@@ -118,13 +130,13 @@ fn open(
 fn damaged(store: &Store, name: &Name) -> Problem {
     let message = "this sealed file is damaged, or does not contain the key that its name says";
     Problem::new(Code::FK0376, message)
-        .at(&Place::file(&store.path(&name.file())))
+        .at(&store.place(&name.file()))
         .help("find out with `git log` who has changed it, and restore it from git")
 }
 
 fn in_the_way(store: &Store, path: &Path) -> Problem {
     Problem::new(Code::FK0376, "this file is not the key that is sealed")
-        .at(&Place::file(&store.path(path)))
+        .at(&store.place(path))
         .help("move it out of `crypto-config`, and run this command again")
 }
 
@@ -142,6 +154,6 @@ fn nothing_to_open(store: &Store, closed: usize) -> Problem {
         ),
     };
     Problem::new(Code::FK0376, message)
-        .at(&Place::file(&store.path(layout::SEALED.as_ref())))
+        .at(&store.place(layout::SEALED.as_ref()))
         .help(help)
 }
