@@ -235,7 +235,7 @@ mod tests {
     fn sec1(secret: u8, public: Option<u8>) -> Vec<u8> {
         let public = public.map_or(Vec::new(), |byte| vec![byte; 80]);
         let content = [&b"\x02\x01\x01\x04\x20"[..], &[secret; 32], &public].concat();
-        [&[0x30, content.len() as u8][..], &content].concat()
+        [&[0x30, u8::try_from(content.len()).unwrap()][..], &content].concat()
     }
 
     fn pem(label: &str, der: &[u8]) -> String {

@@ -60,7 +60,7 @@ pub(super) struct Block<'t> {
 
 /// The first block of a text with a wanted label, with lines of any length. `None` if there is none
 /// or it is damaged.
-pub(super) fn find<'t>(text: &'t str, is_wanted: impl Fn(&str) -> bool) -> Option<Block<'t>> {
+pub(super) fn find(text: &str, is_wanted: impl Fn(&str) -> bool) -> Option<Block<'_>> {
     let mut rest = text;
     loop {
         let (label, after) = rest.split_once("-----BEGIN ")?.1.split_once("-----")?;
@@ -97,7 +97,7 @@ mod tests {
     #[test]
     fn pem_output_matches_the_pem_crate_and_round_trips() {
         for length in [0, 1, 47, 48, 49, 96, 138, 1000] {
-            let der: Vec<u8> = (0..length).map(|i| i as u8).collect();
+            let der: Vec<u8> = (0..=u8::MAX).cycle().take(length).collect();
             let text = write("PRIVATE KEY", &der);
             let config = pem::EncodeConfig::new().set_line_ending(pem::LineEnding::LF);
             assert_eq!(

@@ -37,11 +37,9 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
     let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
     // In the order of [`Member::all`].
     let mut members = found.members.into_iter();
-    let mut identities = |count| -> Result<(Vec<_>, Vec<_>), Stop> {
-        members.by_ref().take(count).map(member).collect()
-    };
-    let (mut nodes, mut node_keys) = identities(org.nodes.len())?;
-    let (users, user_keys) = identities(org.users.len())?;
+
+    let (mut nodes, mut node_keys) = identities(members.by_ref().take(org.nodes.len()))?;
+    let (users, user_keys) = identities(members.by_ref().take(org.users.len()))?;
     let fabric_ca = match org.fabric_ca {
         Some(_) => members.next().map(server).transpose()?,
         None => None,
@@ -100,6 +98,12 @@ fn of_org(org: &Org, found: FoundOrg) -> Result<(OrgPublic, OrgKeys), Stop> {
         chaincodes: chaincode_keys,
     };
     Ok((public, keys))
+}
+
+fn identities(
+    members: impl Iterator<Item = FoundMember>,
+) -> Result<(Vec<IdentityPublic>, Vec<PairKeys>), Stop> {
+    members.map(member).collect()
 }
 
 fn member(found: FoundMember) -> Result<(IdentityPublic, PairKeys), Stop> {

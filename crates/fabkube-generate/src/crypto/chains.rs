@@ -64,7 +64,7 @@ impl Authorities {
             found: Vec::new(),
             fault: Fault::Stranger,
         };
-        walk.extend(vec![certificate]);
+        walk.extend(&[certificate]);
         match walk.found.len() {
             0 => Err(walk.fault),
             1 => Ok(walk.found.swap_remove(0)),
@@ -83,7 +83,7 @@ struct Walk<'c> {
 }
 
 impl<'c> Walk<'c> {
-    fn extend(&mut self, chain: Chain<'c>) {
+    fn extend(&mut self, chain: &[&'c Certificate]) {
         let Some(last) = chain.last().copied() else {
             return;
         };
@@ -115,7 +115,7 @@ impl<'c> Walk<'c> {
             if index < authorities.roots.len() {
                 self.found.push(longer);
             } else {
-                self.extend(longer);
+                self.extend(&longer);
             }
         }
     }

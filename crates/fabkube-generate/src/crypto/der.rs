@@ -37,6 +37,7 @@ pub(super) fn tagged(tag: u8, content: &[u8]) -> Vec<u8> {
     match length {
         [] => der.push(0),
         [short] if *short < 0x80 => der.push(*short),
+        #[expect(clippy::cast_possible_truncation, reason = "it has at most 8 bytes")]
         long => {
             der.push(0x80 | long.len() as u8);
             der.extend(long);

@@ -93,6 +93,22 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
         );
         return false;
     }
+    if !check_authorities(store, org, found, known, problems) {
+        return false;
+    }
+    problems.extend(changed_consenters(store, org, found, known));
+    problems.extend(changed_admin(store, org, found, known));
+    true
+}
+
+/// Reports CAs whose keys are not the recorded ones. Returns false if one is missing.
+fn check_authorities(
+    store: &Store,
+    org: &Org,
+    found: &FoundOrg,
+    known: &OrgLock,
+    problems: &mut Problems,
+) -> bool {
     for authority in Usage::BOTH {
         let (what, remembered) = match authority {
             Usage::Identity => ("CA", &known.ca),
@@ -142,8 +158,6 @@ fn check_org(request: &Request<'_>, org: &Org, found: &FoundOrg, problems: &mut 
                 ),
         );
     }
-    problems.extend(changed_consenters(store, org, found, known));
-    problems.extend(changed_admin(store, org, found, known));
     true
 }
 

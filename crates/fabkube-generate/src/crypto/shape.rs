@@ -58,7 +58,7 @@ impl Shape {
             shape.missing.push(PublicFile {
                 path: dir.join(path),
                 content: content.clone(),
-            })
+            });
         };
         for (line, lists) in [&signing, &tls].into_iter().zip(&mut shape.authorities) {
             if lists.iter().any(|list| !list.is_empty()) {
@@ -117,7 +117,7 @@ impl Shape {
             files.push(PublicFile {
                 path: dir.join(path),
                 content: content.clone(),
-            })
+            });
         };
         let here = Usage::BOTH
             .into_iter()

@@ -4,7 +4,7 @@
 use super::layout;
 use super::plan::Member;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, count};
-use fabkube_model::network::{Network, OrgKind};
+use fabkube_model::network::{Network, Org, OrgKind};
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -31,7 +31,7 @@ pub fn note_unnamed(network: &Network, store: &Store, problems: &mut Problems) -
 
 /// The folders of orgs, nodes and users that are not in the network, sorted.
 fn folders(network: &Network, store: &Store) -> Result<Vec<PathBuf>, Stop> {
-    let orgs: BTreeSet<PathBuf> = network.orgs.iter().map(|org| org.dir()).collect();
+    let orgs: BTreeSet<PathBuf> = network.orgs.iter().map(Org::dir).collect();
     let members: BTreeSet<PathBuf> = network
         .orgs
         .iter()

@@ -14,7 +14,7 @@ use fabkube_model::fs::{Mode, NewFile};
 use fabkube_model::guard;
 use fabkube_model::input::{STRICT, given};
 use fabkube_model::lock::{self, ChannelLock, Lock};
-use fabkube_model::network::Network;
+use fabkube_model::network::{Channel, Network};
 use fabkube_model::store::Store;
 use fabkube_model::yaml::{self, Dialect, Spanned};
 use std::collections::BTreeMap;
@@ -287,7 +287,7 @@ impl Import {
         };
         let name = &first.channel;
         let known = local.network.channel(name);
-        let file = known.map_or_else(|| format!("{name}.block"), |known| known.file());
+        let file = known.map_or_else(|| format!("{name}.block"), Channel::file);
         // The genesis block of a channel never changes, not even for renewed certificates.
         let received = Received {
             dir: Path::new(""),

@@ -21,9 +21,9 @@ pub fn more(all: usize, named: usize) -> String {
 /// The first of many names: `a, b and 3 more`.
 pub fn first<T: AsRef<str>>(most: usize, names: impl ExactSizeIterator<Item = T>) -> String {
     let more = more(names.len(), most);
-    let named: Vec<T> = names.take(most).collect();
-    let named: Vec<&str> = named.iter().map(T::as_ref).collect();
-    named.join(", ") + &more
+    let first: Vec<T> = names.take(most).collect();
+    let texts: Vec<&str> = first.iter().map(T::as_ref).collect();
+    texts.join(", ") + &more
 }
 
 /// A list of names for a help line, or `none` if the list is empty.

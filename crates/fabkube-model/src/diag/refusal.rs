@@ -7,7 +7,7 @@ impl From<fs::Error> for Stop {
     fn from(error: fs::Error) -> Self {
         match error {
             fs::Error::Refused(refusal) => Problem::from(refusal).into(),
-            failure => Stop::Failed(failure),
+            fs::Error::Failed { .. } => Stop::Failed(error),
         }
     }
 }

@@ -10,8 +10,11 @@ use std::path::Path;
 /// The bytes of a file, or `None` if it does not exist. Outside of projects, it can be a pipe.
 pub fn read(path: &Path) -> Result<Option<Vec<u8>>> {
     let located = locate(path, Follow::Inside)?;
-    let is_special = |found: fs::Metadata| !found.is_file() && !found.is_dir();
-    if located.is_shared && located.real.metadata().is_ok_and(is_special) {
+    if located.is_shared
+        && let Ok(found) = located.real.metadata()
+        && !found.is_file()
+        && !found.is_dir()
+    {
         return Err(Reason::Special.at(path));
     }
     if_there(path, "read", fs::read(path))
@@ -51,6 +54,7 @@ pub fn check_writable(path: &Path) -> Result<()> {
 }
 
 fn file_name(path: &Path) -> Result<&Path> {
-    let missing = || failed("write", path)(std::io::ErrorKind::IsADirectory.into());
-    path.file_name().map(Path::new).ok_or_else(missing)
+    path.file_name()
+        .map(Path::new)
+        .ok_or_else(|| failed("write", path)(std::io::ErrorKind::IsADirectory.into()))
 }

@@ -137,15 +137,17 @@ fn own_files(project: &Project) -> Vec<PathBuf> {
     }
 }
 
+fn is_crypto_config(name: &str, ending: &str) -> bool {
+    name.starts_with("crypto-config") && name.ends_with(ending)
+}
+
 fn crypto_config_files(project: &Project) -> Vec<PathBuf> {
-    let usual = nearest(project, |name| {
-        name.starts_with("crypto-config") && name.ends_with(".yaml")
-    });
+    let usual = nearest(project, |name| is_crypto_config(name, ".yaml"));
     if !usual.is_empty() {
         return usual;
     }
     nearest(project, |name| {
-        (name.starts_with("crypto-config") && name.ends_with(".yml")) || name == "cryptogen.yaml"
+        is_crypto_config(name, ".yml") || name == "cryptogen.yaml"
     })
 }
 

@@ -90,7 +90,7 @@ fn mentions_key(node: &Node, key: &str) -> bool {
             .iter()
             .any(|(name, value)| name.text() == Some(key) || mentions_key(value, key)),
         Content::Sequence(items) => items.iter().any(|item| mentions_key(item, key)),
-        _ => false,
+        Content::Scalar(_) => false,
     }
 }
 
@@ -236,7 +236,7 @@ fn expand_channels(parent: &mut Node) {
 fn items<'a>(parent: &'a mut Node, key: &str) -> std::slice::IterMut<'a, Node> {
     match parent.get_mut(key).map(|list| &mut list.content) {
         Some(Content::Sequence(items)) => items.iter_mut(),
-        _ => Default::default(),
+        _ => [].iter_mut(),
     }
 }
 
@@ -305,7 +305,7 @@ fn assigned(
             let file = PathBuf::from(value.text().unwrap_or_default());
             match fs::named::read(&file)? {
                 Some(bytes) => {
-                    *value = Node::string(String::from_utf8_lossy(&bytes), value.place.clone())
+                    *value = Node::string(String::from_utf8_lossy(&bytes), value.place.clone());
                 }
                 None => report_missing(Some(&file), problems),
             }

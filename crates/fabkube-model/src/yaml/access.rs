@@ -47,7 +47,7 @@ pub(super) struct Field<'f> {
 pub(super) struct Fields<'f> {
     /// Not generic, because serde's code for each struct would be compiled again for each type of
     /// iterator.
-    pub fields: std::vec::IntoIter<Field<'f>>,
+    pub remaining: std::vec::IntoIter<Field<'f>>,
     pub value: Option<Field<'f>>,
     pub of: &'f De<'f>,
 }
@@ -56,7 +56,7 @@ impl<'de> MapAccess<'de> for Fields<'_> {
     type Error = Failure;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        self.value = self.fields.next();
+        self.value = self.remaining.next();
         let Some(field) = &self.value else {
             return Ok(None);
         };

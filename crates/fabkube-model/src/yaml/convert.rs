@@ -67,6 +67,10 @@ pub(super) fn integer(scalar: &Scalar, width: Width, rules: Rules) -> Option<i12
     let in_v2 = matches!(rules.dialect, Dialect::V2 | Dialect::V2Structs);
     let value = match scalar.resolved(rules.dialect).ok()? {
         Resolved::Int(i) => i,
+        #[expect(
+            clippy::cast_possible_truncation,
+            reason = "the range is checked below"
+        )]
         Resolved::Float(f) if f.is_finite() && (in_v2 || f.fract() == 0.0) => f.trunc() as i128,
         Resolved::Text if rules.typing == Typing::Weak && scalar.text.is_empty() => 0,
         Resolved::Text if rules.typing == Typing::Weak => go_int(&scalar.text)?,

@@ -23,7 +23,7 @@ pub(super) struct De<'n> {
     pub context: &'n Context,
 }
 
-impl<'n> De<'n> {
+impl De<'_> {
     fn weak(&self) -> bool {
         self.context.rules.typing == Typing::Weak
     }
@@ -92,7 +92,7 @@ impl<'n> De<'n> {
 
     fn fields<'de, V: Visitor<'de>>(&self, fields: Vec<Field<'_>>, visitor: V) -> Result<V::Value> {
         visitor.visit_map(Fields {
-            fields: fields.into_iter(),
+            remaining: fields.into_iter(),
             value: None,
             of: self,
         })
@@ -284,7 +284,9 @@ impl<'de> Deserializer<'de> for De<'_> {
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         match &self.node.content {
             Content::Mapping(entries) => {
-                entries.iter().for_each(|(key, _)| self.check_key(key));
+                for (key, _) in entries {
+                    self.check_key(key);
+                }
                 let entries = entries.iter().filter(|(key, value)| {
                     key.text().is_some() && !(self.weak() && value.is_null())
                 });
@@ -304,7 +306,9 @@ impl<'de> Deserializer<'de> for De<'_> {
     ) -> Result<V::Value> {
         match &self.node.content {
             Content::Mapping(entries) => {
-                entries.iter().for_each(|(key, _)| self.check_key(key));
+                for (key, _) in entries {
+                    self.check_key(key);
+                }
                 self.fields(self.known(entries, names), visitor)
             }
             Content::Scalar(_) if self.node.is_null() => self.empty_map(visitor),

@@ -82,16 +82,13 @@ impl Node {
                     return;
                 };
                 let old = entries.iter_mut().rfind(|(k, _)| k.text() == Some(name));
-                match old {
-                    Some((key, old)) => {
-                        key.place = place;
-                        old.set(rest, value);
-                    }
-                    None => {
-                        let mut made = Node::null(place.clone());
-                        made.set(rest, value);
-                        entries.push((Node::string(name, place), made));
-                    }
+                if let Some((key, old)) = old {
+                    key.place = place;
+                    old.set(rest, value);
+                } else {
+                    let mut made = Node::null(place.clone());
+                    made.set(rest, value);
+                    entries.push((Node::string(name, place), made));
                 }
             }
             Step::Index(i) => {

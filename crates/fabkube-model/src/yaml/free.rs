@@ -157,10 +157,7 @@ mod tests {
             .unwrap()
             .merged(Dialect::Strict, &mut problems);
         let value = read(&node, Rules::STRICT, &mut problems);
-        (
-            value,
-            problems.iter().map(|problem| problem.to_string()).collect(),
-        )
+        (value, problems.iter().map(ToString::to_string).collect())
     }
 
     #[test]

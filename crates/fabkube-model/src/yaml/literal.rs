@@ -96,8 +96,8 @@ fn is_plain(text: &str) -> bool {
 
 /// Like `all`, but it does not stop early, so the processor can test many bytes at once. Most of
 /// the output passes through here.
-fn all_bytes(text: &str, test: impl Fn(u8) -> bool) -> bool {
-    text.bytes().fold(true, |all, byte| all & test(byte))
+fn all_bytes(text: &str, is_allowed: impl Fn(u8) -> bool) -> bool {
+    text.bytes().fold(true, |all, byte| all & is_allowed(byte))
 }
 
 /// Whether a reader could read it as null, a boolean or a special number.

@@ -129,6 +129,7 @@ mod tests {
     use crate::yaml::{Dialect, Mapping};
 
     /// Strings that some reader might misread, cut, fold or trim.
+    #[expect(clippy::too_many_lines, reason = "a flat list of test data")]
     fn nasty() -> Vec<String> {
         let mut all: Vec<String> = [
             "",

@@ -177,7 +177,7 @@ fn key_id(key: &PublicKey) -> Vec<u8> {
     Sha256::digest(&key.bytes).to_vec()
 }
 
-fn failed(error: rcgen::Error) -> Stop {
+fn failed(error: impl std::fmt::Display) -> Stop {
     Stop::Internal(format!("could not issue a certificate: {error}"))
 }
 

@@ -6,7 +6,7 @@ use crate::crypto::bundle;
 use crate::crypto::certificate::Certificate;
 use crate::crypto::found::{FoundAuthority, FoundOrg, Pair};
 use crate::crypto::layout;
-use crate::crypto::plan::{Member, Profile, Usage};
+use crate::crypto::plan::{Profile, Usage};
 use crate::crypto::reissue;
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::network::Org;

@@ -77,7 +77,7 @@ impl Renewed {
     fn new(store: &Store, replacement: &Replacement, kept: &Path) -> Self {
         Renewed {
             path: store.path(&replacement.path),
-            kept: store.path(&kept),
+            kept: store.path(kept),
             copies: replacement.copies.len(),
             admincerts: replacement.admincerts.len(),
             gained: names_beyond(&replacement.new, &replacement.old),

@@ -14,7 +14,7 @@ use crate::crypto::former::{self, FormerCa};
 use crate::crypto::found::{self, FoundOrg, Pair};
 use crate::crypto::issue::{self, Issuer};
 use crate::crypto::msp::files_with_keys;
-use crate::crypto::plan::{Member, Profile, Usage};
+use crate::crypto::plan::{Profile, Usage};
 use crate::crypto::reissue::{self, OldNames};
 use crate::crypto::{Certificate, Request, bundle, layout, recorded, sealed, signer, stages};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
@@ -262,12 +262,13 @@ impl<'a> Succession<'a> {
             issuers.extend(Issuer::open(certificate, key).map(|issuer| (Usage::Tls, issuer)));
         }
         let issuer = |usage: Usage| {
-            let issuer = issuers.iter().find(|(other, _)| *other == usage);
-            let missing = || Stop::Internal(format!("`{}` cannot issue", usage.ca_name(org)));
-            issuer.map(|(_, issuer)| issuer).ok_or_else(missing)
+            issuers
+                .iter()
+                .find_map(|(other, issuer)| (*other == usage).then_some(issuer))
+                .ok_or_else(|| Stop::Internal(format!("`{}` cannot issue", usage.ca_name(org))))
         };
 
-        let mut issued = Vec::new();
+        let mut written = Vec::new();
         for holder in self.holders() {
             let mut pairs = Vec::new();
             for usage in self.pairs(holder, &usages) {
@@ -275,10 +276,10 @@ impl<'a> Succession<'a> {
             }
             holder.write(store, &pairs)?;
             holder.remember(&pairs, lock);
-            issued.extend(pairs.into_iter().map(|pair| (holder, pair)));
+            written.extend(pairs.into_iter().map(|pair| (holder, pair)));
         }
         if let Some(former) = former.iter().find(|former| former.usage == Usage::Identity) {
-            let identities: Vec<_> = issued
+            let identities: Vec<_> = written
                 .iter()
                 .filter(|(_, pair)| pair.usage == former.usage)
                 .map(|(holder, pair)| (*holder, &pair.certificate))
@@ -288,7 +289,7 @@ impl<'a> Succession<'a> {
 
         let new = usages.into_iter().map(|usage| NewAuthority {
             name: usage.ca_name(org),
-            members: issued.iter().filter(|(_, new)| new.usage == usage).count(),
+            members: written.iter().filter(|(_, new)| new.usage == usage).count(),
         });
         Ok(new.collect())
     }

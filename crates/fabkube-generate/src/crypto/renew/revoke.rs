@@ -202,15 +202,7 @@ pub fn revoke(
         }
         if !is_known {
             problems.push(match given {
-                Some(_) => Problem::new(
-                    Code::FK0374,
-                    "this is not a signing certificate of one of your organizations",
-                )
-                .at(&Place::file(Path::new(name)))
-                .help(
-                    "use a file from a `signcerts` folder; only the company that has issued a \
-                     certificate can revoke it",
-                ),
+                Some(_) => foreign_certificate(Path::new(name)),
                 None => unknown(name),
             });
         }
@@ -222,6 +214,14 @@ pub fn revoke(
         .collect();
     store.keep()?;
     revoked
+}
+
+fn foreign_certificate(file: &Path) -> Problem {
+    let message = "this is not a signing certificate of one of your organizations";
+    let help = "use a file from a `signcerts` folder; only the company that has issued a \
+                certificate can revoke it";
+    let place = Place::file(file);
+    Problem::new(Code::FK0374, message).at(&place).help(help)
 }
 
 /// Refuses to stop a node, or to lock out the administrator.

@@ -65,9 +65,9 @@ impl Case {
 
     pub fn of(files: &Files) -> Self {
         let case = Self::empty();
-        files
-            .iter()
-            .for_each(|(path, bytes)| case.overwrite(path.to_str().unwrap(), bytes));
+        for (path, bytes) in files {
+            case.overwrite(path.to_str().unwrap(), bytes);
+        }
         case
     }
 
@@ -135,9 +135,9 @@ impl Case {
     pub fn delete(&self, below: &str) {
         let path = self.path(below);
         if path.is_dir() {
-            std::fs::remove_dir_all(path).unwrap()
+            std::fs::remove_dir_all(path).unwrap();
         } else {
-            std::fs::remove_file(path).unwrap()
+            std::fs::remove_file(path).unwrap();
         }
     }
 

@@ -29,9 +29,9 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
     case.lock = known.clone();
     case.generate().remember(&case.network, &mut lock);
     assert_eq!(lock, known);
-    files
-        .iter()
-        .for_each(|(path, (bytes, _))| case.overwrite(path.to_str().unwrap(), bytes));
+    for (path, (bytes, _)) in &files {
+        case.overwrite(path.to_str().unwrap(), bytes);
+    }
     case.generate();
     // Nobody trusts certificates of a CA that the MSP does not contain.
     let stranger = Case::empty();

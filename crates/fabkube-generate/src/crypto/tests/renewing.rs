@@ -62,7 +62,8 @@ fn expiring_leaf_certificates_are_renewed_with_the_same_keys() {
     for path in changed {
         let name = path.to_str().unwrap();
         assert!(
-            name.ends_with("-cert.pem") && name.contains("signcerts") || name.ends_with(".crt"),
+            name.ends_with("-cert.pem") && name.contains("signcerts")
+                || path.extension() == Some("crt".as_ref()),
             "{name}"
         );
         let [old, new] =

@@ -33,7 +33,7 @@ fn settings(node: &mut Node, shape: &Shape) {
             entries.retain_mut(|(_, value)| {
                 settings(value, item);
                 !value.is_null()
-            })
+            });
         }
         Shape::Map(_)
         | Shape::Any

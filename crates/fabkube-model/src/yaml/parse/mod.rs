@@ -109,7 +109,7 @@ impl<'a> Builder<'a> {
                 Ok(found) => found,
                 // Fabric does not read beyond the first document.
                 Err(_) if root.is_some() => break,
-                Err(error) => return Err(self.not_yaml(&error)),
+                Err(error) => return Err(self.not_yaml(&error).into()),
             };
             let place = self
                 .file
@@ -139,10 +139,10 @@ impl<'a> Builder<'a> {
                     self.add(built, 0)?
                 }
                 Event::SequenceStart(anchor, _) => {
-                    self.begin(Content::Sequence(Vec::new()), anchor, place)?
+                    self.begin(Content::Sequence(Vec::new()), anchor, &place)?
                 }
                 Event::MappingStart(anchor, _) => {
-                    self.begin(Content::Mapping(Vec::new()), anchor, place)?
+                    self.begin(Content::Mapping(Vec::new()), anchor, &place)?
                 }
                 Event::SequenceEnd | Event::MappingEnd => match self.open.pop() {
                     Some(open) => self.add(open.built, open.anchor)?,
@@ -181,14 +181,14 @@ impl<'a> Builder<'a> {
         Scalar { text, style, tag }
     }
 
-    fn begin(&mut self, content: Content, anchor: usize, place: Place) -> Result<Option<Node>> {
+    fn begin(&mut self, content: Content, anchor: usize, place: &Place) -> Result<Option<Node>> {
         self.values += 1;
         self.open.push(Open {
             built: Built::new(content, place.clone()),
             key: None,
             anchor,
         });
-        self.bounds(0, &place)?;
+        self.bounds(0, place)?;
         Ok(None)
     }
 
@@ -250,7 +250,7 @@ impl<'a> Builder<'a> {
         ))
     }
 
-    fn not_yaml(&self, error: &ScanError) -> Box<Problem> {
+    fn not_yaml(&self, error: &ScanError) -> Problem {
         let mut line = error.marker().line();
         if error.info().contains("tab") {
             // The scanner reports the start of the text, not the line with the tab.
@@ -265,7 +265,7 @@ impl<'a> Builder<'a> {
             let name = self.alias_at(error.marker().line(), error.marker().col());
             let message = format!("unknown anchor: `*{name}` needs `&{name}` above it");
             let help = self.anchor_help(&name, line);
-            return Box::new(Problem::new(Code::FK0111, message).at(&place).help(help));
+            return Problem::new(Code::FK0111, message).at(&place).help(help);
         }
         let help = if error.info().contains("tab") {
             "indent with spaces: YAML does not allow tabs there"
@@ -275,11 +275,9 @@ impl<'a> Builder<'a> {
             "check this line and the lines above it for a missing space after `:` or `-`, wrong \
              indentation, or a quote or bracket that is not closed"
         };
-        Box::new(
-            Problem::new(Code::FK0101, format!("invalid YAML: {}", error.info()))
-                .at(&place)
-                .help(help),
-        )
+        Problem::new(Code::FK0101, format!("invalid YAML: {}", error.info()))
+            .at(&place)
+            .help(help)
     }
 
     /// The remedy for an alias on this line that has no anchor above it. The anchor may be below,

@@ -89,8 +89,8 @@ fn values_keep_their_locations_and_maps_their_order() {
         org.policies
             .iter()
             .map(|(k, v)| format!("{k}{}{v}", k.place))
-            .collect::<String>(),
-        "Zo.yaml:8zAo.yaml:9a"
+            .collect::<Vec<_>>(),
+        ["Zo.yaml:8z", "Ao.yaml:9a"]
     );
     assert_eq!(org.kind, Kind::Orderer);
 }
