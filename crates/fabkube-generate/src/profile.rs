@@ -57,19 +57,12 @@ impl Profile {
             public,
             reached: Reached::Outside,
         };
-        let nodes: Vec<&Node> = org.nodes.iter().chain(view.orderers()).collect();
-        let (exposed, not_exposed): (Vec<&Node>, Vec<&Node>) =
-            nodes.into_iter().partition(|node| node.exposure.is_some());
-        let without_host = exposed
-            .into_iter()
-            .filter(|node| view.address(node).is_none())
-            .collect();
-        for (nodes, why) in [
-            (not_exposed, "not exposed"),
-            (without_host, "exposed without a `host`"),
-        ] {
-            report(&nodes, why, problems);
-        }
+        let nodes = org.nodes.iter().chain(view.orderers());
+        let (mut exposed, not_exposed): (Vec<_>, Vec<_>) =
+            nodes.partition(|node| node.exposure.is_some());
+        report(&not_exposed, "not exposed", problems);
+        exposed.retain(|node| view.address(node).is_none());
+        report(&exposed, "exposed without a `host`", problems);
         problems.stop_on_errors()?;
         Ok(Self::of(&view))
     }
@@ -81,13 +74,17 @@ impl Profile {
         let mut names: Vec<String> = peers.keys().cloned().collect();
         names.extend(org.nodes.iter().map(|node| node.common_name.clone()));
         peers.extend(org.nodes.iter().filter_map(|node| view.endpoint(node)));
-        let of_channel = |channel: &Channel| {
-            let orderers = orderers.iter().filter(|node| orders(channel, node));
-            let orderers: Vec<&String> = orderers.map(|node| &node.common_name).collect();
+        let mut channels = Map::new();
+        for channel in view.channels() {
+            let orderers: Vec<_> = orderers
+                .iter()
+                .filter(|node| orders(channel, node))
+                .map(|node| &node.common_name)
+                .collect();
             let content = json!({ "orderers": orderers, "peers": view.roles() });
-            (channel.name.clone(), content)
-        };
-        let channels: Map<String, Value> = view.channels().into_iter().map(of_channel).collect();
+            channels.insert(channel.name.clone(), content);
+        }
+
         let endpoints = orderers.iter().filter_map(|node| view.endpoint(node));
         let mut value = json!({
             "name": format!("{}-{}", network.name, org.name),
@@ -101,7 +98,9 @@ impl Profile {
             "peers": peers,
             "orderers": endpoints.collect::<Map<_, _>>(),
         });
-        if let Some(user) = org.users.first().filter(|_| network.has_mutual_tls) {
+        if network.has_mutual_tls
+            && let Some(user) = org.users.first()
+        {
             // A profile contains no private key.
             let folder = format!(
                 "crypto-config/{}/users/{}/tls",
@@ -214,16 +213,13 @@ impl<'a> View<'a> {
             Reached::Within => Some(node.address.clone()),
             Reached::Outside => Some(node.exposure.as_ref()?.address(Listener::Grpc)?.to_string()),
             Reached::Locally(forwards) => {
-                let is_its = |forward: &&Forward| {
+                let forward = forwards.iter().find(|forward| {
                     forward
                         .upstreams
                         .iter()
                         .any(|upstream| upstream.hosts.contains(&node.host))
-                };
-                Some(format!(
-                    "{LOCALHOST}:{}",
-                    forwards.iter().find(is_its)?.port
-                ))
+                })?;
+                Some(format!("{LOCALHOST}:{}", forward.port))
             }
         }
     }
@@ -231,20 +227,14 @@ impl<'a> View<'a> {
     /// The gateway: the Service over all peers, for Fabric 2.4 and later. Certificates from other
     /// tools may not contain its name, and then nobody can connect to it.
     fn gateway_address(&self) -> Option<HostPort> {
-        let service = self
-            .org
-            .service
-            .as_ref()
-            .filter(|_| self.network.fabric_version.features().gateway)?;
+        if !self.network.fabric_version.features().gateway {
+            return None;
+        }
+        let service = self.org.service.as_ref()?;
         let address = match self.reached {
             Reached::Within => {
-                let host = self
-                    .org
-                    .nodes
-                    .iter()
-                    .flat_map(|node| &node.client_names)
-                    .next()?
-                    .clone();
+                let mut names = self.org.nodes.iter().flat_map(|node| &node.client_names);
+                let host = names.next()?.clone();
                 let port = service
                     .ports
                     .iter()
@@ -257,14 +247,12 @@ impl<'a> View<'a> {
             Reached::Outside => self.org.exposure.as_ref()?.address(Listener::Grpc)?,
             Reached::Locally(_) => return None,
         };
-        let names_it = |node: &Node| {
-            self.public
-                .node(node.id)
-                .tls
-                .certificate
-                .names(&address.host)
-        };
-        (self.network.tls == Tls::Off || self.org.nodes.iter().all(names_it)).then_some(address)
+        let is_usable = self.network.tls == Tls::Off
+            || self.org.nodes.iter().all(|node| {
+                let certificate = &self.public.node(node.id).tls.certificate;
+                certificate.names(&address.host)
+            });
+        is_usable.then_some(address)
     }
 
     fn gateway(&self) -> Option<(String, Value)> {
@@ -300,9 +288,10 @@ impl<'a> View<'a> {
             Reached::Within => ca.address.clone(),
             Reached::Outside => return None,
             Reached::Locally(forwards) => {
-                let is_its =
-                    |forward: &&Forward| forward.org == self.org.id && forward.role.is_none();
-                format!("{LOCALHOST}:{}", forwards.iter().find(is_its)?.port)
+                let forward = forwards
+                    .iter()
+                    .find(|forward| forward.org == self.org.id && forward.role.is_none())?;
+                format!("{LOCALHOST}:{}", forward.port)
             }
         };
         let roots = String::from_utf8_lossy(&self.public.org(self.org.id).fabric_ca.as_ref()?.ca)

@@ -79,6 +79,20 @@ impl ConfigGroup {
             .try_fold(self, |group, key| group.groups.get_mut(key.as_ref()))
     }
 
+    /// The subgroups of the group at a path. Empty if there is no such group.
+    pub fn groups_at(&self, path: &[impl AsRef<str>]) -> &BTreeMap<String, Self> {
+        static EMPTY: BTreeMap<String, ConfigGroup> = BTreeMap::new();
+        self.at(path).map_or(&EMPTY, |group| &group.groups)
+    }
+
+    /// Whether an update to `other` changes this group itself, and not only its elements.
+    pub fn needs_new_version(&self, other: &Self) -> bool {
+        self.mod_policy != other.mod_policy
+            || self.groups.keys().ne(other.groups.keys())
+            || self.values.keys().ne(other.values.keys())
+            || self.policies.keys().ne(other.policies.keys())
+    }
+
     /// Decodes a value. `None` if the group does not have it, or it is invalid.
     pub fn value<M: Message + Default>(&self, key: &str) -> Option<M> {
         M::decode(self.values.get(key)?.value.as_slice()).ok()

@@ -39,3 +39,10 @@ messages! {
         18 decisions_per_leader: u64;
     }
 }
+
+impl Consenter {
+    /// `host:port`.
+    pub fn address(&self) -> String {
+        format!("{}:{}", self.host, self.port)
+    }
+}

@@ -1,12 +1,11 @@
 //! The package IDs of chaincode servers. Every server needs its ID, because peers ask for it.
 
-use super::pack;
-use super::source;
-use crate::crypto::PublicMaterial;
+use super::{pack, source};
+use crate::crypto::{PublicMaterial};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, Lock, ServerLock};
-use fabkube_model::network::{Chaincode, ChaincodeServer, Content, Network, Org};
-use std::collections::BTreeMap;
+use fabkube_model::network::{ChaincodeServer, Content, Network, Org};
+use std::collections::{BTreeMap};
 
 /// How many hex digits of a package ID become the revision.
 const REVISION_DIGITS: usize = 5;
@@ -78,15 +77,14 @@ impl PackageIds {
 }
 
 fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
-    let is_its = |chaincode: &&Chaincode| {
-        chaincode.name == server.chaincode && chaincode.version == server.version
-    };
-    let mut installs = network
+    network
         .chaincodes
         .iter()
-        .filter(is_its)
-        .flat_map(|chaincode| &chaincode.installs);
-    installs.any(|install| install.content.indexes().is_some())
+        .filter(|chaincode| {
+            chaincode.name == server.chaincode && chaincode.version == server.version
+        })
+        .flat_map(|chaincode| &chaincode.installs)
+        .any(|install| install.content.indexes().is_some())
 }
 
 /// Packs the chaincodes of all servers, only for their IDs. Servers with TLS need `public`.
@@ -97,16 +95,12 @@ pub fn ids(
 ) -> Result<PackageIds, Stop> {
     let mut packed = BTreeMap::new();
     for chaincode in &network.chaincodes {
-        for install in chaincode
-            .installs
-            .iter()
-            .filter(|install| matches!(install.content, Content::Service { .. }))
-        {
-            if let Some(package) = pack(chaincode, install, public, problems)? {
-                packed.insert(
-                    (install.org, &chaincode.name, &chaincode.version),
-                    package.id,
-                );
+        for install in &chaincode.installs {
+            if matches!(install.content, Content::Service { .. })
+                && let Some(package) = pack(chaincode, install, public, problems)?
+            {
+                let key = (install.org, &chaincode.name, &chaincode.version);
+                packed.insert(key, package.id);
             }
         }
     }
@@ -123,14 +117,12 @@ pub fn ids(
 
 /// Checks the indexes of these chaincodes before anything is generated.
 pub fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
-    for Chaincode {
-        installs, place, ..
-    } in &network.chaincodes
-    {
-        for dir in installs
-            .iter()
-            .filter_map(|install| install.content.indexes())
-        {
+    for chaincode in &network.chaincodes {
+        let place = &chaincode.place;
+        for install in &chaincode.installs {
+            let Some(dir) = install.content.indexes() else {
+                continue;
+            };
             if !source::has_indexes(dir)? {
                 let message = format!(
                     "`{}` has no `META-INF` folder with the chaincode's indexes",

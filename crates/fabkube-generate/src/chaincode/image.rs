@@ -61,7 +61,7 @@ impl Error {
     }
 }
 
-/// An error, with what the program that has failed has printed.
+/// An error, with the output of the program that failed.
 #[derive(Debug)]
 pub struct Failure {
     pub error: Error,
@@ -79,13 +79,13 @@ impl From<Error> for Failure {
 #[derive(Debug, PartialEq, Eq)]
 enum Delivery<'a> {
     Push,
-    /// A program with its arguments, which the path of an archive follows.
+    /// A program and its arguments. The path of the image's archive is appended.
     Load(&'static str, Vec<&'a str>),
     Shared,
 }
 
 impl<'a> Delivery<'a> {
-    /// Without a registry, by the names that the tools give to their contexts.
+    /// Chooses a delivery without a registry, by the name that the cluster's tool gives its context.
     fn local(context: &'a str) -> Result<Self, Error> {
         Ok(if let Some(name) = context.strip_prefix("kind-") {
             Self::Load("kind", vec!["load", "image-archive", "--name", name])
@@ -111,21 +111,23 @@ pub struct Builder {
     program: &'static str,
 }
 
+fn succeeds(program: &str, arguments: &[&str]) -> bool {
+    let output = Command::new(program).args(arguments).output();
+    output.is_ok_and(|output| output.status.success())
+}
+
 impl Builder {
     /// The first one that works.
     pub fn find() -> Result<Self, Failure> {
-        let runs = |program, arguments: &[&str]| {
-            let ended = Command::new(program).args(arguments).output();
-            ended.is_ok_and(|ended| ended.status.success())
-        };
-        // Without its plug-in, Docker cannot keep the caches of the standard Dockerfiles.
-        let works = |&program: &&'static str| {
-            runs(program, &["info"])
-                && (program != "docker" || runs(program, &["buildx", "version"]))
-        };
-        let program = ["docker", "podman", "buildah"].into_iter().find(works);
-        let program = program.ok_or(Error::NoBuilder)?;
-        Ok(Self { program })
+        for program in ["docker", "podman", "buildah"] {
+            // Without its plug-in, Docker cannot keep the caches of the standard Dockerfiles.
+            if succeeds(program, &["info"])
+                && (program != "docker" || succeeds(program, &["buildx", "version"]))
+            {
+                return Ok(Self { program });
+            }
+        }
+        Err(Error::NoBuilder.into())
     }
 
     /// Builds a server's image, and pushes it or loads it into the cluster of a kubeconfig context.
@@ -135,9 +137,10 @@ impl Builder {
         build: &Build,
         context: &str,
     ) -> Result<(), Failure> {
-        let delivery = match build.is_pushed {
-            true => Delivery::Push,
-            false => Delivery::local(context)?,
+        let delivery = if build.is_pushed {
+            Delivery::Push
+        } else {
+            Delivery::local(context)?
         };
         let (image, scratch) = (
             &server.image.reference,
@@ -174,24 +177,16 @@ impl Builder {
     }
 
     fn build(&self, image: &str, build: &Build, copy: &Path) -> Result<(), Failure> {
-        let dir = build
-            .sources
-            .context
-            .dir
-            .path(Path::new(""))
-            .display()
-            .to_string();
+        let context = &build.sources.context;
+        let dir = context.dir.path(Path::new("")).display().to_string();
         if let Err(error) = build.sources.copy_to(copy) {
             return Err(Error::Sources { dir, error }.into());
         }
         let mut command = Command::new(self.program);
         command.args(["build", "--tag", image]);
-        command.args(
-            build
-                .platform
-                .iter()
-                .flat_map(|platform| ["--platform", platform]),
-        );
+        if let Some(platform) = &build.platform {
+            command.args(["--platform", platform]);
+        }
         // The Dockerfiles of fabric-samples need this argument.
         let text = fabkube_model::fs::named::read(&copy.join(sources::DOCKERFILE));
         let text = text.ok().flatten().unwrap_or_default();
@@ -202,7 +197,9 @@ impl Builder {
             ]);
         }
         // Unlike the others, Buildah caches nothing by default.
-        command.args((self.program == "buildah").then_some("--layers"));
+        if self.program == "buildah" {
+            command.arg("--layers");
+        }
         Self::run(command.arg(copy), Error::Build(dir))
     }
 

@@ -64,12 +64,8 @@ pub fn pack(
         }
         Content::Job { image, digest, .. } => {
             // fabric-builder-k8s `internal/util/files.go`, ImageJSON.
-            code.add(
-                "image.json",
-                json!({ "name": image, "digest": digest })
-                    .to_string()
-                    .as_bytes(),
-            )?;
+            let content = json!({ "name": image, "digest": digest });
+            code.add("image.json", content.to_string().as_bytes())?;
             ("k8s", String::new())
         }
         Content::Source { language, path } => {
@@ -78,10 +74,9 @@ pub fn pack(
             let Some(source) = source else {
                 return Ok(None);
             };
-            source
-                .files
-                .iter()
-                .try_for_each(|(path, bytes)| code.add(path, bytes))?;
+            for (path, bytes) in &source.files {
+                code.add(path, bytes)?;
+            }
             if chaincode.lifecycle == Lifecycle::Instantiation {
                 let bytes = channel::deployment(chaincode, *language, source.path, code.build()?);
                 let id = format!("{}:{}", chaincode.name, chaincode.version);
@@ -96,10 +91,11 @@ pub fn pack(
         }
     };
     if let Some(dir) = install.content.indexes() {
-        source::indexes(dir, problems)?
-            .iter()
-            .try_for_each(|(path, bytes)| code.add(path, bytes))?;
+        for (path, bytes) in &source::indexes(dir, problems)? {
+            code.add(path, bytes)?;
+        }
     }
+
     let mut package = Archive::new();
     let metadata = json!({ "path": path, "type": kind, "label": install.label });
     package.add("metadata.json", metadata.to_string().as_bytes())?;

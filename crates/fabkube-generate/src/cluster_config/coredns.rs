@@ -11,11 +11,10 @@ pub fn rewrites(network: &Network, Hosts { rules, .. }: &Hosts) -> Vec<String> {
         return Vec::new();
     }
     let name = &network.name;
-    let lines = rules
-        .iter()
-        .map(|(host, service)| format!("rewrite name exact {host} {service}"));
-    std::iter::once(format!("# fabkube: hosts of the network {name}"))
-        .chain(lines)
-        .chain([format!("# fabkube: end of the hosts of the network {name}")])
-        .collect()
+    let mut lines = vec![format!("# fabkube: hosts of the network {name}")];
+    for (host, service) in rules {
+        lines.push(format!("rewrite name exact {host} {service}"));
+    }
+    lines.push(format!("# fabkube: end of the hosts of the network {name}"));
+    lines
 }

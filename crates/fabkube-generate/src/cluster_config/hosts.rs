@@ -10,6 +10,7 @@ use std::net::IpAddr;
 pub enum Outside {
     /// External DNS resolves them: connections leave the cluster and come back.
     Left,
+    /// The cluster's DNS resolves them to Services.
     Led,
 }
 
@@ -84,31 +85,33 @@ fn declared(network: &Network) -> BTreeMap<String, Vec<[String; 4]>> {
 /// The hosts in channels that do not belong to a node of the network, except those in `hostAliases`
 /// of pods.
 fn elsewhere(network: &Network) -> BTreeSet<String> {
-    let configs = || network.channels.iter().map(|channel| &channel.config);
-    let nodes = configs()
-        .flat_map(|config| config.addresses())
-        .filter(|address| address.node.is_none());
-    let nodes = nodes.map(|address| address.deployed().host.clone());
-    let brokers = configs()
-        .filter_map(|config| config.orderer.as_ref())
-        .flat_map(|orderer| match &orderer.consensus {
-            Consensus::Kafka { brokers } if network.kafka.is_none() => brokers.as_slice(),
-            Consensus::Solo
-            | Consensus::Kafka { .. }
-            | Consensus::Raft { .. }
-            | Consensus::Bft { .. } => &[],
-        });
-    let brokers = brokers.filter_map(|broker| Some(broker.parse::<HostPort>().ok()?.host));
-    let aliases = network
+    let mut hosts = Vec::new();
+    for channel in &network.channels {
+        for address in channel.config.addresses() {
+            if address.node.is_none() {
+                hosts.push(address.deployed().host.clone());
+            }
+        }
+        if let Some(Consensus::Kafka { brokers }) = channel.config.consensus()
+            && network.kafka.is_none()
+        {
+            let addresses = brokers.iter().flat_map(|broker| broker.parse::<HostPort>());
+            hosts.extend(addresses.map(|address| address.host));
+        }
+    }
+
+    let aliases: BTreeSet<String> = network
         .nodes()
         .flat_map(|node| &node.pod.host_aliases)
-        .flat_map(|alias| &alias.hostnames);
-    let aliases: BTreeSet<String> = aliases.map(|name| addresses::plain(name)).collect();
-    let all = nodes
-        .chain(brokers)
+        .flat_map(|alias| &alias.hostnames)
+        .map(|name| addresses::plain(name))
+        .collect();
+    hosts
+        .iter()
         .filter(|host| is_name(host))
-        .map(|host| addresses::plain(&host));
-    all.filter(|host| !aliases.contains(host)).collect()
+        .map(|host| addresses::plain(host))
+        .filter(|host| !aliases.contains(host))
+        .collect()
 }
 
 fn is_name(host: &str) -> bool {

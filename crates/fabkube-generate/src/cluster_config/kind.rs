@@ -1,7 +1,8 @@
-//! A configuration for kind, which runs clusters in containers: <https://kind.sigs.k8s.io>, `kind.x-k8s.io/v1alpha4`.
+//! A configuration (`kind.x-k8s.io/v1alpha4`) for kind, which runs clusters in containers:
+//! <https://kind.sigs.k8s.io>.
 
-use fabkube_model::yaml;
-use serde::Serialize;
+use fabkube_model::{yaml};
+use serde::{Serialize};
 use serde_json::{Value, json};
 
 /// The DNS domain that kubeadm gives a cluster.
@@ -44,36 +45,38 @@ struct File {
 impl Kind<'_> {
     /// The file as text; `Err` means a bug in fabkube.
     pub fn text(&self) -> Result<String, String> {
-        let Kind {
-            workers,
-            proxy,
-            domain,
-        } = *self;
-        let (mode, scheduler) = match proxy {
-            Proxy::Ipvs(scheduler) => ("ipvs", Some(scheduler)),
-            Proxy::NfTables => ("nftables", None),
-            Proxy::IpTables => ("iptables", None),
+        let mode = match self.proxy {
+            Proxy::Ipvs(_) => "ipvs",
+            Proxy::NfTables => "nftables",
+            Proxy::IpTables => "iptables",
         };
-        let scheduler = scheduler.map(|scheduler| {
-            json!({ "apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration", "ipvs": { "scheduler": scheduler } })
-        });
-        let domain = (domain != USUAL_DOMAIN).then(
-            || json!({ "kind": "ClusterConfiguration", "networking": { "dnsDomain": domain } }),
-        );
-        let patches = scheduler.into_iter().chain(domain);
+        let mut patches = Vec::new();
+        if let Proxy::Ipvs(scheduler) = self.proxy {
+            patches.push(json!({
+                "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
+                "kind": "KubeProxyConfiguration",
+                "ipvs": { "scheduler": scheduler },
+            }));
+        }
+        if self.domain != USUAL_DOMAIN {
+            patches.push(json!({
+                "kind": "ClusterConfiguration",
+                "networking": { "dnsDomain": self.domain },
+            }));
+        }
+
         let machines = ["control-plane"]
             .into_iter()
-            .chain(std::iter::repeat_n("worker", workers));
+            .chain(std::iter::repeat_n("worker", self.workers));
         text(&File {
             kind: "Cluster",
             api_version: "kind.x-k8s.io/v1alpha4",
             networking: json!({ "kubeProxyMode": mode }),
-            kubeadm_config_patches: patches
-                .map(|patch| text(&patch))
-                .collect::<Result<_, _>>()?,
+            kubeadm_config_patches: patches.iter().map(text).collect::<Result<_, _>>()?,
             nodes: machines.map(|role| json!({ "role": role })).collect(),
         })
     }
+
 }
 
 fn text(value: &impl Serialize) -> Result<String, String> {

@@ -54,15 +54,8 @@ impl Graph {
             channels: Vec::new(),
         };
         for channel in &network.channels {
-            let mut places = |orgs: &[MemberOrg]| -> Vec<usize> {
-                let place = |org: &MemberOrg| match &org.msp {
-                    MspSource::Org(id) => id.index(),
-                    MspSource::Folder(_) | MspSource::Idemix(_) => graph.elsewhere(&org.msp_id),
-                };
-                orgs.iter().map(place).collect()
-            };
-            let ordering = places(channel.config.orderer_orgs());
-            let members = places(channel.config.application_orgs());
+            let ordering = graph.places(channel.config.orderer_orgs());
+            let members = graph.places(channel.config.application_orgs());
             graph.channels.push(Lane {
                 name: channel.name.clone(),
                 caption: caption(channel, network),
@@ -71,6 +64,16 @@ impl Graph {
             });
         }
         graph
+    }
+
+    /// The indexes of these organizations in [`Self::orgs`].
+    fn places(&mut self, orgs: &[MemberOrg]) -> Vec<usize> {
+        orgs.iter()
+            .map(|org| match &org.msp {
+                MspSource::Org(id) => id.index(),
+                MspSource::Folder(_) | MspSource::Idemix(_) => self.elsewhere(&org.msp_id),
+            })
+            .collect()
     }
 
     /// The place of an organization that others run; it is added when a channel first names it.
@@ -89,14 +92,13 @@ impl Graph {
 }
 
 fn org_box(org: &Org) -> OrgBox {
-    let short = |name: &str| {
-        let below = name.strip_suffix(org.domain.as_str());
-        let host = below.and_then(|host| host.strip_suffix('.'));
-        host.unwrap_or(name).to_owned()
-    };
-    let nodes = org.nodes.iter().map(|node| NodeBox {
-        name: short(&node.common_name),
-        outside: outside(node.exposure.as_ref()),
+    let domain = format!(".{}", org.domain);
+    let nodes = org.nodes.iter().map(|node| {
+        let name = &node.common_name;
+        NodeBox {
+            name: name.strip_suffix(&domain).unwrap_or(name).to_owned(),
+            outside: outside(node.exposure.as_ref()),
+        }
     });
     OrgBox {
         name: org.short_name.clone(),

@@ -64,23 +64,10 @@ pub fn svg(graph: &Graph) -> String {
 
 impl Layout {
     fn new(graph: &Graph) -> Self {
-        let of_org = |org: &OrgBox| {
-            let nodes = org.nodes.iter().map(|node| {
-                text_width(&node.name, 8).max(text_width(node.outside.as_deref().unwrap_or(""), 6))
-            });
-            let own = [text_width(&org.name, 9), text_width(&org.msp_id, 7)];
-            let gateway = text_width(org.outside.as_deref().unwrap_or(""), 6);
-            nodes.chain(own).chain([gateway, 62]).max().unwrap_or(0) + 68
-        };
-        let of_lane = |lane: &Lane| text_width(&lane.name, 9).max(text_width(&lane.caption, 6));
+        let widest_name = graph.channels.iter().map(lane_width).max();
         Self {
-            names: graph
-                .channels
-                .iter()
-                .map(of_lane)
-                .max()
-                .map_or(0, |width| width + 24),
-            columns: graph.orgs.iter().map(of_org).collect(),
+            names: widest_name.map_or(0, |width| width + 24),
+            columns: graph.orgs.iter().map(org_width).collect(),
             org: graph.orgs.iter().map(org_height).max().unwrap_or(0),
             lanes: graph.channels.len(),
         }
@@ -183,6 +170,19 @@ fn outside(x: usize, y: usize, address: Option<&str>) -> String {
             escaped(address)
         )
     })
+}
+
+fn lane_width(lane: &Lane) -> usize {
+    text_width(&lane.name, 9).max(text_width(&lane.caption, 6))
+}
+
+fn org_width(org: &OrgBox) -> usize {
+    let nodes = org.nodes.iter().map(|node| {
+        text_width(&node.name, 8).max(text_width(node.outside.as_deref().unwrap_or(""), 6))
+    });
+    let own = [text_width(&org.name, 9), text_width(&org.msp_id, 7)];
+    let gateway = text_width(org.outside.as_deref().unwrap_or(""), 6);
+    nodes.chain(own).chain([gateway, 62]).max().unwrap_or(0) + 68
 }
 
 fn node_height(node: &NodeBox) -> usize {

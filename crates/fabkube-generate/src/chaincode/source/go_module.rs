@@ -14,13 +14,8 @@ pub struct Module {
 impl Module {
     /// The import path of a folder in it.
     pub fn import_path(&self, dir: &Dir) -> String {
-        match dir
-            .real()
-            .strip_prefix(self.root.real())
-            .map(slashed)
-            .unwrap_or_default()
-            .as_str()
-        {
+        let below = dir.real().strip_prefix(self.root.real());
+        match below.map(slashed).unwrap_or_default().as_str() {
             "" => self.name.clone(),
             below => format!("{}/{below}", self.name),
         }

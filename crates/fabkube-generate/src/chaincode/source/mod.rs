@@ -69,11 +69,11 @@ pub fn read(
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Option<Source>, Stop> {
-    let (dir, named) = (&folder.open()?, folder.shown());
+    let dir = &folder.open()?;
     if !dir.is_dir(Path::new(""))? {
         let message = format!(
             "the chaincode's folder `{}` does not exist",
-            named.display()
+            folder.shown().display()
         );
         let problem = Problem::new(Code::FK0806, message).at(place);
         problems.push(
@@ -89,96 +89,94 @@ pub fn read(
         }
         (Language::Node | Language::Java, _) => None,
     };
-    let (is_buildable, build_file, why) = match language {
-        Language::Golang => (
-            module.is_some(),
-            "go.mod",
-            "create it with `go mod init NAME`, then run `go mod tidy`",
-        ),
-        Language::Node => (
-            has_any(dir, &["package.json"])?,
-            "package.json",
-            "peers build the chaincode with npm, which needs this file",
-        ),
-        Language::Java => (
-            has_any(dir, builds(lifecycle))?,
-            "build.gradle or pom.xml",
-            "peers build the chaincode with Gradle or Maven",
-        ),
+    let is_buildable = match language {
+        Language::Golang => module.is_some(),
+        Language::Node => has_any(dir, &["package.json"])?,
+        Language::Java => has_any(dir, builds(lifecycle))?,
     };
     if !is_buildable {
-        let message = format!(
-            "the chaincode's folder `{}` has no {build_file}",
-            named.display()
-        );
-        problems.push(Problem::new(Code::FK0806, message).at(place).help(format!(
-            "{why}; if the file exists elsewhere or the chaincode is in another language, correct \
-             `path` or `language` in network.yaml"
-        )));
+        problems.push(no_build_file(language, folder).at(place));
         return Ok(None);
     }
+
     // Fabric 1.4 looks for a package in the folder of its import path.
     let below = match (&module, lifecycle) {
         (Some(module), Lifecycle::Instantiation) => format!("src/{}", module.name),
         _ => "src".to_owned(),
     };
-    let (root, import_path) = match module {
-        Some(module) => {
-            let path = module.import_path(dir);
-            (module.root, path)
-        }
-        None => (dir.clone(), String::new()),
-    };
+    let root = module.as_ref().map_or(dir, |module| &module.root);
     let metadata = dir.real().join(METADATA);
-    let is_left_out = |path: &Path| {
-        let name = path
-            .file_name()
-            .map(|name| name.to_string_lossy().into_owned())
-            .unwrap_or_default();
-        let by_language = match language {
-            Language::Golang => name.starts_with('.'),
-            Language::Node => name == "node_modules" || name == ".git",
-            Language::Java => ["target", "build", "out", ".git"].contains(&name.as_str()),
-        };
-        by_language || root.real().join(path) == metadata
-    };
+    let is_left_out =
+        |path: &Path| is_ignored_folder(path, language) || root.real().join(path) == metadata;
     let mut files = indexes(folder, problems)?;
-    let packed = walk(&root, Path::new(""), is_left_out, problems)?;
-    let excess = match packed.iter().find(|path| is_in_key_tree(path)) {
-        Some(key) => Some(format!(
-            "keys or certificates of a network: `{}`",
-            key.display()
-        )),
-        None => contains_project(&root, folder)?.then(|| "the whole project".to_owned()),
-    };
-    if let Some(excess) = excess {
-        let message = format!("the chaincode's package would contain {excess}");
-        problems.push(
-            Problem::new(Code::FK0822, message)
-                .at(place)
-                .help(match language {
-                    Language::Golang => {
-                        "run `go mod init NAME` and `go mod tidy` in the chaincode's own folder: \
-                         without a `go.mod` there, fabkube packs the parent folder that has one"
-                    }
-                    Language::Node | Language::Java => {
-                        "move the chaincode into its own folder, and set `path` to it"
-                    }
-                }),
-        );
+    let packed = walk(root, Path::new(""), is_left_out, problems)?;
+    if let Some(key) = packed.iter().find(|path| is_in_key_tree(path)) {
+        let excess = format!("keys or certificates of a network: `{}`", key.display());
+        problems.push(packs_too_much(&excess, language).at(place));
         return Ok(None);
     }
+    if contains_project(root, folder)? {
+        problems.push(packs_too_much("the whole project", language).at(place));
+        return Ok(None);
+    }
+
     for path in packed {
         let name = slashed(&path);
         if is_source(&name, language, lifecycle) {
-            files.push((format!("{below}/{name}"), folder.read(&root, &path)?));
+            files.push((format!("{below}/{name}"), folder.read(root, &path)?));
         }
     }
     files.sort();
-    Ok(Some(Source {
-        path: import_path,
-        files,
-    }))
+    let path = module.map_or_else(String::new, |module| module.import_path(dir));
+    Ok(Some(Source { path, files }))
+}
+
+fn no_build_file(language: Language, folder: &Folder) -> Problem {
+    let (build_file, why) = match language {
+        Language::Golang => (
+            "go.mod",
+            "create it with `go mod init NAME`, then run `go mod tidy`",
+        ),
+        Language::Node => (
+            "package.json",
+            "peers build the chaincode with npm, which needs this file",
+        ),
+        Language::Java => (
+            "build.gradle or pom.xml",
+            "peers build the chaincode with Gradle or Maven",
+        ),
+    };
+    let message = format!(
+        "the chaincode's folder `{}` has no {build_file}",
+        folder.shown().display()
+    );
+    Problem::new(Code::FK0806, message).help(format!(
+        "{why}; if the file exists elsewhere or the chaincode is in another language, correct \
+         `path` or `language` in network.yaml"
+    ))
+}
+
+fn packs_too_much(excess: &str, language: Language) -> Problem {
+    let message = format!("the chaincode's package would contain {excess}");
+    Problem::new(Code::FK0822, message).help(match language {
+        Language::Golang => {
+            "run `go mod init NAME` and `go mod tidy` in the chaincode's own folder: without a \
+             `go.mod` there, fabkube packs the parent folder that has one"
+        }
+        Language::Node | Language::Java => {
+            "move the chaincode into its own folder, and set `path` to it"
+        }
+    })
+}
+
+/// Whether Fabric's packager skips a folder.
+fn is_ignored_folder(path: &Path, language: Language) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    match language {
+        Language::Golang => name.starts_with('.'),
+        Language::Node => name == "node_modules" || name == ".git",
+        Language::Java => ["target", "build", "out", ".git"].contains(&&*name),
+    }
 }
 
 /// The build files that peers support for Java chaincodes.
@@ -234,21 +232,17 @@ fn walk(
             if is_left_out(&path) && root.real().join(&path).is_dir() {
                 continue;
             }
-            match (root.is_dir(&path)?, root.link_text(&path).is_some()) {
-                (true, true) => {
-                    let place = Place::file(&root.path(&path));
-                    let problem = Problem::new(
-                        Code::FK0808,
-                        format!("`{}` is a link to a folder", path.display()),
-                    )
-                    .at(&place);
-                    problems.push(problem.help(
-                        "replace the link with a copy of the folder, because packages cannot \
-                         contain links",
-                    ));
-                }
-                (true, false) => pending.push(path),
-                (false, _) => found.push(path),
+            if !root.is_dir(&path)? {
+                found.push(path);
+            } else if root.link_text(&path).is_none() {
+                pending.push(path);
+            } else {
+                let place = Place::file(&root.path(&path));
+                let message = format!("`{}` is a link to a folder", path.display());
+                problems.push(Problem::new(Code::FK0808, message).at(&place).help(
+                    "replace the link with a copy of the folder, because packages cannot contain \
+                     links",
+                ));
             }
         }
     }

@@ -9,10 +9,7 @@ use fabric_proto::peer::AnchorPeers;
 
 /// All addresses. Skips entries that are not `host:port`.
 pub fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
-    let mut found: Vec<HostPort> = consenters(group)
-        .into_iter()
-        .filter_map(|named| at(named.host, named.port))
-        .collect();
+    let mut found = of_consenters(group);
     collect(group, &mut found);
     found
 }
@@ -21,17 +18,23 @@ pub fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
 /// endpoints of orgs, or those of the whole channel if no org has any (fabric
 /// `internal/pkg/peer/orderers`).
 pub fn of_orderers(group: &ConfigGroup) -> Vec<HostPort> {
-    let orgs = group.groups.get("Orderer").into_iter();
-    let mut found: Vec<HostPort> = orgs
-        .flat_map(|orderer| orderer.groups.values())
+    let mut found: Vec<HostPort> = group
+        .groups_at(&["Orderer"])
+        .values()
         .flat_map(|org| listed(org, "Endpoints"))
         .collect();
     if found.is_empty() {
         found = listed(group, "OrdererAddresses");
     }
-    let consenters = consenters(group).into_iter();
-    found.extend(consenters.filter_map(|named| at(named.host, named.port)));
+    found.extend(of_consenters(group));
     found
+}
+
+fn of_consenters(group: &ConfigGroup) -> Vec<HostPort> {
+    consenters(group)
+        .into_iter()
+        .filter_map(|consenter| at(consenter.host, consenter.port))
+        .collect()
 }
 
 /// Addresses in the values of a group and of all its subgroups.

@@ -146,7 +146,7 @@ pub fn genesis(
         header: Some(BlockHeader {
             number: 0,
             previous_hash: Vec::new(),
-            data_hash: data_hash([&envelope]),
+            data_hash: Sha256::digest(&envelope).to_vec(),
         }),
         data: Some(BlockData {
             data: vec![envelope],
@@ -154,12 +154,6 @@ pub fn genesis(
         metadata: Some(BlockMetadata { metadata }),
     };
     block.encode_to_vec()
-}
-
-fn data_hash<'a>(data: impl IntoIterator<Item = &'a Vec<u8>>) -> Vec<u8> {
-    let mut hash = Sha256::new();
-    data.into_iter().for_each(|entry| hash.update(entry));
-    hash.finalize().to_vec()
 }
 
 /// The content of a config block: the genesis block, or a block that an update created.
@@ -182,30 +176,22 @@ pub fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
 pub fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
     let block: Block = decoded(bytes, "content")?;
     let header = block.header.unwrap_or_default();
-    let [envelope] = block
-        .data
-        .map(|data| data.data)
-        .unwrap_or_default()
-        .try_into()
-        .map_err(|data: Vec<Vec<u8>>| {
-            format!(
-                "it contains {} transactions, but a config block contains exactly one",
-                data.len()
-            )
-        })?;
-    if header.data_hash != data_hash([&envelope]) {
+    let envelopes = block.data.unwrap_or_default().data;
+    let [envelope] = envelopes.as_slice() else {
+        return Err(format!(
+            "it contains {} transactions, but a config block contains exactly one",
+            envelopes.len()
+        ));
+    };
+    if header.data_hash != Sha256::digest(envelope)[..] {
         return Err("its hash does not match its data".into());
     }
-    if block
-        .metadata
-        .is_none_or(|metadata| metadata.metadata.is_empty())
-    {
+    if block.metadata.unwrap_or_default().metadata.is_empty() {
         return Err("it has no metadata".into());
     }
-    let payload: Payload = decoded(
-        &decoded::<Envelope>(&envelope, "envelope")?.payload,
-        "payload",
-    )?;
+
+    let envelope: Envelope = decoded(envelope, "envelope")?;
+    let payload: Payload = decoded(&envelope.payload, "payload")?;
     let channel_header: ChannelHeader = decoded(
         &payload.header.unwrap_or_default().channel_header,
         "channel header",

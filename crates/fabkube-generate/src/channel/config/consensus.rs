@@ -15,7 +15,7 @@ pub const KAFKA: &str = "kafka";
 /// `OrdererType` of BFT.
 pub const BFT: &str = "BFT";
 
-/// BFT stores the same as Raft for each consenter, and an ID, an MSP ID and an identity.
+/// A Raft consenter in the form of BFT, which also has an ID, an MSP ID and an identity.
 pub fn as_in_bft(raft: RaftConsenter) -> smartbft::Consenter {
     smartbft::Consenter {
         host: raft.host,
@@ -26,9 +26,28 @@ pub fn as_in_bft(raft: RaftConsenter) -> smartbft::Consenter {
     }
 }
 
+fn as_in_raft(bft: smartbft::Consenter) -> RaftConsenter {
+    RaftConsenter {
+        host: bft.host,
+        port: bft.port,
+        client_tls_cert: bft.client_tls_cert,
+        server_tls_cert: bft.server_tls_cert,
+    }
+}
+
 /// The consensus type in a channel's configuration.
 pub fn of_channel(group: &ConfigGroup) -> Option<ConsensusType> {
     group.at(&["Orderer"])?.value("ConsensusType")
+}
+
+/// The `OrdererType` of a channel.
+pub fn orderer_type(group: &ConfigGroup) -> Option<String> {
+    of_channel(group).map(|consensus| consensus.r#type)
+}
+
+/// Whether a channel is ordered with BFT.
+pub fn is_bft(group: &ConfigGroup) -> bool {
+    orderer_type(group).as_deref() == Some(BFT)
 }
 
 /// The options of BFT; empty for other consensus types.
@@ -40,7 +59,7 @@ pub fn bft_options(root: &ConfigGroup) -> smartbft::Options {
 
 /// The consenters of a channel in BFT's form. Those of Raft have no ID, no MSP ID and no identity.
 pub fn consenters(group: &ConfigGroup) -> Vec<smartbft::Consenter> {
-    if let Some(metadata) = of_channel(group).as_ref().and_then(raft_metadata) {
+    if let Some(metadata) = raft_metadata(group) {
         return metadata.consenters.into_iter().map(as_in_bft).collect();
     }
     let orderers = group
@@ -52,23 +71,15 @@ pub fn consenters(group: &ConfigGroup) -> Vec<smartbft::Consenter> {
 /// Replaces a channel's consenters. They have the form of [`consenters`].
 pub fn replace_consenters(group: &mut ConfigGroup, consenters: Vec<smartbft::Consenter>) {
     let consensus = of_channel(group);
+    let metadata = raft_metadata(group);
     let Some(orderer) = group.groups.get_mut("Orderer") else {
         return;
     };
-    if let Some(consensus) = consensus
-        && let Some(mut metadata) = raft_metadata(&consensus)
+    if let Some(mut consensus) = consensus
+        && let Some(mut metadata) = metadata
     {
-        let consenter = |bft: smartbft::Consenter| RaftConsenter {
-            host: bft.host,
-            port: bft.port,
-            client_tls_cert: bft.client_tls_cert,
-            server_tls_cert: bft.server_tls_cert,
-        };
-        metadata.consenters = consenters.into_iter().map(consenter).collect();
-        let consensus = ConsensusType {
-            metadata: metadata.encode_to_vec(),
-            ..consensus
-        };
+        metadata.consenters = consenters.into_iter().map(as_in_raft).collect();
+        consensus.metadata = metadata.encode_to_vec();
         orderer.replace_value("ConsensusType", &consensus);
     } else {
         let consenter_mapping = consenters;
@@ -77,9 +88,10 @@ pub fn replace_consenters(group: &mut ConfigGroup, consenters: Vec<smartbft::Con
     }
 }
 
-fn raft_metadata(consensus: &ConsensusType) -> Option<RaftMetadata> {
-    (consensus.r#type == ETCDRAFT)
-        .then(|| RaftMetadata::decode(consensus.metadata.as_slice()).ok())?
+/// The consenters and options of Raft; `None` for other consensus types.
+pub fn raft_metadata(group: &ConfigGroup) -> Option<RaftMetadata> {
+    let raft = of_channel(group).filter(|consensus| consensus.r#type == ETCDRAFT)?;
+    RaftMetadata::decode(raft.metadata.as_slice()).ok()
 }
 
 /// Sets BFT's policy for blocks: the signatures of a quorum of consenters. Orderers accept only

@@ -23,12 +23,9 @@ pub fn config_update(
 /// The configuration of a channel after the update from `original` to `updated`: the content of
 /// `updated` with the versions that orderers assign. The next update starts from it.
 pub fn after(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
-    // Adding or removing members changes the group itself.
-    let is_changed = original.mod_policy != updated.mod_policy
-        || !original.groups.keys().eq(updated.groups.keys())
-        || !original.values.keys().eq(updated.values.keys())
-        || !original.policies.keys().eq(updated.policies.keys());
-    let group = |(key, new): (&String, &ConfigGroup)| {
+    let is_changed = original.needs_new_version(updated);
+    let mut groups = BTreeMap::new();
+    for (key, new) in &updated.groups {
         let group = match original.groups.get(key) {
             Some(old) => after(old, new),
             None => ConfigGroup {
@@ -36,11 +33,11 @@ pub fn after(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
                 ..after(&ConfigGroup::default(), new)
             },
         };
-        (key.clone(), group)
-    };
+        groups.insert(key.clone(), group);
+    }
     ConfigGroup {
         version: original.version.wrapping_add(u64::from(is_changed)),
-        groups: updated.groups.iter().map(group).collect(),
+        groups,
         values: elements_after(&original.values, &updated.values),
         policies: elements_after(&original.policies, &updated.policies),
         mod_policy: updated.mod_policy.clone(),
@@ -84,15 +81,16 @@ fn elements_after<T: Element>(
     original: &BTreeMap<String, T>,
     updated: &BTreeMap<String, T>,
 ) -> BTreeMap<String, T> {
-    let after = |(key, new): (&String, &T)| {
+    let mut after = BTreeMap::new();
+    for (key, new) in updated {
         let version = match original.get(key) {
             Some(old) if new.with_version(old.version()) == *old => old.version(),
             Some(old) => old.version().wrapping_add(1),
             None => 0,
         };
-        (key.clone(), new.with_version(version))
-    };
-    updated.iter().map(after).collect()
+        after.insert(key.clone(), new.with_version(version));
+    }
+    after
 }
 
 /// The read set and the write set of an update.
@@ -104,20 +102,19 @@ struct Sets {
 /// The two sets for a group that already has its new versions. `None` if nothing in the group
 /// changes.
 fn sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Sets> {
-    let of_version = |version| ConfigGroup {
-        version,
-        ..ConfigGroup::default()
-    };
-    let (mut read, mut write) = (of_version(original.version), of_version(updated.version));
+    let mut read = empty_group(original.version);
+    let mut write = empty_group(updated.version);
     let mut same = ConfigGroup::default();
     for (key, new) in &updated.groups {
-        match original.groups.get(key).map(|old| sets(old, new)) {
-            Some(Some(group)) => {
-                read.groups.insert(key.clone(), group.read);
-                write.groups.insert(key.clone(), group.write);
-            }
-            Some(None) => drop(same.groups.insert(key.clone(), of_version(new.version))),
-            None => drop(write.groups.insert(key.clone(), new.clone())),
+        let Some(old) = original.groups.get(key) else {
+            write.groups.insert(key.clone(), new.clone());
+            continue;
+        };
+        if let Some(below) = sets(old, new) {
+            read.groups.insert(key.clone(), below.read);
+            write.groups.insert(key.clone(), below.write);
+        } else {
+            same.groups.insert(key.clone(), empty_group(new.version));
         }
     }
     // Changed values and policies are only in the write set: the version there implies the previous
@@ -132,10 +129,17 @@ fn sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Sets> {
             set.values.extend(same.values.clone());
             set.policies.extend(same.policies.clone());
         }
-    } else if write == of_version(updated.version) {
+    } else if write == empty_group(updated.version) {
         return None;
     }
     Some(Sets { read, write })
+}
+
+fn empty_group(version: u64) -> ConfigGroup {
+    ConfigGroup {
+        version,
+        ..ConfigGroup::default()
+    }
 }
 
 /// Splits elements into unchanged ones, with only their versions, and new or changed ones.
@@ -143,16 +147,16 @@ fn partition<T: Element>(
     original: &BTreeMap<String, T>,
     updated: &BTreeMap<String, T>,
 ) -> (BTreeMap<String, T>, BTreeMap<String, T>) {
-    let is_same = |key: &String, new: &T| {
-        let old = original.get(key);
-        old.is_some_and(|old| old.version() == new.version())
-    };
-    let (same, changed): (BTreeMap<_, _>, _) = updated
-        .clone()
-        .into_iter()
-        .partition(|(key, new)| is_same(key, new));
-    let named = |(key, element): (String, T)| (key, T::default().with_version(element.version()));
-    (same.into_iter().map(named).collect(), changed)
+    let mut same = BTreeMap::new();
+    let mut changed = BTreeMap::new();
+    for (key, new) in updated {
+        if original.get(key).map(T::version) == Some(new.version()) {
+            same.insert(key.clone(), T::default().with_version(new.version()));
+        } else {
+            changed.insert(key.clone(), new.clone());
+        }
+    }
+    (same, changed)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Who takes part in a running channel.
 
 use super::consensus::{BFT, ETCDRAFT, KAFKA, consenters, of_channel};
-use super::orgs::{msp_of, sections};
+use super::orgs::{all_orgs, msp_of};
 use crate::crypto::{MspFolder, Revocations, key_fingerprint};
 use fabkube_model::network::Role;
 use fabric_proto::configtx::{Config, ConfigGroup};
@@ -32,18 +32,11 @@ impl Membership {
         let keys = consenters(group)
             .into_iter()
             .map(|consenter| key_fingerprint(&consenter.server_tls_cert));
-        let orgs = group
-            .at(&["Application"])
-            .into_iter()
-            .flat_map(|application| application.groups.iter());
-        let anchor_peers = orgs.map(|(name, org)| {
+        let anchor_peers = group.groups_at(&["Application"]).iter().map(|(name, org)| {
             let found: AnchorPeers = org.value("AnchorPeers").unwrap_or_default();
             (name.clone(), found.anchor_peers.len())
         });
-        let sections = sections(group);
-        let members = sections.iter().filter_map(|path| group.at(path));
-        let members = members.flat_map(|section| section.groups.values().filter_map(msp_of));
-        let revoked = members.map(|msp| {
+        let revoked = all_orgs(group).filter_map(msp_of).map(|msp| {
             let revocations = Revocations::of(&MspFolder::of_channel(&msp));
             (msp.name, revocations.names().collect())
         });

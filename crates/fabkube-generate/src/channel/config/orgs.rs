@@ -1,12 +1,12 @@
 //! Finds the orgs in a configuration, with their MSPs and CAs.
 
-use crate::crypto::{MspFolder, PemFile, key_fingerprint};
+use crate::crypto::{MspFolder, key_fingerprint};
 use fabkube_model::network::{MemberOrg, MspVersion};
-use fabric_proto::configtx::ConfigGroup;
-use fabric_proto::configuration::Capabilities;
+use fabric_proto::configtx::{ConfigGroup};
+use fabric_proto::configuration::{Capabilities};
 use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};
-use prost::Message;
-use std::collections::BTreeSet;
+use prost::{Message};
+use std::collections::{BTreeSet};
 
 /// Finds an org by its MSP ID, because its group can have any name.
 pub fn stored_msp(
@@ -48,26 +48,21 @@ impl KnownRoots {
             ("CA", &self.roots, &folder.cacerts),
             ("TLS CA", &self.tls_roots, &folder.tlscacerts),
         ];
-        let are_others = |(_, known, here): &(_, &Vec<Vec<u8>>, &Vec<PemFile>)| {
-            let here = here.iter().map(|file| key_of(&file.bytes));
-            let former = former.iter().cloned().map(String::into_bytes);
-            let here: BTreeSet<Vec<u8>> = here.chain(former).collect();
-            !known.is_empty() && known.iter().all(|root| !here.contains(&key_of(root)))
-        };
-        kinds
-            .into_iter()
-            .filter(are_others)
-            .map(|(kind, ..)| kind)
-            .collect()
+        let mut others = Vec::new();
+        for (kind, roots, files) in kinds {
+            let mut keys: BTreeSet<_> = files.iter().map(|file| key_of(&file.bytes)).collect();
+            keys.extend(former.iter().cloned().map(String::into_bytes));
+            if !roots.is_empty() && roots.iter().all(|root| !keys.contains(&key_of(root))) {
+                others.push(kind);
+            }
+        }
+        others
     }
 }
 
 /// The CAs of all orgs in a block.
 pub fn known_roots(group: &ConfigGroup) -> Vec<KnownRoots> {
-    let sections = sections(group);
-    let sections = sections.iter().filter_map(|path| group.at(path));
-    sections
-        .flat_map(|section| section.groups.values())
+    all_orgs(group)
         .filter_map(msp_of)
         .map(KnownRoots::of)
         .collect()
@@ -95,19 +90,41 @@ pub fn msp_id_of(group: &ConfigGroup) -> Option<String> {
 
 /// The paths below `/Channel` of the groups that contain orgs.
 pub fn sections(group: &ConfigGroup) -> Vec<Vec<String>> {
-    let has = |name: &&str| group.groups.contains_key(*name);
-    let consortiums = group
-        .groups
-        .get("Consortiums")
+    let mut paths = Vec::new();
+    for name in ["Orderer", "Application"] {
+        if group.groups.contains_key(name) {
+            paths.push(vec![name.to_owned()]);
+        }
+    }
+    for name in group.groups_at(&["Consortiums"]).keys() {
+        paths.push(vec!["Consortiums".to_owned(), name.clone()]);
+    }
+    paths
+}
+
+/// The groups of the orgs in `Orderer` or `Application`.
+pub fn orgs_in<'a>(root: &'a ConfigGroup, section: &str) -> impl Iterator<Item = &'a ConfigGroup> {
+    root.groups_at(&[section]).values()
+}
+
+/// The groups of the orgs in all sections.
+pub fn all_orgs(root: &ConfigGroup) -> impl Iterator<Item = &ConfigGroup> {
+    sections(root)
         .into_iter()
-        .flat_map(|consortiums| consortiums.groups.keys());
-    let consortiums = consortiums.map(|name| vec!["Consortiums".to_owned(), name.clone()]);
-    ["Orderer", "Application"]
-        .into_iter()
-        .filter(has)
-        .map(|name| vec![name.to_owned()])
-        .chain(consortiums)
-        .collect()
+        .flat_map(|section| root.groups_at(&section).values())
+}
+
+/// Like [`all_orgs`], with the path of each org below `/Channel`.
+pub fn orgs_with_paths(root: &ConfigGroup) -> Vec<(Vec<String>, &ConfigGroup)> {
+    let mut orgs = Vec::new();
+    for section in sections(root) {
+        for (name, org) in root.groups_at(&section) {
+            let mut path = section.clone();
+            path.push(name.clone());
+            orgs.push((path, org));
+        }
+    }
+    orgs
 }
 
 /// A certificate's public key. Returns the bytes themselves if they are not a certificate.

@@ -1,12 +1,13 @@
 //! The members, consenters and policies of a running channel, for people.
 
 use super::consensus::{BFT, bft_options, consenters, of_channel};
-use super::orgs::msp_id_of;
-use super::policy::read_policy;
-use fabric_proto::configtx::Config;
+use super::orgs::{msp_id_of, orgs_in};
+use super::policy::{read_policy};
+use fabric_proto::configtx::{Config};
 use fabric_proto::orderer::{BatchSize, BatchTimeout};
-use serde::Serialize;
-use std::collections::BTreeMap;
+use serde::{Serialize};
+use std::collections::{BTreeMap};
+use fabric_proto::smartbft::{Consenter};
 
 /// The main facts of a configuration. Missing and invalid values are empty.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -32,16 +33,13 @@ impl Outline {
         let Some(root) = &config.channel_group else {
             return Self::default();
         };
-        let orgs = |section: &str| {
-            let orgs = root.at(&[section]).into_iter();
-            let orgs = orgs.flat_map(|section| section.groups.values());
-            orgs.filter_map(msp_id_of).collect()
-        };
-        let sections = root.groups.iter();
-        let sections = sections.map(|(name, group)| (format!("{name}/"), group));
+        let sections = root
+            .groups
+            .iter()
+            .map(|(name, group)| (format!("{name}/"), group));
         let mut policies = BTreeMap::new();
         for (path, group) in sections.chain([(String::new(), root)]) {
-            for (name, policy) in group.policies.iter() {
+            for (name, policy) in &group.policies {
                 let rule = policy.policy.as_ref().and_then(read_policy);
                 let rule = rule.map_or("specific certificates".to_owned(), |rule| rule.to_string());
                 policies.insert(format!("{path}{name}"), rule);
@@ -57,12 +55,10 @@ impl Outline {
             _ => timeout.unwrap_or_default().timeout,
         };
         Self {
-            members: orgs("Application"),
-            orderer_orgs: orgs("Orderer"),
+            members: orgs_in(root, "Application").filter_map(msp_id_of).collect(),
+            orderer_orgs: orgs_in(root, "Orderer").filter_map(msp_id_of).collect(),
             consensus,
-            consenters: (consenters(root).iter())
-                .map(|consenter| format!("{}:{}", consenter.host, consenter.port))
-                .collect(),
+            consenters: consenters(root).iter().map(Consenter::address).collect(),
             batch_timeout,
             batch_size: size.unwrap_or_default().max_message_count,
             policies,

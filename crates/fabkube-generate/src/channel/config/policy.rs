@@ -14,6 +14,7 @@ use fabric_proto::policies::{
 use fabric_proto::smartbft::Consenter;
 use prost::Message;
 
+/// Encodes a policy of configtx.yaml.
 pub fn new_policy(policy: &network::Policy) -> Policy {
     match policy {
         network::Policy::ImplicitMeta { rule, sub_policy } => {
@@ -43,7 +44,7 @@ pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
     application_policy(endorsement).encode_to_vec()
 }
 
-/// The same as a message.
+/// Like [`endorsement`], but not yet encoded.
 pub fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
     let mut policy = ApplicationPolicy::default();
     match endorsement {
@@ -76,7 +77,7 @@ pub fn bft_block_validation(consenters: &[Consenter]) -> Policy {
     let total = consenters.len();
     let faulty = total.saturating_sub(1) / 3;
     let quorum = (total + faulty + 1).div_ceil(2);
-    let identity = |consenter: &Consenter| {
+    let identities = consenters.iter().map(|consenter| {
         let identity = SerializedIdentity {
             mspid: consenter.msp_id.clone(),
             id_bytes: consenter.identity.clone(),
@@ -85,11 +86,11 @@ pub fn bft_block_validation(consenters: &[Consenter]) -> Policy {
             principal_classification: PRINCIPAL_IDENTITY,
             principal: identity.encode_to_vec(),
         }
-    };
+    });
     of_signatures(&SignaturePolicyEnvelope {
         version: 0,
         rule: Some(n_out_of(quorum, (0..total).map(signed_by).collect())),
-        identities: consenters.iter().map(identity).collect(),
+        identities: identities.collect(),
     })
 }
 
@@ -159,12 +160,8 @@ pub fn read_policy(policy: &Policy) -> Option<network::Policy> {
             Some(network::Policy::ImplicitMeta { rule, sub_policy })
         }
         POLICY_SIGNATURE => {
-            let SignaturePolicyEnvelope {
-                version: _,
-                rule,
-                identities,
-            } = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
-            Some(network::Policy::Signature(read_rule(&rule?, &identities)?))
+            let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
+            read_rule(&envelope.rule?, &envelope.identities).map(network::Policy::Signature)
         }
         _ => None,
     }
@@ -189,57 +186,55 @@ pub fn find<'a>(
 /// The signatures that satisfy a policy; see [`find`]. Nothing satisfies a missing one. One that
 /// cannot be read needs no signature, so that orderers decide.
 pub fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
-    let out_of = |n: usize, rules| Rule::OutOf {
-        n: n.try_into().unwrap_or(u32::MAX),
-        rules,
+    let Some((path, policy)) = find(root, path, name) else {
+        return out_of(1, Vec::new());
     };
-    let found = find(root, path, name).map(|(path, policy)| (path, read_policy(policy)));
-    match found {
-        None => out_of(1, Vec::new()),
-        Some((_, None)) => out_of(0, Vec::new()),
-        Some((_, Some(network::Policy::Signature(rule)))) => rule,
-        // A path in place of a name could refer to this policy again.
-        Some((_, Some(network::Policy::ImplicitMeta { sub_policy, .. })))
-            if sub_policy.contains('/') =>
-        {
-            out_of(1, Vec::new())
-        }
-        Some((path, Some(network::Policy::ImplicitMeta { rule, sub_policy }))) => {
-            let below = |key: &String| required(root, &[&path[..], &[key]].concat(), &sub_policy);
-            let groups = root
-                .at(&path)
-                .into_iter()
-                .flat_map(|group| group.groups.keys());
-            let rules: Vec<_> = groups.map(below).collect();
+    match read_policy(policy) {
+        None => out_of(0, Vec::new()),
+        Some(network::Policy::Signature(rule)) => rule,
+        Some(network::Policy::ImplicitMeta { rule, sub_policy }) => {
+            // A path in place of a name could refer to this policy again.
+            if sub_policy.contains('/') {
+                return out_of(1, Vec::new());
+            }
+            let rules: Vec<_> = root
+                .groups_at(&path)
+                .keys()
+                .map(|key| required(root, &[&path[..], &[key]].concat(), &sub_policy))
+                .collect();
             out_of(rule.needed(rules.len()), rules)
         }
     }
+}
+
+/// The rule that needs `n` of `rules`.
+pub fn out_of(n: usize, rules: Vec<Rule>) -> Rule {
+    let n = n.try_into().unwrap_or(u32::MAX);
+    Rule::OutOf { n, rules }
 }
 
 /// The signatures that satisfy the endorsement policy of a chaincode or a collection. `None` if it
 /// cannot be read.
 pub fn endorsement_rule(config: &Config, policy: &ApplicationPolicy) -> Option<Rule> {
     match &policy.channel_config_policy_reference {
-        Some(name) => Some(simplified(required(
-            config.channel_group.as_ref()?,
-            &[],
-            name,
-        ))),
+        Some(name) => {
+            let root = config.channel_group.as_ref()?;
+            Some(simplified(required(root, &[], name)))
+        }
         None => signature_rule(policy.signature_policy.as_ref()?),
     }
 }
 
-/// The same for a signature policy.
+/// The signatures that satisfy a signature policy. `None` if it cannot be read.
 pub fn signature_rule(policy: &SignaturePolicyEnvelope) -> Option<Rule> {
     // Anybody can send a policy that repeats a huge name until the memory is full.
-    let is_huge = |identity: &MspPrincipal| identity.principal.len() > 128;
-    if policy.identities.iter().any(is_huge) {
+    if policy.identities.iter().any(|id| id.principal.len() > 128) {
         return None;
     }
     read_rule(policy.rule.as_ref()?, &policy.identities).map(simplified)
 }
 
-/// Without gates around a single rule.
+/// Removes gates around a single rule.
 fn simplified(rule: Rule) -> Rule {
     match rule {
         Rule::OutOf { n: 1, mut rules } if rules.len() == 1 => simplified(rules.remove(0)),
@@ -247,14 +242,15 @@ fn simplified(rule: Rule) -> Rule {
             n,
             rules: rules.into_iter().map(simplified).collect(),
         },
-        signed_by => signed_by,
+        Rule::SignedBy(_) => rule,
     }
 }
 
 /// The MSP IDs of the roles in a signature policy.
 pub fn msp_ids(policy: &SignaturePolicyEnvelope) -> impl Iterator<Item = String> {
-    let roles = policy.identities.iter();
-    roles
+    policy
+        .identities
+        .iter()
         .filter(|principal| principal.principal_classification == PRINCIPAL_ROLE)
         .filter_map(|principal| Some(MspRole::decode(&*principal.principal).ok()?.msp_identifier))
 }
@@ -263,8 +259,10 @@ fn read_rule(rule: &SignaturePolicy, identities: &[MspPrincipal]) -> Option<Rule
     match (&rule.signed_by, &rule.n_out_of) {
         (Some(index), None) => {
             let principal = identities.get(usize::try_from(*index).ok()?)?;
-            let role = (principal.principal_classification == PRINCIPAL_ROLE)
-                .then(|| MspRole::decode(principal.principal.as_slice()).ok())??;
+            if principal.principal_classification != PRINCIPAL_ROLE {
+                return None;
+            }
+            let role = MspRole::decode(principal.principal.as_slice()).ok()?;
             let known = PrincipalRole::ALL
                 .into_iter()
                 .find(|known| *known as i32 == role.role)?;

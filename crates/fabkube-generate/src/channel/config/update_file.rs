@@ -62,16 +62,11 @@ fn with_signatures(update: ConfigUpdateEnvelope) -> Option<FoundUpdate> {
 
 /// The channel of an update. `None` if the bytes are not an update.
 fn channel_of(update: &[u8]) -> Option<String> {
-    let ConfigUpdate {
-        channel_id,
-        read_set,
-        write_set,
-        isolated_data: _,
-    } = ConfigUpdate::decode(update).ok()?;
-    let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || ".-".contains(c);
-    (!channel_id.is_empty()
-        && channel_id.chars().all(is_name)
-        && read_set.is_some()
-        && write_set.is_some())
-    .then_some(channel_id)
+    let update = ConfigUpdate::decode(update).ok()?;
+    let name = update.channel_id;
+    let is_name = !name.is_empty()
+        && name
+            .chars()
+            .all(|c| matches!(c, 'a'..='z' | '0'..='9' | '.' | '-'));
+    (is_name && update.read_set.is_some() && update.write_set.is_some()).then_some(name)
 }

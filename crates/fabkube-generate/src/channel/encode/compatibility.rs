@@ -86,32 +86,26 @@ pub(super) fn check_msp_config(
 
 /// An MSP needs administrators that the channel recognizes (fabric `msp/mspimplsetup.go`).
 fn check(channel: &Channel, org: &MemberOrg, roles: Roles, problems: &mut Problems) {
-    let Roles {
-        has_admins,
-        has_node_ous,
-        makes_admins,
-        makes_orderers,
-    } = roles;
     let name = &org.name;
     let newer = "set the `Capabilities` of the channel itself, not those of `Orderer` or \
                  `Application`, to `{V2_0: true}`, or with Fabric 1.4 to `{V1_4_3: true}`";
     let (message, help) = match msp_version(channel) {
-        MspVersion::V1_4_3 if has_admins || makes_admins => return,
-        MspVersion::V1_1 if has_node_ous && (makes_admins || makes_orderers) => (
+        MspVersion::V1_4_3 if roles.has_admins || roles.makes_admins => return,
+        MspVersion::V1_1 if roles.has_node_ous && (roles.makes_admins || roles.makes_orderers) => (
             format!(
                 "the channel's capabilities are too old for the MSP of `{name}`, which defines \
                  administrators and orderers by NodeOUs"
             ),
             newer,
         ),
-        MspVersion::V1_0 if has_node_ous && !has_admins => (
+        MspVersion::V1_0 if roles.has_node_ous && !roles.has_admins => (
             format!(
                 "the MSP of `{name}` defines administrators by NodeOUs, which a channel without \
                  capabilities ignores"
             ),
             newer,
         ),
-        _ if has_admins => return,
+        _ if roles.has_admins => return,
         _ => (
             format!(
                 "the MSP of `{name}` has no administrators: `admincerts` is empty, and no NodeOUs \
@@ -136,26 +130,27 @@ pub(super) fn check_policies(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let reads_roles = msp_version(channel) != MspVersion::V1_0;
-    let mut dead: Vec<&MemberOrg> = Vec::new();
+    let mut locked_out: Vec<&MemberOrg> = Vec::new();
     let mut have_keys = false;
     for (_, member) in channel.config.orgs() {
         let Some(org) = member.org().map(|id| network.org(id)) else {
             continue;
         };
         let has_roles = reads_roles && Roles::of(org, keys)?.has_node_ous;
-        let is_dead = org.kind == OrgKind::Peer
+        let is_locked_out = org.kind == OrgKind::Peer
             && !org.nodes.is_empty()
             && !has_roles
             && needs_roles(channel, member);
-        if is_dead && dead.iter().all(|known| known.msp_id != member.msp_id) {
+        if is_locked_out && locked_out.iter().all(|known| known.msp_id != member.msp_id) {
             have_keys |= keys.has(&org.dir().join("msp"))?;
-            dead.push(member);
+            locked_out.push(member);
         }
     }
-    let Some(first) = dead.first() else {
+    let Some(first) = locked_out.first() else {
         return Ok(());
     };
-    let names: Vec<&str> = dead.iter().map(|member| member.name.as_str()).collect();
+
+    let names: Vec<&str> = locked_out.iter().map(|org| org.name.as_str()).collect();
     let message = format!(
         "no peer or client can satisfy the policies of `{}`: they require roles such as `peer`, \
          but {}",
@@ -174,10 +169,9 @@ pub(super) fn check_policies(
          sections; for Fabric 1.4, write `V1_4_2`"
             .to_owned()
     } else if !have_keys {
-        let whose = if dead.len() == 1 {
-            "this org"
-        } else {
-            "these orgs"
+        let whose = match locked_out.len() {
+            1 => "this org",
+            _ => "these orgs",
         };
         format!("set `EnableNodeOUs: true` for {whose} in crypto-config.yaml")
     } else if gets_roles {
@@ -189,7 +183,7 @@ pub(super) fn check_policies(
             first.msp_id
         )
     };
-    let places = dead.iter().map(|member| member.place.clone());
+    let places = locked_out.iter().map(|member| member.place.clone());
     problems.push(
         Problem::new(Code::FK0416, message)
             .at_all(places)
@@ -203,17 +197,14 @@ fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
     use PrincipalRole::{Client, Member, Peer};
     let application = channel.config.application.as_ref();
     let endorses = application.is_some_and(|config| take_definitions(&config.capabilities));
-    let is_used = |name: &str| match name {
-        "Readers" | "Writers" => true,
-        "Endorsement" => endorses,
-        _ => false,
-    };
     let holds_for = |rule: &Rule, roles: &[PrincipalRole]| {
         rule.holds(&|principal| principal.msp_id == org.msp_id && roles.contains(&principal.role))
     };
     org.policies.iter().any(|(name, policy)| match policy {
         Policy::Signature(rule) => {
-            is_used(name) && !holds_for(rule, &[Member]) && holds_for(rule, &[Member, Client, Peer])
+            let is_used =
+                name == "Readers" || name == "Writers" || name == "Endorsement" && endorses;
+            is_used && !holds_for(rule, &[Member]) && holds_for(rule, &[Member, Client, Peer])
         }
         Policy::ImplicitMeta { .. } => false,
     })
@@ -228,12 +219,12 @@ pub(super) fn check_names(
     problems: &mut Problems,
 ) {
     let address = consenter.address.deployed();
-    let Some(certificate) = Certificate::parse(bytes)
-        .ok()
-        .filter(|certificate| !certificate.names(&address.host))
-    else {
+    let Ok(certificate) = Certificate::parse(bytes) else {
         return;
     };
+    if certificate.names(&address.host) {
+        return;
+    }
     let message = format!(
         "the certificate `{}` of consenter `{address}` does not contain this host",
         path.display()

@@ -22,7 +22,8 @@ const APPLICATION: &str = "Application";
 /// `internal/configtxgen/encoder`, `MakeChannelCreationTransaction`). It contains the time, so
 /// every call returns other bytes.
 pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
-    let (channel_id, config) = (&channel.name, &channel.config);
+    let channel_id = &channel.name;
+    let config = &channel.config;
     let (Some(consortium), Some(application)) = (&config.consortium, &config.application) else {
         return Err(Stop::Internal(format!(
             "the channel `{channel_id}` has no consortium or no Application section"
@@ -46,14 +47,12 @@ pub fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
         ))
     })?;
     // Orderers look for the consortium in the write set. Fabric also puts it into the read set.
-    let (read, write) = (&mut update.read_set, &mut update.write_set);
-    read.get_or_insert_default()
-        .values
+    let read = update.read_set.get_or_insert_default();
+    read.values
         .insert("Consortium".to_owned(), ConfigValue::default());
+    let write = update.write_set.get_or_insert_default();
     let name = consortium.clone();
-    write
-        .get_or_insert_default()
-        .add_value("Consortium", &Consortium { name }, "");
+    write.add_value("Consortium", &Consortium { name }, "");
     Ok(wrapped(channel_id, &update, Some(now())))
 }
 
@@ -99,14 +98,44 @@ pub fn anchor_peers(
     of: &AnchorsOf<'_>,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
-    let AnchorsOf {
-        network,
-        org,
-        hosts,
-        was_created,
-    } = *of;
-    let version = network.fabric_version;
-    // Its configtxgen does not generate them either.
+    check_needs_anchor_transaction(channel, of, problems);
+    let member = find_member(channel, of, problems)?;
+    check_has_anchor_peers(member, of.network, problems);
+    problems.stop_on_errors()?;
+
+    let has_other_policies = member
+        .policies
+        .iter()
+        .any(|(name, _)| !OF_EVERY_ORG.contains(&name.as_str()));
+    let is_computed = of.network.fabric_version.is_from(2, 0)
+        || has_other_policies && of.hosts == Hosts::Deployed;
+    if has_other_policies && !is_computed {
+        let message = format!(
+            "the transaction removes all policies of `{}` except {}",
+            member.name,
+            OF_EVERY_ORG.join(", ")
+        );
+        problems.push(Problem::new(Code::FK0282, message).at(&member.place).help(
+            "to keep them, omit `--as-written`, which copies this behavior of configtxgen 1.4",
+        ));
+    }
+
+    let name = &channel.name;
+    let bytes = if is_computed {
+        let update = computed(name, member, of.hosts)
+            .ok_or_else(|| Stop::Internal(format!("`{}` has no anchor peers", member.name)))?;
+        wrapped(name, &update, Some(now()))
+    } else {
+        wrapped(name, &by_hand(name, member, of.hosts), None)
+    };
+    let file = format!("{}.{name}.anchors.tx", member.msp_id);
+    Ok(ArtifactFile { file, bytes })
+}
+
+/// Reports a channel whose genesis block already has the anchor peers.
+fn check_needs_anchor_transaction(channel: &Channel, of: &AnchorsOf<'_>, problems: &mut Problems) {
+    let version = of.network.fabric_version;
+    // The configtxgen of Fabric 3 does not generate these transactions either.
     if version.is_from(3, 0) {
         let message = format!("Fabric {version} has no transactions for anchor peers");
         problems.push(Problem::new(Code::FK0281, message).at(&channel.place).help(
@@ -114,7 +143,7 @@ pub fn anchor_peers(
              configtx.yaml",
         ));
     }
-    if !was_created {
+    if !of.was_created {
         let message = format!(
             "the genesis block of `{}` already has the anchor peers, so orderers would refuse a \
              transaction for them",
@@ -127,32 +156,39 @@ pub fn anchor_peers(
                  transaction",
                 channel.name
             ));
-        if hosts == Hosts::AsWritten {
+        if of.hosts == Hosts::AsWritten {
             // configtxgen creates it anyway.
             problem.severity = Severity::Warning;
         }
         problems.push(problem);
     }
+}
+
+fn find_member<'a>(
+    channel: &'a Channel,
+    of: &AnchorsOf<'_>,
+    problems: &mut Problems,
+) -> Result<&'a MemberOrg, Stop> {
+    let AnchorsOf { network, org, .. } = *of;
     let members = channel.config.application_orgs();
-    let is_it = |member: &&MemberOrg| {
+    for member in members {
         let known_as = member.org().map(|id| network.org(id));
-        member.name.eq_ignore_ascii_case(org)
+        if member.name.eq_ignore_ascii_case(org)
             || member.msp_id.eq_ignore_ascii_case(org)
             || known_as.is_some_and(|known| known.is_called(org))
-    };
-    let Some(member) = members.iter().find(is_it) else {
-        let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
-        let problem = Problem::new(
-            Code::FK0601,
-            format!("`{org}` is not a member of channel `{}`", channel.name),
-        );
-        problems.push(
-            problem
-                .at(&channel.place)
-                .help(format!("its members are `{}`", names.join("`, `"))),
-        );
-        return Err(Stop::Reported);
-    };
+        {
+            return Ok(member);
+        }
+    }
+
+    let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
+    let message = format!("`{org}` is not a member of channel `{}`", channel.name);
+    let problem = Problem::new(Code::FK0601, message).at(&channel.place);
+    problems.push(problem.help(format!("its members are `{}`", names.join("`, `"))));
+    Err(Stop::Reported)
+}
+
+fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut Problems) {
     if let Some(foreign) = &member.foreign {
         let message = format!(
             "`{}` is marked `SkipAsForeign`, so its policies are unknown, but the transaction \
@@ -165,11 +201,8 @@ pub fn anchor_peers(
                 .help("remove `SkipAsForeign`, or let the org set its own anchor peers"),
         );
     } else if member.anchor_peers.is_empty() {
-        let mut problem = Problem::new(
-            Code::FK0244,
-            format!("`{}` has no anchor peers in configtx.yaml", member.name),
-        )
-        .at(&member.place);
+        let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
+        let mut problem = Problem::new(Code::FK0244, message).at(&member.place);
         problem.severity = Severity::Error;
         let first = member.org().and_then(|id| network.org(id).nodes.first());
         let host = first.map_or("HOST", |peer| &peer.common_name);
@@ -177,33 +210,6 @@ pub fn anchor_peers(
             "add one of its peers: `AnchorPeers: [{{Host: {host}, Port: 7051}}]`"
         )));
     }
-    problems.stop_on_errors()?;
-    let extra = member
-        .policies
-        .iter()
-        .any(|(name, _)| !OF_EVERY_ORG.contains(&name.as_str()));
-    let is_by_hand = !(version.is_from(2, 0) || extra && hosts == Hosts::Deployed);
-    if extra && is_by_hand {
-        let message = format!(
-            "the transaction removes all policies of `{}` except {}",
-            member.name,
-            OF_EVERY_ORG.join(", ")
-        );
-        problems.push(Problem::new(Code::FK0282, message).at(&member.place).help(
-            "to keep them, omit `--as-written`, which copies this behavior of configtxgen 1.4",
-        ));
-    }
-    let bytes = if is_by_hand {
-        wrapped(&channel.name, &by_hand(&channel.name, member, hosts), None)
-    } else {
-        let update = computed(&channel.name, member, hosts)
-            .ok_or_else(|| Stop::Internal(format!("`{}` has no anchor peers", member.name)))?;
-        wrapped(&channel.name, &update, Some(now()))
-    };
-    Ok(ArtifactFile {
-        file: format!("{}.{}.anchors.tx", member.msp_id, channel.name),
-        bytes,
-    })
 }
 
 /// The policies that configtxgen 1.4 assumes for every org.

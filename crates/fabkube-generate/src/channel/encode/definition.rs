@@ -14,18 +14,13 @@ use prost::Message;
 
 /// The definition with the defaults that peers fill in. Its sequence is 0 unless the files set one.
 pub fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definition {
-    let plugin =
-        |name: &Option<String>, default: &str| name.as_deref().unwrap_or(default).to_owned();
+    let plugins = &chaincode.plugins;
     Definition {
-        sequence: chaincode
-            .sequence
-            .unwrap_or(0)
-            .try_into()
-            .unwrap_or(i64::MAX),
+        sequence: i64::try_from(chaincode.sequence.unwrap_or(0)).unwrap_or(i64::MAX),
         name: chaincode.name.clone(),
         version: chaincode.version.clone(),
-        endorsement_plugin: plugin(&chaincode.plugins.endorsement, "escc"),
-        validation_plugin: plugin(&chaincode.plugins.validation, "vscc"),
+        endorsement_plugin: plugins.endorsement.as_deref().unwrap_or("escc").to_owned(),
+        validation_plugin: plugins.validation.as_deref().unwrap_or("vscc").to_owned(),
         validation_parameter: endorsement(channel.endorsement.as_ref()),
         collections: Some(CollectionConfigPackage {
             config: chaincode.collections.iter().map(collection).collect(),
@@ -61,11 +56,10 @@ pub fn instantiation(
     };
     let mut spec = spec(id, language.unwrap_or(Language::Golang));
     spec.input.get_or_insert_default().args = arguments;
-    let policy = ApplicationPolicy::decode(&*definition.validation_parameter);
-    let policy = policy.unwrap_or_default().signature_policy;
+    let policy = ApplicationPolicy::decode(&*definition.validation_parameter).unwrap_or_default();
     Instantiation {
         spec,
-        policy: policy.unwrap_or_default(),
+        policy: policy.signature_policy.unwrap_or_default(),
         endorsement_plugin: definition.endorsement_plugin,
         validation_plugin: definition.validation_plugin,
         collections: definition
@@ -81,11 +75,7 @@ fn collection(collection: &Collection) -> CollectionConfig {
         member_orgs_policy: Some(CollectionPolicyConfig {
             signature_policy: members.signature_policy,
         }),
-        required_peer_count: collection
-            .required_peers
-            .value
-            .try_into()
-            .unwrap_or(i32::MAX),
+        required_peer_count: i32::try_from(collection.required_peers.value).unwrap_or(i32::MAX),
         maximum_peer_count: collection.max_peers,
         block_to_live: collection.block_to_live,
         member_only_read: collection.member_only_read.unwrap_or_default(),

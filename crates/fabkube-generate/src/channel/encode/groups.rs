@@ -4,23 +4,17 @@
 
 use super::input::{Encoding, Hosts};
 use super::{consensus, msp};
-use crate::channel::config::consensus::validate_by_consenters;
-use crate::channel::config::policy;
+use crate::channel::config::consensus::{validate_by_consenters};
+use crate::channel::config::{policy};
 use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::{
-    self, Address, AnchorPeer, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule,
-    MemberOrg, OrdererConfig, Policy,
-};
+use fabkube_model::{guard};
+use fabkube_model::network::{self, Address, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule, MemberOrg, OrdererConfig, Policy};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
-use fabric_proto::configuration::{
-    BlockDataHashingStructure, Capabilities, Capability, Consortium, HashingAlgorithm,
-    OrdererAddresses,
-};
-use fabric_proto::msp::MspConfig;
+use fabric_proto::configuration::{BlockDataHashingStructure, Capabilities, Capability, Consortium, HashingAlgorithm, OrdererAddresses};
+use fabric_proto::msp::{MspConfig};
 use fabric_proto::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, KafkaBrokers};
 use fabric_proto::peer::{self, Acls, AnchorPeers, ApiResource};
-use prost::Message;
+use prost::{Message};
 
 /// The policy that controls nearly all changes.
 pub(super) const ADMINS: &str = "Admins";
@@ -49,9 +43,9 @@ pub fn new_channel_group(
         consortiums,
     } = &channel.config;
     let mut group = new_group(policies);
-    let (name, width) = ("SHA256".to_owned(), u32::MAX);
+    let name = "SHA256".to_owned();
     group.add_value("HashingAlgorithm", &HashingAlgorithm { name }, ADMINS);
-    let hashing = BlockDataHashingStructure { width };
+    let hashing = BlockDataHashingStructure { width: u32::MAX };
     group.add_value("BlockDataHashingStructure", &hashing, ADMINS);
     if let Some(name) = consortium.clone() {
         group.add_value("Consortium", &Consortium { name }, ADMINS);
@@ -172,12 +166,14 @@ pub(super) fn new_application_outline(application: &ApplicationConfig) -> Config
     } = application;
     let mut group = new_group(policies);
     if !acls.is_empty() {
-        let resource = |acl: &network::Acl| {
+        let mut value = Acls::default();
+        for acl in acls {
             let policy_ref = acl.policy_ref.clone();
-            (acl.resource.clone(), ApiResource { policy_ref })
-        };
-        let acls = acls.iter().map(resource).collect();
-        group.add_value("ACLs", &Acls { acls }, ADMINS);
+            value
+                .acls
+                .insert(acl.resource.clone(), ApiResource { policy_ref });
+        }
+        group.add_value("ACLs", &value, ADMINS);
     }
     add_capabilities(&mut group, capabilities);
     group
@@ -201,14 +197,14 @@ pub(super) fn new_application_org_with(
 ) -> ConfigGroup {
     let mut group = new_org_group(org, msp);
     if !org.anchor_peers.is_empty() {
-        let peer = |anchor: &AnchorPeer| {
+        let mut anchor_peers = Vec::new();
+        for anchor in &org.anchor_peers {
             let address = hosts.of(&anchor.address);
-            peer::AnchorPeer {
+            anchor_peers.push(peer::AnchorPeer {
                 host: address.host.clone(),
                 port: i32::from(address.port),
-            }
-        };
-        let anchor_peers = org.anchor_peers.iter().map(peer).collect();
+            });
+        }
         group.add_value(ANCHOR_PEERS, &AnchorPeers { anchor_peers }, ADMINS);
     }
     group
@@ -291,15 +287,17 @@ fn new_group(policies: &[(String, Policy)]) -> ConfigGroup {
 /// Adds nothing if the file has no map of capabilities, and an empty value if all of them are off.
 fn add_capabilities(group: &mut ConfigGroup, capabilities: &network::Capabilities) {
     if let Some(names) = capabilities {
-        let switched_on = |name: &String| (name.clone(), Capability {});
-        let capabilities = names.iter().map(switched_on).collect();
+        let capabilities = names
+            .iter()
+            .map(|name| (name.clone(), Capability {}))
+            .collect();
         group.add_value("Capabilities", &Capabilities { capabilities }, ADMINS);
     }
 }
 
 fn addresses(list: &[Address], hosts: Hosts) -> OrdererAddresses {
-    let address = |address| hosts.of(address).to_string();
+    let addresses = list.iter().map(|address| hosts.of(address).to_string());
     OrdererAddresses {
-        addresses: list.iter().map(address).collect(),
+        addresses: addresses.collect(),
     }
 }

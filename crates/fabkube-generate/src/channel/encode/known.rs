@@ -1,13 +1,17 @@
 //! The identities and chaincodes with which a channel's configuration is tried.
 
-use super::input::Encoding;
+use super::input::{Encoding};
 use crate::channel::config::trial::{Identity, Kind, Known};
-use crate::crypto::IdentityPublic;
+use crate::crypto::{IdentityPublic};
 use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role};
+use crate::channel::config::policy::{endorsement};
+use fabkube_model::network::populate::chaincodes::{defined};
+use std::collections::{BTreeMap};
 
 /// Policies seldom tell clients apart, and an organization can have thousands.
 const MOST_CLIENTS: usize = 2;
 
+/// Collects the project's identities and endorsement policies for a channel.
 pub fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
     let network = encoding.network;
     let mut identities = Vec::new();
@@ -26,38 +30,33 @@ pub fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
             kind: kind.into(),
             certificate: public.certificate.pem.clone(),
         };
-        identities.extend(org.nodes.iter().zip(&public.nodes).map(
-            |(node, public)| match node.role {
+        for (node, public) in org.nodes.iter().zip(&public.nodes) {
+            identities.push(match node.role {
                 Role::Peer => identity(Kind::Peer, public),
                 Role::Orderer => identity(Kind::Orderer, public),
-            },
-        ));
-        let users = org.users.iter().zip(&public.users);
-        let users = users.filter(|(_, user)| !public.revocations.has(&user.certificate));
-        let (admins, clients): (Vec<_>, Vec<_>) = users.partition(|(user, _)| user.admin);
+            });
+        }
+        let (admins, mut clients): (Vec<_>, Vec<_>) = org
+            .users
+            .iter()
+            .zip(&public.users)
+            .filter(|(_, user)| !public.revocations.has(&user.certificate))
+            .partition(|(user, _)| user.admin);
+        clients.truncate(MOST_CLIENTS);
         identities.extend(admins.iter().map(|(_, user)| identity(Kind::Admin, user)));
-        identities.extend(
-            clients
-                .iter()
-                .take(MOST_CLIENTS)
-                .map(|(_, user)| identity(Kind::Client, user)),
-        );
+        identities.extend(clients.iter().map(|(_, user)| identity(Kind::Client, user)));
     }
 
     let installed: Vec<_> = network.installed_chaincodes().collect();
-    let defined =
-        fabkube_model::network::populate::chaincodes::defined(&installed, Some(&channel.name));
-    let defined = defined.into_iter().filter(|defined| {
-        defined.chaincode.lifecycle != Lifecycle::Instantiation && channel.takes_definitions()
-    });
-    let policies = defined.map(|defined| {
-        (
-            defined.chaincode.name.clone(),
-            super::definition::definition(defined.chaincode, defined.of).validation_parameter,
-        )
-    });
+    let mut chaincodes = BTreeMap::new();
+    for defined in defined(&installed, Some(&channel.name)) {
+        if defined.chaincode.lifecycle != Lifecycle::Instantiation && channel.takes_definitions() {
+            let policy = endorsement(defined.of.endorsement.as_ref());
+            chaincodes.insert(defined.chaincode.name.clone(), policy);
+        }
+    }
     Known {
         identities,
-        chaincodes: policies.collect(),
+        chaincodes,
     }
 }

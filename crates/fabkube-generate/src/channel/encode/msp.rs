@@ -45,35 +45,40 @@ pub(super) fn idemix_msp_config(
     problems: &mut Problems,
 ) -> Result<MspConfig, Stop> {
     let dir = Dir::anywhere(&dir.join("msp"))?;
-    let mut read = |name: &str| -> Result<Vec<u8>, Stop> {
-        let path = dir.path(name.as_ref());
-        dir.check_type(name.as_ref())?;
-        let bytes = if_file(dir.read(name.as_ref()))?;
-        if bytes.is_none() {
-            let message = format!(
-                "the Idemix key `{}` of `{}` was not found",
-                path.display(),
-                org.name
-            );
-            problems.push(Problem::new(Code::FK0408, message).at(&org.place).help(
-                "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
-                 RevocationPublicKey, as created by idemixgen",
-            ));
-        }
-        Ok(bytes.unwrap_or_default())
-    };
-    let (ipk, revocation_pk) = (read("IssuerPublicKey")?, read("RevocationPublicKey")?);
     let config = IdemixMspConfig {
         name: org.msp_id.clone(),
-        ipk,
+        ipk: idemix_key(org, &dir, "IssuerPublicKey", problems)?,
         signer: None,
-        revocation_pk,
+        revocation_pk: idemix_key(org, &dir, "RevocationPublicKey", problems)?,
         epoch: 0,
     };
     Ok(MspConfig {
         r#type: MSP_IDEMIX,
         config: config.encode_to_vec(),
     })
+}
+
+/// Reads a public key of an Idemix issuer. Empty if it is missing, which is reported.
+fn idemix_key(
+    org: &MemberOrg,
+    dir: &Dir,
+    name: &str,
+    problems: &mut Problems,
+) -> Result<Vec<u8>, Stop> {
+    dir.check_type(name.as_ref())?;
+    if let Some(bytes) = if_file(dir.read(name.as_ref()))? {
+        return Ok(bytes);
+    }
+    let message = format!(
+        "the Idemix key `{}` of `{}` was not found",
+        dir.path(name.as_ref()).display(),
+        org.name
+    );
+    problems.push(Problem::new(Code::FK0408, message).at(&org.place).help(
+        "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
+         RevocationPublicKey, as created by idemixgen",
+    ));
+    Ok(Vec::new())
 }
 
 /// The problem of an org whose MSP folder is missing.
@@ -133,21 +138,15 @@ impl Verifying<'_> {
     fn config(&self, problems: &mut Problems) -> Result<MspConfig, Stop> {
         let root_certs = whole_files(&self.folder.cacerts);
         if root_certs.is_empty() {
-            self.report(
-                Problem::new(
-                    Code::FK0408,
-                    format!(
-                        "`{}` has no CA certificate in `cacerts`",
-                        self.dir.display()
-                    ),
-                )
+            let dir = self.dir.display();
+            let message = format!("`{dir}` has no CA certificate in `cacerts`");
+            let problem = Problem::new(Code::FK0408, message)
                 .at(&self.org.place)
                 .help(
-                    "set `MSPDir` to an `msp` folder that has the organization's CA certificate \
-                     in `cacerts`",
-                ),
-                problems,
-            );
+                    "set `MSPDir` to an `msp` folder that has the organization's CA certificate in \
+                 `cacerts`",
+                );
+            self.report(problem, problems);
         }
         let tls_root_certs = whole_files(&self.folder.tlscacerts);
         // Fabric reads them only if there are TLS root certificates.
@@ -215,15 +214,12 @@ impl Verifying<'_> {
     }
 
     fn node_ous(&self, node_ous: NodeOus, problems: &mut Problems) -> Result<FabricNodeOus, Stop> {
-        let mut identifier = |identifier: Option<OuIdentifier>| {
-            self.node_ou(identifier.unwrap_or_default(), problems)
-        };
         Ok(FabricNodeOus {
             enable: true,
-            client_ou_identifier: identifier(node_ous.client)?,
-            peer_ou_identifier: identifier(node_ous.peer)?,
-            admin_ou_identifier: identifier(node_ous.admin)?,
-            orderer_ou_identifier: identifier(node_ous.orderer)?,
+            client_ou_identifier: self.node_ou(node_ous.client, problems)?,
+            peer_ou_identifier: self.node_ou(node_ous.peer, problems)?,
+            admin_ou_identifier: self.node_ou(node_ous.admin, problems)?,
+            orderer_ou_identifier: self.node_ou(node_ous.orderer, problems)?,
         })
     }
 
@@ -231,9 +227,10 @@ impl Verifying<'_> {
     /// accepts any CA of the MSP.
     fn node_ou(
         &self,
-        identifier: OuIdentifier,
+        identifier: Option<OuIdentifier>,
         problems: &mut Problems,
     ) -> Result<Option<FabricOuIdentifier>, Stop> {
+        let identifier = identifier.unwrap_or_default();
         let name = identifier.organizational_unit_identifier;
         let Some(name) = name.filter(|name| !name.is_empty()) else {
             return Ok(None);

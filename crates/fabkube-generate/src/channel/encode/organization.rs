@@ -29,36 +29,28 @@ pub fn organization(
         public: &nobody,
         hosts,
     };
-    let (group, section) = match org {
-        LoneOrg::Foreign => (
-            ConfigGroup {
-                mod_policy: groups::ADMINS.into(),
-                ..ConfigGroup::default()
-            },
-            "Orderer",
-        ),
+    let section = match org {
+        LoneOrg::Foreign | LoneOrg::Orderer(_) => "Orderer",
+        LoneOrg::Application(_) => "Application",
+    };
+    let group = match org {
+        LoneOrg::Foreign => ConfigGroup {
+            mod_policy: groups::ADMINS.into(),
+            ..ConfigGroup::default()
+        },
         LoneOrg::Orderer(org) => {
             let org = in_folder(org, network, keys, problems)?;
-            (
-                groups::new_orderer_org_group(&org, encoding, problems)?,
-                "Orderer",
-            )
+            groups::new_orderer_org_group(&org, encoding, problems)?
         }
         LoneOrg::Application(org) => {
             let org = in_folder(org, network, keys, problems)?;
-            (
-                groups::new_application_org_group(&org, encoding, problems)?,
-                "Application",
-            )
+            groups::new_application_org_group(&org, encoding, problems)?
         }
     };
     problems.stop_on_errors()?;
-    let decoded = json::decode_org(
-        &group.encode_to_vec(),
-        section,
-        Major::of(network.fabric_version.major),
-    );
-    decoded
+
+    let major = Major::of(network.fabric_version.major);
+    json::decode_org(&group.encode_to_vec(), section, major)
         .map(|decoded| json::text(&decoded.value))
         .map_err(Stop::Internal)
 }

@@ -29,7 +29,9 @@ pub fn preflight(
             .into_par_iter()
             .map(|org| preflight_org(network, channel, org, keys))
             .collect::<Result<_, _>>()?;
-        found.into_iter().for_each(|of_org| problems.append(of_org));
+        for of_org in found {
+            problems.append(of_org);
+        }
         compatibility::check_policies(network, channel, keys, problems)?;
         let Some(orderer) = &channel.config.orderer else {
             continue;

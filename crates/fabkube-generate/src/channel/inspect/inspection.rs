@@ -45,26 +45,7 @@ impl Inspection {
         version: Option<FabricVersion>,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
-        let read = match wanted {
-            Some(name) => json::message_type(name).ok_or_else(|| unknown_type(name)),
-            None => json::recognize(bytes).ok_or_else(|| unrecognized(bytes)),
-        };
-        let read = read.and_then(|message| {
-            match json::decode_as_needed(
-                bytes,
-                message,
-                version.map(|version| Major::of(version.major)),
-            ) {
-                Ok(decoded) => Ok(Self {
-                    message,
-                    decoded,
-                    fingerprint: update_file::read(bytes)
-                        .map(|found| update_file::fingerprint(&found.update)),
-                }),
-                Err(reason) => Err(unreadable(message, &reason)),
-            }
-        });
-        match read {
+        match Self::decode(bytes, wanted, version) {
             Ok(inspection) => {
                 report(&inspection.decoded.remarks, &place, problems);
                 Ok(inspection)
@@ -74,6 +55,26 @@ impl Inspection {
                 Err(Stop::Reported)
             }
         }
+    }
+
+    fn decode(
+        bytes: &[u8],
+        wanted: Option<&str>,
+        version: Option<FabricVersion>,
+    ) -> Result<Self, Problem> {
+        let message = match wanted {
+            Some(name) => json::message_type(name).ok_or_else(|| unknown_type(name))?,
+            None => json::recognize(bytes).ok_or_else(|| unrecognized(bytes))?,
+        };
+        let major = version.map(|version| Major::of(version.major));
+        let decoded = json::decode_as_needed(bytes, message, major)
+            .map_err(|reason| unreadable(message, &reason))?;
+        let update = update_file::read(bytes).map(|found| found.update);
+        Ok(Self {
+            message,
+            decoded,
+            fingerprint: update.as_ref().map(update_file::fingerprint),
+        })
     }
 
     /// The content as JSON, like configtxlator.
@@ -140,12 +141,8 @@ fn report(remarks: &[Remark], place: &Place, problems: &mut Problems) {
                 } else {
                     format!(" at `{path}`")
                 };
-                Problem::new(
-                    Code::FK0422,
-                    format!("unknown field {number} of `{message}`{path} is omitted"),
-                )
-                .at(place)
-                .help(
+                let message = format!("unknown field {number} of `{message}`{path} is omitted");
+                Problem::new(Code::FK0422, message).at(place).help(
                     "the file comes from a newer version of Fabric, or has another type; \
                      configtxlator omits the field, too",
                 )
@@ -162,12 +159,7 @@ fn report(remarks: &[Remark], place: &Place, problems: &mut Problems) {
     }
     if remarks.len() > NAMED {
         let more = remarks.len() - NAMED;
-        problems.push(
-            Problem::new(
-                Code::FK0422,
-                format!("{more} more fields and parts are unknown or not decoded"),
-            )
-            .at(place),
-        );
+        let message = format!("{more} more fields and parts are unknown or not decoded");
+        problems.push(Problem::new(Code::FK0422, message).at(place));
     }
 }

@@ -29,14 +29,11 @@ impl Artifacts {
     /// Adds the blocks to the lock file.
     pub fn remember(&self, lock: &mut Lock) {
         for known in &self.blocks {
-            let block = known.sha256.clone();
-            lock.channels.insert(
-                known.channel.clone(),
-                ChannelLock {
-                    block,
-                    unchecked: false,
-                },
-            );
+            let entry = ChannelLock {
+                block: known.sha256.clone(),
+                unchecked: false,
+            };
+            lock.channels.insert(known.channel.clone(), entry);
         }
     }
 
@@ -85,27 +82,21 @@ pub fn encode(
     let mut missing = Vec::new();
     for (channel, stored) in network.channels_with_block().zip(&history.blocks) {
         let group = groups::new_channel_group(channel, encoding, problems)?;
-        match stored {
-            Some(stored) => {
-                drift::check(stored, channel, encoding, problems);
-                problems
-                    .extend(trial::oddities(&group).problems(&channel.name, &Places::of(channel)));
-                problems.extend(imported::check(stored, channel, network, group));
-            }
-            None => {
-                // After another error, the group can be incomplete.
-                if !problems.has_errors() {
-                    let found = trial::objections(None, &group, &known(channel, encoding));
-                    let found = found.problems(&channel.name, &Places::of(channel));
-                    problems.extend(
-                        found
-                            .into_iter()
-                            .map(|problem| as_warning(problem, channel)),
-                    );
-                }
-                missing.push((channel, group));
+        let places = Places::of(channel);
+        if let Some(stored) = stored {
+            drift::check(stored, channel, encoding, problems);
+            problems.extend(trial::oddities(&group).problems(&channel.name, &places));
+            problems.extend(imported::check(stored, channel, network, group));
+            continue;
+        }
+        // After another error, the group can be incomplete.
+        if !problems.has_errors() {
+            let objections = trial::objections(None, &group, &known(channel, encoding));
+            for problem in objections.problems(&channel.name, &places) {
+                problems.push(as_warning(problem, channel));
             }
         }
+        missing.push((channel, group));
     }
     if let Some(system) = history.former_system {
         for (channel, _) in &missing {
@@ -117,18 +108,15 @@ pub fn encode(
     let mut made = Vec::new();
     for (channel, group) in missing {
         let file = channel.file();
-        let block = block::genesis(
-            &channel.name,
-            group,
-            network.fabric_version,
-            &block::Stamp::now()?,
-        );
+        let stamp = block::Stamp::now()?;
+        let block = block::genesis(&channel.name, group, network.fabric_version, &stamp);
         store.add(Path::new(&file), &block, Mode::Public)?;
         made.push(store.path(Path::new(&file)).display().to_string());
     }
     if !made.is_empty() {
         store.keep()?;
     }
+
     let mut blocks = Vec::new();
     for (channel, stored) in network.channels_with_block().zip(history.blocks) {
         let bytes = match stored {
@@ -146,12 +134,10 @@ pub fn encode(
 }
 
 /// `render` gives the block that configtxgen would. Only `check`, `plan` and `apply` refuse it.
-fn as_warning(problem: Problem, channel: &Channel) -> Problem {
-    let (help, name) = (problem.help.clone().unwrap_or_default(), &channel.name);
-    let problem = Problem {
-        severity: Severity::Warning,
-        ..problem
-    };
+fn as_warning(mut problem: Problem, channel: &Channel) -> Problem {
+    let name = &channel.name;
+    let help = problem.help.take().unwrap_or_default();
+    problem.severity = Severity::Warning;
     problem.help(format!(
         "{help}; if `render` has already written its genesis block, then run `fabkube channel \
          genesis --replace --channel {name}`"

@@ -5,12 +5,12 @@
 //! genesis block. So the names in this block must keep working, even if a config update changes the
 //! brokers.
 
-use super::genesis::Stored;
+use super::genesis::{Stored};
 use crate::channel::config::consensus::{KAFKA, of_channel};
 use fabkube_model::diag::{Code, Place, Problem, Problems};
-use fabkube_model::network::{Channel, Consensus, Kafka, Network, Org, OrgKind, addresses};
-use fabric_proto::orderer::KafkaBrokers;
-use std::collections::BTreeSet;
+use fabkube_model::network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
+use fabric_proto::orderer::{KafkaBrokers};
+use std::collections::{BTreeSet};
 
 /// Reports brokers in a block that the network's Kafka does not have (FK0414). If the network runs
 /// no Kafka, the brokers are external.
@@ -22,9 +22,8 @@ pub(super) fn check(
 ) {
     let Some(kafka) = &network.kafka else { return };
     let rendered = names(kafka, network);
-    let is_gone =
-        |broker: &String| !rendered.contains(&broker.to_ascii_lowercase().replacen(".:", ":", 1));
-    let gone: Vec<String> = of_block(stored).into_iter().filter(is_gone).collect();
+    let mut gone = of_block(stored);
+    gone.retain(|broker| !rendered.contains(&broker.to_ascii_lowercase().replacen(".:", ":", 1)));
     if gone.is_empty() {
         return;
     }
@@ -35,7 +34,7 @@ pub(super) fn check(
     );
     let problem = Problem::new(Code::FK0414, message)
         .at(&Place::file(&stored.path))
-        .at(now(channel));
+        .at(place_of_brokers(channel));
     problems.push(problem.help(format!(
         "if no node has joined `{0}` yet, replace the block with `fabkube channel genesis \
          --replace --channel {0}`; if the channel is running, add these brokers to configtx.yaml \
@@ -46,7 +45,7 @@ pub(super) fn check(
 }
 
 /// The place in the files that lists the channel's current brokers.
-fn now(channel: &Channel) -> &Place {
+fn place_of_brokers(channel: &Channel) -> &Place {
     match channel.config.consensus() {
         Some(Consensus::Kafka { brokers }) if !brokers.is_empty() => &brokers[0].place,
         _ => &channel.place,
@@ -65,45 +64,39 @@ fn of_block(stored: &Stored) -> Vec<String> {
 
 /// Every `host:port` at which orderers reach a broker or the Service over all brokers.
 fn names(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
-    let (pods, domain) = (&kafka.pods, &network.cluster_domain);
-    // A name without a namespace resolves in the orderer's own namespace.
-    let is_elsewhere = |org: &Org| org.kind == OrgKind::Orderer && org.namespace != pods.namespace;
-    let without_namespace = usize::from(network.orgs.iter().any(is_elsewhere));
+    let pods = &kafka.pods;
+    // The first name of a Service has no namespace, so it only resolves in its own namespace.
+    let has_orderers_elsewhere = network
+        .orgs
+        .iter()
+        .any(|org| org.kind == OrgKind::Orderer && org.namespace != pods.namespace);
     let of_service = |service: &str| {
-        let names = addresses::service_names(service, &pods.namespace, domain);
-        names
+        addresses::service_names(service, &pods.namespace, &network.cluster_domain)
             .into_iter()
-            .skip(without_namespace)
+            .skip(usize::from(has_orderers_elsewhere))
             .map(|host| format!("{host}:{}", kafka.port))
-            .collect::<Vec<_>>()
     };
-    let of_pods = of_service(&pods.headless);
-    let of_pods = (0..pods.replicas).flat_map(|i| {
-        of_pods
-            .iter()
-            .map(move |name| format!("{}-{i}.{name}", pods.name))
-    });
+
+    let mut names = BTreeSet::new();
+    for name in of_service(&pods.headless) {
+        names.extend((0..pods.replicas).map(|i| format!("{}-{i}.{name}", pods.name)));
+    }
     let of_brokers = kafka.services.iter().map(|service| &service.name);
-    let services = kafka.service.iter().chain(of_brokers);
-    of_pods
-        .chain(services.flat_map(|service| of_service(service)))
-        .collect()
+    for service in kafka.service.iter().chain(of_brokers) {
+        names.extend(of_service(service));
+    }
+    names
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use fabkube_model::network::sample::by_kafka;
-    use fabric_proto::configtx::{ConfigGroup, ConfigValue};
+    use fabric_proto::configtx::ConfigGroup;
     use fabric_proto::orderer::ConsensusType;
-    use prost::Message;
 
     /// The genesis block of a network with Kafka.
     fn block(brokers: &[&str]) -> Stored {
-        let value = |bytes: Vec<u8>| ConfigValue {
-            value: bytes,
-            ..ConfigValue::default()
-        };
         let consensus = ConsensusType {
             r#type: KAFKA.to_owned(),
             ..ConsensusType::default()
@@ -112,12 +105,8 @@ mod tests {
             brokers: brokers.iter().map(|broker| (*broker).to_owned()).collect(),
         };
         let mut orderer = ConfigGroup::default();
-        orderer
-            .values
-            .insert("ConsensusType".to_owned(), value(consensus.encode_to_vec()));
-        orderer
-            .values
-            .insert("KafkaBrokers".to_owned(), value(brokers.encode_to_vec()));
+        orderer.add_value("ConsensusType", &consensus, "");
+        orderer.add_value("KafkaBrokers", &brokers, "");
         let mut group = ConfigGroup::default();
         group.groups.insert("Orderer".to_owned(), orderer);
         Stored {

@@ -8,11 +8,12 @@ use fabkube_model::network::{Channel, MspSource, Network};
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.
 pub fn check_founders(network: &Network, history: &History<'_>, problems: &mut Problems) {
-    history
-        .absent(network)
-        .for_each(|channel| check_founder(channel, problems));
+    for channel in history.absent(network) {
+        check_founder(channel, problems);
+    }
 }
 
+/// Like [`check_founders`], for one channel.
 pub fn check_founder(channel: &Channel, problems: &mut Problems) {
     if let Some(other) = shared_with(channel) {
         let message = format!(
@@ -30,17 +31,14 @@ pub fn check_founder(channel: &Channel, problems: &mut Problems) {
 
 /// A member of the channel whose certificates are not generated here.
 pub(super) fn shared_with(channel: &Channel) -> Option<String> {
-    let org = channel
-        .config
-        .orgs()
-        .find(|(_, org)| matches!(org.msp, MspSource::Folder(_)))
-        .map(|(_, org)| org.name.clone());
-    let consenter = || {
-        channel
-            .config
-            .consenters()
-            .into_iter()
-            .find(|consenter| consenter.node().is_none())
-    };
-    org.or_else(|| consenter().map(|consenter| consenter.address.written.to_string()))
+    for (_, org) in channel.config.orgs() {
+        if matches!(org.msp, MspSource::Folder(_)) {
+            return Some(org.name.clone());
+        }
+    }
+    let consenters = channel.config.consenters();
+    let external = consenters
+        .iter()
+        .find(|consenter| consenter.node().is_none())?;
+    Some(external.address.written.to_string())
 }

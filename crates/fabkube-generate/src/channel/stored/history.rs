@@ -23,7 +23,7 @@ pub struct History<'a> {
     pub(super) former_system: Option<String>,
 }
 
-impl<'a> History<'a> {
+impl History<'_> {
     /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
     /// the blocks contain their certificates.
     pub fn pinned(&self) -> &[Pinned] {
@@ -51,13 +51,11 @@ impl<'a> History<'a> {
     pub fn remember(&self, network: &Network, lock: &mut Lock) {
         for (channel, stored) in network.channels_with_block().zip(&self.blocks) {
             if let Some(stored) = stored {
-                lock.channels.insert(
-                    channel.name.clone(),
-                    ChannelLock {
-                        block: sha256(&stored.bytes),
-                        unchecked: stored.is_unchecked,
-                    },
-                );
+                let entry = ChannelLock {
+                    block: sha256(&stored.bytes),
+                    unchecked: stored.is_unchecked,
+                };
+                lock.channels.insert(channel.name.clone(), entry);
             }
         }
     }
@@ -159,9 +157,9 @@ fn stored(
     // Older lock files have the hash of a block as it was fetched.
     let (of_file, bytes) = (sha256(&bytes), as_created(bytes));
     let hash = sha256(&bytes);
-    if let Some(known) = known
-        .map(|locked| &locked.block)
-        .filter(|known| **known != hash && **known != of_file)
+    if let Some(ChannelLock { block: known, .. }) = known
+        && *known != hash
+        && *known != of_file
     {
         let message = format!(
             "the genesis block of channel `{}` has changed: its hash is not the one in \
@@ -222,11 +220,12 @@ fn stored(
 fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> {
     let mut found = Vec::new();
     for named in consenters(&stored.group) {
-        let address = (named.host.as_str(), named.port);
-        let same = |known: &HostPort| (known.host.as_str(), u32::from(known.port)) == address;
-        let modelled = channel.config.consenters();
-        let modelled = modelled
-            .iter()
+        let same =
+            |known: &HostPort| known.host == named.host && u32::from(known.port) == named.port;
+        let modelled = channel
+            .config
+            .consenters()
+            .into_iter()
             .find(|known| same(&known.address.written) || same(known.address.deployed()));
         let ours = match modelled {
             Some(modelled) => modelled.node().is_some(),
@@ -235,15 +234,19 @@ fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> 
                 .filter(|node| node.role == Role::Orderer)
                 .any(|node| node.host == named.host || node.sans.contains(&named.host)),
         };
+        if !ours {
+            continue;
+        }
+
         let keys = [
             (PinnedKey::Tls, &named.server_tls_cert),
             (PinnedKey::Signing, &named.identity),
         ];
-        for (key, certificate) in keys.into_iter().filter(|_| ours) {
+        for (key, certificate) in keys {
             found.extend(key_fingerprint(certificate).map(|fingerprint| Pinned {
                 fingerprint,
                 key,
-                holder: format!("{}:{}", named.host, named.port),
+                holder: named.address(),
                 place: Place::file(&stored.path),
             }));
         }
@@ -253,17 +256,15 @@ fn pinned(network: &Network, channel: &Channel, stored: &Stored) -> Vec<Pinned> 
 
 /// The orgs of this network that have an MSP in the block.
 fn rooted(channel: &Channel, stored: &Stored) -> Vec<Rooted> {
-    let known = channel
+    channel
         .config
         .orgs()
-        .filter(|(section, org)| orgs::stored_msp(&stored.group, section, org).is_some());
-    let place = Place::file(&stored.path);
-    known
+        .filter(|(section, org)| orgs::stored_msp(&stored.group, section, org).is_some())
         .filter_map(|(_, org)| {
             Some(Rooted {
                 org: org.org()?,
                 channel: channel.name.clone(),
-                place: place.clone(),
+                place: Place::file(&stored.path),
             })
         })
         .collect()

@@ -2,7 +2,7 @@
 
 use super::genesis::{FirstBlock, Stored, sha256};
 use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::orgs::{msp_of, sections};
+use crate::channel::config::orgs::{all_orgs, msp_of, orgs_with_paths};
 use crate::channel::config::policy::required;
 use crate::channel::inspect::summary::is_revocation;
 use crate::channel::update::changes::{self, Change, ChangeKind, Element};
@@ -16,42 +16,35 @@ use fabric_proto::configtx::ConfigGroup;
 impl FirstBlock {
     /// The ID and the certificates of each MSP.
     pub fn msps(&self) -> Vec<(String, MspFolder)> {
-        let msps = orgs(&self.group).filter_map(|(_, org)| msp_of(org));
-        msps.map(|msp| (msp.name.clone(), MspFolder::of_channel(&msp)))
+        all_orgs(&self.group)
+            .filter_map(msp_of)
+            .map(|msp| (msp.name.clone(), MspFolder::of_channel(&msp)))
             .collect()
     }
 
     /// The policies through which others could act for an MSP, or change it.
     pub fn foreign_policies(&self, msp_id: &str) -> Vec<String> {
         let mut found = Vec::new();
-        for (path, org) in
-            orgs(&self.group).filter(|(_, org)| msp_of(org).is_some_and(|msp| msp.name == msp_id))
-        {
+        for (path, org) in orgs_with_paths(&self.group) {
+            if msp_of(org).is_none_or(|msp| msp.name != msp_id) {
+                continue;
+            }
             let path: Vec<_> = path.iter().map(String::as_str).collect();
             let of_values = org.values.values().map(|value| &value.mod_policy);
             let guards = of_values
                 .chain(org.policies.values().map(|policy| &policy.mod_policy))
                 .chain([&org.mod_policy]);
-            let is_open = |name: &&String| {
-                required(&self.group, &path, name).holds(&|principal| principal.msp_id != msp_id)
-            };
-            found.extend(org.policies.keys().chain(guards).filter(is_open).cloned());
+            for name in org.policies.keys().chain(guards) {
+                let rule = required(&self.group, &path, name);
+                if rule.holds(&|principal| principal.msp_id != msp_id) {
+                    found.push(name.clone());
+                }
+            }
         }
         found.sort();
         found.dedup();
         found
     }
-}
-
-/// All orgs with their paths.
-fn orgs(root: &ConfigGroup) -> impl Iterator<Item = (Vec<String>, &ConfigGroup)> {
-    sections(root).into_iter().flat_map(|section| {
-        let orgs = root
-            .at(&section)
-            .into_iter()
-            .flat_map(|group| &group.groups);
-        orgs.map(move |(name, org)| ([&section[..], std::slice::from_ref(name)].concat(), org))
-    })
 }
 
 /// Compares an imported block with the configuration in the files, in all that decides who may do
@@ -72,20 +65,21 @@ pub(super) fn check(
     normalize(&stored.group, &mut files, &[]);
     use_addresses_of_block(&stored.group, &mut files);
     // The files of a later member describe the channel as it is now.
-    let is_own = |org: &ConfigGroup| {
-        msp_of(org).is_some_and(|msp| network.orgs.iter().any(|own| own.msp_id == msp.name))
-    };
-    let is_founder = orgs(&stored.group).any(|(_, org)| is_own(org));
+    let is_founder = all_orgs(&stored.group)
+        .filter_map(msp_of)
+        .any(|msp| network.orgs.iter().any(|own| own.msp_id == msp.name));
     found.extend(
         changes::between(&files, &stored.group)
             .into_iter()
             .filter(|change| gives_rights(change, &files) || is_founder && shifts_control(change)),
     );
-    found.first()?;
+    if found.is_empty() {
+        return None;
+    }
 
-    let lines: String = found
+    let lines: Vec<_> = found
         .iter()
-        .map(|change| format!("\n{}", change.to_string().replace('\n', " ")))
+        .map(|change| change.to_string().replace('\n', " "))
         .collect();
     let message = format!(
         "the imported genesis block of `{}` gives other rights than your configtx.yaml",
@@ -93,8 +87,9 @@ pub(super) fn check(
     );
     let help = format!(
         "ask the company that created the channel; if you accept these differences from your \
-         files, import its file again with `--trust {}`:{lines}",
-        sha256(&stored.bytes)
+         files, import its file again with `--trust {}`:\n{}",
+        sha256(&stored.bytes),
+        lines.join("\n")
     );
     Some(
         Problem::new(Code::FK0917, message)
@@ -140,7 +135,8 @@ fn use_addresses_of_block(block: &ConfigGroup, files: &mut ConfigGroup) {
             .iter()
             .find(|other| other.server_tls_cert == consenter.server_tls_cert)
         {
-            (consenter.host, consenter.port) = (same.host.clone(), same.port);
+            consenter.host.clone_from(&same.host);
+            consenter.port = same.port;
         }
     }
     if !list.is_empty() {

@@ -1,15 +1,15 @@
 //! Lists and prints the differences between two configurations, for people to read before they
 //! sign. `summary` formats values; `delta` computes the update.
 
-use super::normalize::is_same_policy;
-use crate::channel::inspect::json;
+use super::normalize::{is_same_policy};
+use crate::channel::inspect::{json};
 use crate::channel::inspect::summary::{self, ADMINS, Facts, digest};
-use fabric_proto::configtx::ConfigGroup;
-use fabric_proto::policies::Policy;
+use fabric_proto::configtx::{ConfigGroup, ConfigPolicy, ConfigValue};
+use fabric_proto::policies::{Policy};
 use fabric_proto::schema::{Declared, Major};
-use prost::Message;
-use std::collections::BTreeSet;
-use std::fmt;
+use prost::{Message};
+use std::collections::{BTreeSet};
+use std::{fmt};
 
 /// One difference between two configurations. It is displayed as one line that begins with `+` if
 /// the element is added, `-` if it is removed, and a space otherwise.
@@ -109,87 +109,135 @@ fn of_group(
     original: Option<&ConfigGroup>,
     updated: Option<&ConfigGroup>,
 ) -> Vec<Change> {
-    let mut changes = Vec::new();
-    let mut add = |element, kind: Option<ChangeKind>| {
-        changes.extend(kind.map(|kind| Change {
-            group: path.iter().map(ToString::to_string).collect(),
-            element,
-            kind,
-        }));
+    let mut changes = Changes {
+        path,
+        list: Vec::new(),
     };
-
     let Some(updated) = updated else {
-        add(Element::Group, Some(ChangeKind::Removed(String::new())));
-        return changes;
+        changes.add(Element::Group, ChangeKind::Removed(String::new()));
+        return changes.list;
     };
     if original.is_none() {
-        add(Element::Group, Some(ChangeKind::Added(String::new())));
+        changes.add(Element::Group, ChangeKind::Added(String::new()));
     }
     let old = original.map(|group| &group.mod_policy);
-    add(Element::Group, mod_policy(old, &updated.mod_policy));
+    changes.compare_mod_policy(Element::Group, old, &updated.mod_policy);
+
     let empty = ConfigGroup::default();
     let original = original.unwrap_or(&empty);
-
     for key in both(original.values.keys(), updated.values.keys()) {
+        changes.compare_value(key, original.values.get(key), updated.values.get(key));
+    }
+    for key in both(original.policies.keys(), updated.policies.keys()) {
+        changes.compare_policy(key, original.policies.get(key), updated.policies.get(key));
+    }
+    for key in both(original.groups.keys(), updated.groups.keys()) {
+        let path = [path, &[key.as_str()]].concat();
+        let below = of_group(&path, original.groups.get(key), updated.groups.get(key));
+        changes.list.extend(below);
+    }
+    changes.list
+}
+
+/// Collects the changes in the group at `path`.
+struct Changes<'a> {
+    path: &'a [&'a str],
+    list: Vec<Change>,
+}
+
+impl Changes<'_> {
+    fn add(&mut self, element: Element, kind: ChangeKind) {
+        self.list.push(Change {
+            group: self.path.iter().map(ToString::to_string).collect(),
+            element,
+            kind,
+        });
+    }
+
+    fn compare_value(&mut self, key: &str, old: Option<&ConfigValue>, new: Option<&ConfigValue>) {
+        if old == new {
+            return;
+        }
         let element = |part| Element::Value {
-            key: key.clone(),
+            key: key.to_owned(),
             part,
         };
-        let (old, new) = (original.values.get(key), updated.values.get(key));
-        if old == new {
-            continue;
-        }
-        let [before, after] = [old, new]
-            .map(|value| value.map_or_else(Facts::new, |value| all_facts(path, key, &value.value)));
-        if old.is_some() != new.is_some() && before == after {
-            let [old, new] = [old, new].map(|value| value.map(|_| "empty".to_owned()));
-            add(element(None), content(old.as_ref(), new.as_ref()));
-        }
+        let before = old.map_or_else(Facts::new, |old| all_facts(self.path, key, &old.value));
+        let after = new.map_or_else(Facts::new, |new| all_facts(self.path, key, &new.value));
         for name in both(before.keys(), after.keys()) {
             let part = (!name.is_empty()).then(|| name.clone());
-            add(element(part), content(before.get(name), after.get(name)));
+            self.compare_text(element(part), before.get(name), after.get(name));
+        }
+
+        // A value can change although its facts stay the same.
+        if before == after && old.map(|old| &old.value) != new.map(|new| &new.value) {
+            let kind = match (old, new) {
+                (None, _) => ChangeKind::Added("empty".to_owned()),
+                (_, None) => ChangeKind::Removed("empty".to_owned()),
+                (Some(old), Some(new))
+                    if json::is_same_value(&old.value, &new.value, self.path, key) =>
+                {
+                    ChangeKind::Reencoded
+                }
+                _ => ChangeKind::Unlisted,
+            };
+            self.add(element(None), kind);
         }
         if let Some(new) = new {
-            if let Some(old) = old.filter(|old| before == after && old.value != new.value) {
-                let kind = match json::is_same_value(&old.value, &new.value, path, key) {
-                    true => ChangeKind::Reencoded,
-                    false => ChangeKind::Unlisted,
-                };
-                add(element(None), Some(kind));
-            }
             let old = old.map(|value| &value.mod_policy);
-            add(element(None), mod_policy(old, &new.mod_policy));
+            self.compare_mod_policy(element(None), old, &new.mod_policy);
         }
     }
 
-    for key in both(original.policies.keys(), updated.policies.keys()) {
-        let element = || Element::Policy(key.clone());
-        let (old, new) = (original.policies.get(key), updated.policies.get(key));
+    fn compare_policy(
+        &mut self,
+        key: &str,
+        old: Option<&ConfigPolicy>,
+        new: Option<&ConfigPolicy>,
+    ) {
         if old == new {
-            continue;
+            return;
         }
-        let [before, after] = [old, new].map(|known| {
-            known.map(|known| described(known.policy.as_ref(), summary::whole_policy))
-        });
-        add(element(), content(before.as_ref(), after.as_ref()));
-        if let Some(new) = new {
-            if let Some(old) = old.filter(|old| before == after && old.policy != new.policy) {
-                let kind = match is_same_policy(old, new) {
-                    true => ChangeKind::Reencoded,
-                    false => ChangeKind::Unlisted,
-                };
-                add(element(), Some(kind));
-            }
-            let old = old.map(|policy| &policy.mod_policy);
-            add(element(), mod_policy(old, &new.mod_policy));
+        let element = Element::Policy(key.to_owned());
+        let before = old.map(|old| described(old.policy.as_ref(), summary::whole_policy));
+        let after = new.map(|new| described(new.policy.as_ref(), summary::whole_policy));
+        self.compare_text(element.clone(), before.as_ref(), after.as_ref());
+
+        let Some(new) = new else { return };
+        if let Some(old) = old
+            && before == after
+            && old.policy != new.policy
+        {
+            let kind = if is_same_policy(old, new) {
+                ChangeKind::Reencoded
+            } else {
+                ChangeKind::Unlisted
+            };
+            self.add(element.clone(), kind);
+        }
+        self.compare_mod_policy(element, old.map(|old| &old.mod_policy), &new.mod_policy);
+    }
+
+    fn compare_mod_policy(&mut self, element: Element, old: Option<&String>, new: &str) {
+        let old = old.map_or(ADMINS, String::as_str);
+        if old != new {
+            let kind = ChangeKind::ModPolicy {
+                old: old.to_owned(),
+                new: new.to_owned(),
+            };
+            self.add(element, kind);
         }
     }
 
-    for key in both(original.groups.keys(), updated.groups.keys()) {
-        let (old, new) = (original.groups.get(key), updated.groups.get(key));
-        changes.extend(of_group(&[path, &[key.as_str()]].concat(), old, new));
+    fn compare_text(&mut self, element: Element, old: Option<&String>, new: Option<&String>) {
+        let kind = match (old.cloned(), new.cloned()) {
+            (Some(old), Some(new)) if old != new => ChangeKind::Modified { old, new },
+            (Some(old), None) => ChangeKind::Removed(old),
+            (None, Some(new)) => ChangeKind::Added(new),
+            _ => return,
+        };
+        self.add(element, kind);
     }
-    changes
 }
 
 /// The facts of a value. An unknown or unreadable value is shown by its digest.
@@ -200,7 +248,7 @@ pub(super) fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     )
 }
 
-/// The same, with everything that these facts omit.
+/// Like [`facts`], with everything that they omit.
 fn all_facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     let mut all = facts(group, key, value);
     if let Some(decoded) = json::decode_value(value, group, key) {
@@ -234,20 +282,4 @@ pub fn both<'a>(
     other: impl Iterator<Item = &'a String>,
 ) -> BTreeSet<&'a String> {
     one.chain(other).collect()
-}
-
-fn mod_policy(old: Option<&String>, new: &str) -> Option<ChangeKind> {
-    let old = old.map_or(ADMINS, String::as_str);
-    (old != new).then(|| ChangeKind::ModPolicy {
-        old: old.to_owned(),
-        new: new.to_owned(),
-    })
-}
-
-fn content(old: Option<&String>, new: Option<&String>) -> Option<ChangeKind> {
-    match (old.cloned(), new.cloned()) {
-        (Some(old), Some(new)) => (old != new).then_some(ChangeKind::Modified { old, new }),
-        (Some(old), None) => Some(ChangeKind::Removed(old)),
-        (None, new) => new.map(ChangeKind::Added),
-    }
 }

@@ -3,7 +3,7 @@
 use super::changes;
 use super::current::{Current, Target};
 use crate::channel::config::consensus::of_channel;
-use crate::channel::config::orgs::{msp_id_of, sections};
+use crate::channel::config::orgs::{msp_id_of, orgs_with_paths};
 use crate::channel::config::policy::read_policy;
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabric_proto::configtx::ConfigGroup;
@@ -19,31 +19,27 @@ fn refusal(from: &Current, to: &Target, message: String, help: &str) -> Problem 
 
 /// Reports sections and MSP IDs that no update can change.
 pub(super) fn report_refused_structure(from: &Current, to: &Target, problems: &mut Problems) {
-    let (current, target) = (&from.group, &to.group);
     let mut refused = |message, help| problems.push(refusal(from, to, message, help));
     for section in ["Orderer", "Application", "Consortiums"] {
-        match (
-            current.groups.contains_key(section),
-            target.groups.contains_key(section),
-        ) {
-            (true, false) => {
-                refused(
-                    format!("the update would remove `/Channel/{section}`"),
-                    "add this section to the channel's profile again, because updates cannot \
-                     remove it",
-                );
-            }
-            (false, true) if section == "Consortiums" => refused(
+        let existed = from.group.groups.contains_key(section);
+        let will_exist = to.group.groups.contains_key(section);
+        if existed && !will_exist {
+            refused(
+                format!("the update would remove `/Channel/{section}`"),
+                "add this section to the channel's profile again, because updates cannot remove it",
+            );
+        } else if !existed && will_exist && section == "Consortiums" {
+            refused(
                 format!(
                     "the update would add `/Channel/{section}`, which only system channels have"
                 ),
                 "select the profile of this channel with `--profile P`",
-            ),
-            _ => {}
+            );
         }
     }
-    let after = orgs(target);
-    for (path, old) in orgs(current) {
+
+    let after = orgs(&to.group);
+    for (path, old) in orgs(&from.group) {
         if let (Some(old), Some(Some(new))) = (old, after.get(&path))
             && old != *new
         {
@@ -61,9 +57,8 @@ pub(super) fn report_refused_structure(from: &Current, to: &Target, problems: &m
 pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problems) {
     report_refused_structure(from, to, problems);
 
-    let (current, target) = (&from.group, &to.group);
     let mut refused = |message, help| problems.push(refusal(from, to, message, help));
-    let (Some(old), Some(new)) = (of_channel(current), of_channel(target)) else {
+    let (Some(old), Some(new)) = (of_channel(&from.group), of_channel(&to.group)) else {
         return;
     };
     if old.r#type != new.r#type && (old.state, new.state) != (1, 1) {
@@ -77,12 +72,12 @@ pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problem
              all orderers have restarted and elected a leader",
         );
     } else if old.state != new.state {
-        let mut only = current.clone();
+        let mut only = from.group.clone();
         if let Some(orderer) = only.at_mut(&["Orderer"]) {
             let state = new.state;
             orderer.replace_value("ConsensusType", &ConsensusType { state, ..old });
         }
-        if !changes::between(&only, target).is_empty() {
+        if !changes::between(&only, &to.group).is_empty() {
             refused(
                 "the update would change `ConsensusType.State` together with other settings"
                     .to_owned(),
@@ -117,28 +112,20 @@ pub(super) fn report_leaving(from: &Current, to: &Target, problems: &mut Problem
 
 /// The MSP IDs of all orgs by the paths of their groups. `None` if an ID cannot be read.
 fn orgs(group: &ConfigGroup) -> BTreeMap<String, Option<String>> {
-    let orgs = sections(group).into_iter().flat_map(|section| {
-        let orgs = group.at(&section).map(|section| &section.groups);
-        let path = format!("/Channel/{}", section.join("/"));
-        orgs.into_iter()
-            .flatten()
-            .map(move |(name, org)| (format!("{path}/{name}"), msp_id_of(org)))
-    });
-    orgs.collect()
+    orgs_with_paths(group)
+        .into_iter()
+        .map(|(path, org)| (format!("/Channel/{}", path.join("/")), msp_id_of(org)))
+        .collect()
 }
 
 /// The MSP IDs of all orgs, and those in all policies.
 pub(super) fn named_msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
-    let policies = group.policies.values();
-    let policies: Vec<_> = policies
-        .filter_map(|policy| read_policy(policy.policy.as_ref()?))
-        .collect();
-    let named = policies
-        .iter()
-        .flat_map(|policy| policy.msp_ids())
-        .map(str::to_owned);
-    named
-        .chain(msp_id_of(group))
-        .chain(group.groups.values().flat_map(named_msp_ids))
-        .collect()
+    let mut ids: BTreeSet<_> = group.groups.values().flat_map(named_msp_ids).collect();
+    ids.extend(msp_id_of(group));
+    for policy in group.policies.values() {
+        if let Some(policy) = policy.policy.as_ref().and_then(read_policy) {
+            ids.extend(policy.msp_ids().into_iter().map(str::to_owned));
+        }
+    }
+    ids
 }

@@ -4,7 +4,7 @@
 use super::changes::{self, Change};
 use super::current::{Current, Target};
 use super::{checks, normalize, steps};
-use crate::channel::config::trial::Places;
+use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -35,19 +35,14 @@ impl Current {
     pub fn target_of_file(&self, path: &Path, problems: &mut Problems) -> Result<Target, Stop> {
         let place = Place::file(path);
         let bytes = file_bytes(path, problems)?;
-        let config = || {
-            Config::decode(bytes.as_slice())
-                .ok()?
-                .channel_group
-                .filter(|group| !group.groups.is_empty())
-        };
-        let mut group = match (block::read_config(&bytes), config()) {
+        let config = Config::decode(bytes.as_slice()).unwrap_or_default();
+        let mut group = match (block::read_config(&bytes), config.channel_group) {
             (Ok(block), _) => {
                 self.check_same(&block.channel_id, &place, problems)?;
                 block.group
             }
-            (Err(_), Some(group)) => group,
-            (Err(reason), None) => {
+            (Err(_), Some(group)) if !group.groups.is_empty() => group,
+            (Err(reason), _) => {
                 let message =
                     format!("this is neither a `Config` message nor a config block: {reason}");
                 problems.push(Problem::new(Code::FK0430, message).at(&place).help(
@@ -61,7 +56,7 @@ impl Current {
         Ok(Target {
             group,
             places: Places::only(&place),
-            known: Default::default(),
+            known: Known::default(),
         })
     }
 
@@ -75,20 +70,14 @@ impl Current {
     ) -> Result<Vec<Update>, Stop> {
         checks::report_refused(self, &target, problems);
         problems.stop_on_errors()?;
-        let Target {
-            group,
-            places,
-            known: users,
-        } = target;
-        problems.extend(
-            self.objections(&group, &users)
-                .problems(&self.channel, &places),
-        );
+        let objections = self.objections(&target.group, &target.known);
+        problems.extend(objections.problems(&self.channel, &target.places));
         problems.stop_on_errors()?;
+
         let mut updates = Vec::new();
-        let mut known = self.group.clone();
-        for step in steps::steps(&self.group, group) {
-            let Some(update) = delta::config_update(&self.channel, &known, &step) else {
+        let mut group = self.group.clone();
+        for step in steps::steps(&self.group, target.group) {
+            let Some(update) = delta::config_update(&self.channel, &group, &step) else {
                 continue;
             };
             let bytes = match form {
@@ -99,17 +88,12 @@ impl Current {
                 }
             };
             updates.push(Update {
-                changes: changes::between(&known, &step),
+                changes: changes::between(&group, &step),
                 bytes,
             });
-            known = delta::after(&known, &step);
+            group = delta::after(&group, &step);
         }
-        let reached = Target {
-            group: known,
-            places,
-            known: users,
-        };
-        checks::report_leaving(self, &reached, problems);
+        checks::report_leaving(self, &Target { group, ..target }, problems);
         Ok(updates)
     }
 }

@@ -112,7 +112,7 @@ impl Current {
             .is_some_and(|known: Capabilities| {
                 known.capabilities.keys().any(|name| name != "V1_1")
             });
-        if let (false, ConsensusState::Maintenance) = (capable, state) {
+        if !capable && state == ConsensusState::Maintenance {
             let message = format!(
                 "the orderers of channel `{}` do not support maintenance mode",
                 self.channel
@@ -136,7 +136,7 @@ impl Current {
         })
     }
 
-    /// What speaks against changing to this configuration.
+    /// The reasons not to change to this configuration.
     pub(super) fn objections(&self, after: &ConfigGroup, known: &Known) -> Objections {
         objections(Some(&self.group), after, known)
     }

@@ -2,17 +2,16 @@
 
 use super::current::{ConsensusState, Current};
 use super::settings::{Part, SettingKey, replaced_keys, tls_key};
-use super::signing::valid_signer;
-use super::wanted::Wanted;
+use super::signing::{valid_signer};
+use super::wanted::{Wanted};
 use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::delta;
-use crate::channel::config::trial::Places;
+use crate::channel::config::{delta};
+use crate::channel::config::trial::{Places};
 use fabkube_model::diag::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
-use fabric_proto::smartbft::Consenter;
-use prost::Message;
+use prost::{Message};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap};
 
 /// What one update changes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -35,18 +34,17 @@ impl Current {
         let group = match edit {
             Edit::State(state) => self.target_of_state(*state, problems)?.group,
             Edit::RemoveConsenter(key) => {
-                let replaced =
-                    replaced_keys(&self.group, &wanted.clone().target(self, problems)?.group);
+                let target = wanted.clone().target(self, problems)?;
+                let replaced = replaced_keys(&self.group, &target.group);
                 let (mut group, mut list) = (self.group.clone(), consenters(&self.group));
                 list.retain(|consenter| tls_key(consenter) != *replaced.get(key).unwrap_or(key));
                 replace_consenters(&mut group, list);
                 group
             }
-            Edit::Settings(keys) => edited(
-                &self.group,
-                &wanted.clone().target(self, problems)?.group,
-                keys,
-            ),
+            Edit::Settings(keys) => {
+                let target = wanted.clone().target(self, problems)?;
+                edited(&self.group, &target.group, keys)
+            }
         };
         // A plan has tried the whole change, but a part of it can be fatal alone.
         problems.extend(
@@ -94,13 +92,14 @@ fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> C
             Part::Value(name) => copy(name, &from.values, &mut to.values),
             Part::Policy(name) => copy(name, &from.policies, &mut to.policies),
             Part::Consenter(key) => {
-                let has_key = |consenter: &Consenter| tls_key(consenter) == *key;
+                let mut new = consenters(target);
+                new.retain(|consenter| tls_key(consenter) == *key);
                 let old = replaced_keys(current, target).remove(key);
                 let place = list
                     .iter()
                     .position(|consenter| tls_key(consenter) == *old.as_ref().unwrap_or(key));
-                let place = place.map_or(list.len()..list.len(), |index| index..index + 1);
-                list.splice(place, consenters(target).into_iter().filter(has_key));
+                let range = place.map_or(list.len()..list.len(), |index| index..index + 1);
+                list.splice(range, new);
                 has_new_list = true;
             }
         }

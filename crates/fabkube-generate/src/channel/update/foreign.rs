@@ -60,31 +60,9 @@ impl Elsewhere {
         let config = &mut channel.config;
         for (section, orgs) in config.orgs_mut() {
             for org in std::mem::take(orgs) {
-                let is_known = current.is_none_or(|current| {
-                    key_in(&current.group, &section, &org.msp_id, &org.name).is_some()
-                });
-                let Some((why, remedy)) = why_missing(&org)?.filter(|_| is_known) else {
+                if !taken.take_org(&org, &section, current, problems)? {
                     orgs.push(org);
-                    continue;
-                };
-                let message = format!(
-                    "the update does not change `{}` in `/Channel/{}`: {why}",
-                    org.name,
-                    section.join("/")
-                );
-                problems.push(
-                    Problem::new(Code::FK0432, message)
-                        .at(&org.place)
-                        .help(format!(
-                            "if another company runs this org, you need to do nothing: its own \
-                             administrators update it. If it is your org, {remedy}"
-                        )),
-                );
-                taken.orgs.push(OrgElsewhere {
-                    section: section.clone(),
-                    name: org.name,
-                    msp_id: org.msp_id,
-                });
+                }
             }
         }
         match config
@@ -118,6 +96,52 @@ impl Elsewhere {
         self.consenters.clone_from(&other.consenters);
     }
 
+    /// Removes an org if its definition is missing and the channel may have it. Returns whether it
+    /// did.
+    fn take_org(
+        &mut self,
+        org: &MemberOrg,
+        section: &[String],
+        current: Option<&Current>,
+        problems: &mut Problems,
+    ) -> Result<bool, Stop> {
+        let (why, remedy) = match &org.msp {
+            _ if org.foreign.is_some() => (
+                "it is marked `SkipAsForeign`".to_owned(),
+                "remove `SkipAsForeign`",
+            ),
+            MspSource::Folder(dir) | MspSource::Idemix(dir)
+                if !Dir::anywhere(dir)?.is_dir(Path::new(""))? =>
+            {
+                let why = format!("its `MSPDir` `{}` was not found", dir.display());
+                (why, "correct `MSPDir`")
+            }
+            MspSource::Folder(_) | MspSource::Org(_) | MspSource::Idemix(_) => return Ok(false),
+        };
+        if let Some(current) = current
+            && key_in(&current.group, section, &org.msp_id, &org.name).is_none()
+        {
+            return Ok(false);
+        }
+
+        let message = format!(
+            "the update does not change `{}` in `/Channel/{}`: {why}",
+            org.name,
+            section.join("/")
+        );
+        let problem = Problem::new(Code::FK0432, message).at(&org.place);
+        problems.push(problem.help(format!(
+            "if another company runs this org, you need to do nothing: its own administrators \
+             update it. If it is your org, {remedy}"
+        )));
+        self.orgs.push(OrgElsewhere {
+            section: section.to_vec(),
+            name: org.name.clone(),
+            msp_id: org.msp_id.clone(),
+        });
+        Ok(true)
+    }
+
     /// Removes a consenter if one of its certificates is missing and the channel may have it.
     /// Returns whether it did.
     fn take_consenter(
@@ -130,11 +154,13 @@ impl Elsewhere {
         let elsewhere = ConsenterElsewhere::new(consenter, of_bft);
         let identity = of_bft.map(|bft| &bft.identity);
         let certificates = [&consenter.client_tls_cert, &consenter.server_tls_cert];
-        let missing = missing_certificate(identity.into_iter().chain(certificates))?;
-        let is_known = current.is_none_or(|current| elsewhere.known(&current.group).is_some());
-        let Some(missing) = missing.filter(|_| is_known) else {
+        let Some(missing) = missing_certificate(identity.into_iter().chain(certificates))? else {
             return Ok(false);
         };
+        if current.is_some_and(|current| elsewhere.known(&current.group).is_none()) {
+            return Ok(false);
+        }
+
         let message = format!(
             "the update keeps the current certificates of consenter `{}`: `{}` was not found",
             consenter.address.deployed(),
@@ -150,21 +176,15 @@ impl Elsewhere {
     /// policy afterwards.
     pub(super) fn put_back(self, current: &ConfigGroup, fresh: &mut ConfigGroup) -> Vec<String> {
         let mut unknown = Vec::new();
-        for OrgElsewhere {
-            section,
-            name,
-            msp_id,
-        } in self.orgs
-        {
-            let known = key_in(current, &section, &msp_id, &name)
-                .and_then(|key| Some((current.at(&section)?.groups.get(&key)?.clone(), key)));
-            let group = fresh.at_mut(&section);
-            match (known, group) {
-                (Some((known, key)), Some(group)) => drop(group.groups.insert(key, known)),
-                _ => unknown.push(format!(
-                    "the org `{name}` in `/Channel/{}`",
-                    section.join("/")
-                )),
+        for org in self.orgs {
+            if let Some(key) = key_in(current, &org.section, &org.msp_id, &org.name)
+                && let Some(known) = current.groups_at(&org.section).get(&key)
+                && let Some(section) = fresh.at_mut(&org.section)
+            {
+                section.groups.insert(key, known.clone());
+            } else {
+                let section = org.section.join("/");
+                unknown.push(format!("the org `{}` in `/Channel/{section}`", org.name));
             }
         }
         if self.consenters.is_empty() {
@@ -202,26 +222,11 @@ impl ConsenterElsewhere {
     /// This consenter in a channel's configuration.
     fn known(&self, group: &ConfigGroup) -> Option<smartbft::Consenter> {
         consenters(group).into_iter().find(|known| {
-            let address = format!("{}:{}", known.host, known.port);
-            (known.id, &known.msp_id) == (self.id, &self.msp_id)
-                && self.addresses.contains(&address)
+            known.id == self.id
+                && known.msp_id == self.msp_id
+                && self.addresses.contains(&known.address())
         })
     }
-}
-
-/// Why the definition of an org is missing, if it is, and the remedy if the org is the user's own.
-fn why_missing(org: &MemberOrg) -> Result<Option<(String, &'static str)>, Stop> {
-    let marked = "it is marked `SkipAsForeign`";
-    Ok(match &org.msp {
-        _ if org.foreign.is_some() => Some((marked.to_owned(), "remove `SkipAsForeign`")),
-        MspSource::Folder(dir) | MspSource::Idemix(dir)
-            if !Dir::anywhere(dir)?.is_dir(Path::new(""))? =>
-        {
-            let why = format!("its `MSPDir` `{}` was not found", dir.display());
-            Some((why, "correct `MSPDir`"))
-        }
-        MspSource::Folder(_) | MspSource::Org(_) | MspSource::Idemix(_) => None,
-    })
 }
 
 /// The first missing certificate of a consenter.
@@ -245,10 +250,10 @@ pub(super) fn key_in(
     msp_id: &str,
     name: &str,
 ) -> Option<String> {
-    let orgs = &group.at(section)?.groups;
-    let its = |(key, group): &(&String, &ConfigGroup)| match msp_id {
+    let orgs = group.groups_at(section);
+    let (key, _) = orgs.iter().find(|(key, group)| match msp_id {
         "" => *key == name,
         id => msp_id_of(group).is_some_and(|known| known == id),
-    };
-    orgs.iter().find(its).map(|(key, _)| key.clone())
+    })?;
+    Some(key.clone())
 }

@@ -22,11 +22,10 @@ use std::collections::BTreeSet;
 pub fn normalize(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &[String]) {
     // It has no effect after the channel's creation, so members should not need to sign a change.
     if let Some(consortium) = current.values.get("Consortium") {
-        let consortium = || consortium.clone();
         fresh
             .values
             .entry("Consortium".to_owned())
-            .or_insert_with(consortium);
+            .or_insert_with(|| consortium.clone());
     }
     consensus(current, fresh);
     normalize_elements(current, fresh, renewed);
@@ -102,9 +101,6 @@ fn msp(known: &MspConfig, fresh: MspConfig, renewed: &[String]) -> Option<MspCon
         .into_iter()
         .zip(msp.certificates_mut())
     {
-        let keys = |list: &[Vec<u8>]| -> BTreeSet<Vec<u8>> {
-            list.iter().map(|certificate| key_of(certificate)).collect()
-        };
         let added: Vec<bool> = fresh
             .iter()
             .map(|certificate| is_added && is_renewed(known, certificate))
@@ -128,6 +124,10 @@ fn msp(known: &MspConfig, fresh: MspConfig, renewed: &[String]) -> Option<MspCon
         config: msp.encode_to_vec(),
         ..fresh
     })
+}
+
+fn keys(certificates: &[Vec<u8>]) -> BTreeSet<Vec<u8>> {
+    certificates.iter().map(|pem| key_of(pem)).collect()
 }
 
 /// Whether a certificate is newer than all known ones with the same key. It may expire on the same
@@ -166,22 +166,22 @@ fn consensus(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     if list.is_empty() {
         return;
     }
-    let place = |consenter: &Consenter| {
-        let position = |is_it: fn(&Consenter, &Consenter) -> bool| {
-            known.iter().position(|known| is_it(known, consenter))
-        };
-        position(has_same_key).or_else(|| position(has_same_place))
-    };
     for consenter in &mut list {
-        if let Some(known) = place(consenter).map(|i| &known[i]) {
+        if let Some(known) = position(&known, consenter).map(|i| &known[i]) {
             let (client, server) = (&known.client_tls_cert, &known.server_tls_cert);
             keep(&[&known.identity], &mut consenter.identity);
             keep(&[client, server], &mut consenter.client_tls_cert);
             keep(&[server, client], &mut consenter.server_tls_cert);
         }
     }
-    list.sort_by_key(|consenter| place(consenter).unwrap_or(usize::MAX));
+    list.sort_by_key(|consenter| position(&known, consenter).unwrap_or(usize::MAX));
     replace_consenters(fresh, list);
+}
+
+/// Finds a consenter by its key, or else by its address or ID.
+fn position(list: &[Consenter], wanted: &Consenter) -> Option<usize> {
+    let by_key = list.iter().position(|known| has_same_key(known, wanted));
+    by_key.or_else(|| list.iter().position(|known| has_same_place(known, wanted)))
 }
 
 /// BFT identifies orderers by their signing certificate, Raft by their client certificate (fabric
@@ -197,7 +197,7 @@ fn has_same_key(one: &Consenter, other: &Consenter) -> bool {
 /// Consenters of BFT keep their IDs when their address changes.
 fn has_same_place(one: &Consenter, other: &Consenter) -> bool {
     if one.msp_id.is_empty() {
-        (&one.host, one.port) == (&other.host, other.port)
+        one.address() == other.address()
     } else {
         one.id == other.id
     }

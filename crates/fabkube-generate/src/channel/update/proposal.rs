@@ -7,9 +7,9 @@ use super::current::Current;
 use super::settings::{Setting, settings};
 use super::signing::Signable;
 use super::wanted::Wanted;
-use crate::channel::config::orgs::{msp_of, msp_version, sections};
+use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
 use crate::channel::config::policy::required;
-use crate::channel::config::trial::objections;
+use crate::channel::config::trial::{Known, objections};
 use crate::crypto::{Certificate, ChannelMsp};
 use fabkube_model::diag::{Code, Problem, Problems, alike_msp_ids};
 use fabkube_model::network::{PrincipalRole, Rule};
@@ -52,60 +52,27 @@ impl Review {
             .iter()
             .filter(|rule| !rule.is_signed_by(|msp_id| self.signers.contains(msp_id)))
             .collect();
-        let named = unmet.iter().flat_map(|rule| rule.msp_ids());
-        (!unmet.is_empty()).then(|| {
-            named
-                .filter(|msp_id| !self.signers.contains(*msp_id))
-                .collect()
-        })
+        if unmet.is_empty() {
+            return None;
+        }
+        let mut missing: BTreeSet<_> = unmet.iter().flat_map(|rule| rule.msp_ids()).collect();
+        missing.retain(|msp_id| !self.signers.contains(*msp_id));
+        Some(missing)
     }
 }
 
 impl Current {
     /// Compares an update with this configuration, and with the files if they define the channel.
     pub fn review(&self, proposal: &Signable, wanted: Option<&Wanted>) -> Standing {
-        let update = proposal.config_update();
-        let mut walk = Walk {
-            root: &self.group,
-            guards: Vec::new(),
-            outdated: None,
-        };
-        walk.check_read(&[], update.read_set.as_ref(), Some(&self.group));
-        let after = walk.group(
-            &[],
-            update.read_set.as_ref(),
-            &update.write_set.unwrap_or_default(),
-        );
+        let mut walk = Walk::new(&self.group);
+        let after = walk.apply(proposal);
         let changes = changes::between(&self.group, &after);
-        match walk.outdated {
-            _ if changes.is_empty() => return Standing::Done,
-            Some(path) => return Standing::Outdated(path),
-            None => {}
+        if changes.is_empty() {
+            return Standing::Done;
         }
-
-        let (old, new) = (settings(&self.group), settings(&after));
-        let changed = old.iter().filter(|(key, setting)| {
-            new.get(key)
-                .is_none_or(|new| new.digest != setting.digest || new.roots != setting.roots)
-        });
-        // A consenter with a new key stays.
-        let has_moved = |old: &Setting| {
-            !old.fact("address").is_empty()
-                && new
-                    .values()
-                    .any(|setting| setting.fact("address") == old.fact("address"))
-        };
-        let hazards = changed
-            .filter(|(_, setting)| !has_moved(setting))
-            .flat_map(|(key, old)| Setting::hazards(key, Some(old), new.get(key)));
-        let mut hazards: BTreeSet<_> = hazards.map(|hazard| hazard.to_string()).collect();
-
-        let (known, all) = (named_msp_ids(&self.group), named_msp_ids(&after));
-        let alike = alike_msp_ids(
-            all.iter().map(String::as_str),
-            known.iter().map(String::as_str),
-        );
-        hazards.extend(alike.into_iter().map(|problem| problem.message));
+        if let Some(path) = walk.outdated {
+            return Standing::Outdated(path);
+        }
 
         let files = wanted
             .map(|wanted| wanted.clone().with_new_keys(&self.group, &after))
@@ -118,10 +85,12 @@ impl Current {
             deviation.kind != ChangeKind::Reencoded
                 && changes.iter().any(|change| overlaps(change, deviation))
         });
+
+        let mut hazards = hazards(&self.group, &after);
         if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
         }
-        let objections = self.objections(&after, wanted.map_or(&Default::default(), Wanted::known));
+        let objections = self.objections(&after, wanted.map_or(&Known::default(), Wanted::known));
         hazards.extend(objections.doubts.into_values());
         Standing::Open(Review {
             fatal: objections.fatal,
@@ -135,14 +104,13 @@ impl Current {
 
     /// Whether a certificate is that of an administrator of a member.
     pub fn accepts(&self, msp_id: &str, certificate: &Certificate) -> bool {
-        let sections = sections(&self.group);
-        let orgs = sections
-            .iter()
-            .filter_map(|path| self.group.at(path))
-            .flat_map(|section| section.groups.values());
-        let roles = |msp: &_| ChannelMsp::new(msp, msp_version(&self.group)).roles(certificate);
-        orgs.filter_map(msp_of)
-            .any(|msp| msp.name == msp_id && roles(&msp).contains(&PrincipalRole::Admin))
+        all_orgs(&self.group)
+            .filter_map(msp_of)
+            .filter(|msp| msp.name == msp_id)
+            .any(|msp| {
+                let roles = ChannelMsp::new(&msp, msp_version(&self.group)).roles(certificate);
+                roles.contains(&PrincipalRole::Admin)
+            })
     }
 }
 
@@ -150,36 +118,40 @@ impl Wanted {
     /// The worst objection to an update, tried on the files in place of the running channel.
     pub fn doubt(&self, update: &Signable) -> Option<Problem> {
         let group = self.group();
-        let found = objections(Some(group), &applied(group, update), self.known());
-        let mut all = found.fatal.into_iter().chain(found.doubts.into_values());
-        let warning = |doubt| {
-            let message = format!(
-                "if `{}` is as in your files, then afterwards {doubt}",
-                update.channel
-            );
-            let help = "before you pass it on, try it on the running channel: `fabkube plan \
-                        --proposal FILE`";
-            Problem::new(Code::FK0439, message)
-                .at(update.place())
-                .help(help)
-        };
-        all.next().map(warning)
+        let found = objections(Some(group), &Walk::new(group).apply(update), self.known());
+        let doubt = found.fatal.or_else(|| found.doubts.into_values().next())?;
+        let channel = &update.channel;
+        let message = format!("if `{channel}` is as in your files, then afterwards {doubt}");
+        Some(Problem::new(Code::FK0439, message).at(update.place()).help(
+            "before you pass it on, try it on the running channel: `fabkube plan --proposal FILE`",
+        ))
     }
 }
 
-/// A configuration with the changes of an update, whatever its versions are.
-fn applied(root: &ConfigGroup, update: &Signable) -> ConfigGroup {
-    let update = update.config_update();
-    let mut walk = Walk {
-        root,
-        guards: Vec::new(),
-        outdated: None,
-    };
-    walk.group(
-        &[],
-        update.read_set.as_ref(),
-        &update.write_set.unwrap_or_default(),
-    )
+/// Why the change from one configuration to another needs consent.
+fn hazards(before: &ConfigGroup, after: &ConfigGroup) -> BTreeSet<String> {
+    let mut hazards = BTreeSet::new();
+    let new_settings = settings(after);
+    for (key, old) in &settings(before) {
+        let new = new_settings.get(key);
+        if new.is_some_and(|new| new.digest == old.digest && new.roots == old.roots) {
+            continue;
+        }
+        // A consenter that gets a new key at the same address is not removed.
+        let address = old.fact("address");
+        let mut addresses = new_settings.values().map(|new| new.fact("address"));
+        if address.is_empty() || !addresses.any(|new| new == address) {
+            let found = Setting::hazards(key, Some(old), new);
+            hazards.extend(found.iter().map(ToString::to_string));
+        }
+    }
+
+    let alike = alike_msp_ids(
+        named_msp_ids(after).iter().map(String::as_str),
+        named_msp_ids(before).iter().map(String::as_str),
+    );
+    hazards.extend(alike.into_iter().map(|problem| problem.message));
+    hazards
 }
 
 /// Whether two changes concern the same element, or one a group that contains the other.
@@ -204,42 +176,49 @@ struct Walk<'a> {
 /// The version and the `mod_policy` of an element.
 type Stamp<'a> = (u64, &'a str);
 
-impl Walk<'_> {
+impl<'a> Walk<'a> {
+    fn new(root: &'a ConfigGroup) -> Self {
+        Self {
+            root,
+            guards: Vec::new(),
+            outdated: None,
+        }
+    }
+
+    /// The configuration with the changes of an update, even if the update is outdated.
+    fn apply(&mut self, update: &Signable) -> ConfigGroup {
+        let update = update.config_update();
+        if let Some(read) = &update.read_set {
+            self.check_read(&[], read);
+        }
+        let written = update.write_set.unwrap_or_default();
+        self.group(&[], update.read_set.as_ref(), &written)
+    }
+
+    /// Remembers the first outdated element.
     fn note_outdated(&mut self, path: &[&str], key: &str) {
         let path = [&["/Channel"], path].concat().join("/");
         self.outdated
             .get_or_insert(format!("{path} {key}").trim_end().to_owned());
     }
 
-    fn check_read(
-        &mut self,
-        path: &[&str],
-        read: Option<&ConfigGroup>,
-        current: Option<&ConfigGroup>,
-    ) {
-        let Some(read) = read else { return };
+    fn check_read(&mut self, path: &[&str], read: &ConfigGroup) {
+        let current = self.root.at(path);
         let Some(current) = current.filter(|group| group.version == read.version) else {
             return self.note_outdated(path, "");
         };
-        let values = read.values.iter().filter(|(key, value)| {
-            current.values.get(*key).map(|known| known.version) != Some(value.version)
-        });
-        let policies = read.policies.iter().filter(|(key, policy)| {
-            current.policies.get(*key).map(|known| known.version) != Some(policy.version)
-        });
-        if let Some(key) = values
-            .map(|(key, _)| key)
-            .chain(policies.map(|(key, _)| key))
-            .next()
-        {
-            self.note_outdated(path, key);
+        for (key, value) in &read.values {
+            if current.values.get(key).map(|known| known.version) != Some(value.version) {
+                self.note_outdated(path, key);
+            }
+        }
+        for (key, policy) in &read.policies {
+            if current.policies.get(key).map(|known| known.version) != Some(policy.version) {
+                self.note_outdated(path, key);
+            }
         }
         for (name, group) in &read.groups {
-            self.check_read(
-                &[path, &[name.as_str()]].concat(),
-                Some(group),
-                current.groups.get(name),
-            );
+            self.check_read(&[path, &[name.as_str()]].concat(), group);
         }
     }
 
@@ -275,11 +254,8 @@ impl Walk<'_> {
             ..known.clone()
         };
         for (name, group) in &written.groups {
-            let group = self.group(
-                &[path, &[name.as_str()]].concat(),
-                read.groups.get(name),
-                group,
-            );
+            let path = [path, &[name.as_str()]].concat();
+            let group = self.group(&path, read.groups.get(name), group);
             after.groups.insert(name.clone(), group);
         }
 
@@ -296,12 +272,8 @@ impl Walk<'_> {
             .retain(|key, _| members.groups.contains_key(key));
         after.mod_policy.clone_from(&members.mod_policy);
         if is_written {
-            self.write(
-                path,
-                "",
-                current.map(|group| (group.version, &*group.mod_policy)),
-                written.version,
-            );
+            let old = current.map(|group| (group.version, &*group.mod_policy));
+            self.write(path, "", old, written.version);
         }
         after
     }
@@ -317,12 +289,7 @@ impl Walk<'_> {
         let mut after = known.clone();
         for (key, element) in written {
             let version = stamp(element).0;
-            if read
-                .get(key)
-                .map(stamp)
-                .map(|(read_version, _)| read_version)
-                != Some(version)
-            {
+            if read.get(key).is_none_or(|read| stamp(read).0 != version) {
                 self.write(path, key, known.get(key).map(stamp), version);
                 after.insert(key.clone(), element.clone());
             }

@@ -4,10 +4,10 @@
 use super::current::{ConsensusState, Current, Target};
 use super::wanted::Wanted;
 use super::{changes, checks};
-use crate::channel::config::consensus::{self, BFT, consenters};
+use crate::channel::config::consensus::{self, consenters, is_bft};
 use crate::channel::config::membership::Membership;
 use crate::channel::config::orgs::msp_of;
-use crate::channel::config::policy::required;
+use crate::channel::config::policy::{out_of, required};
 use crate::channel::inspect::summary::{Facts, REVOKED, digest, is_revocation};
 use crate::crypto::{MspFolder, Revocations, Trusted, key_fingerprint};
 use fabkube_model::diag::{Code, Problem, Problems};
@@ -175,8 +175,8 @@ impl Setting {
         }
     }
 
-    /// For an MSP: whether another version of it has revoked more. Nothing of a CA is valid that
-    /// this version no longer has.
+    /// For an MSP: whether an older version has revoked more. Revocations by a CA that this version
+    /// has dropped do not count, because all certificates of that CA are invalid.
     pub fn lacks_revocations_of(&self, old: &Self) -> bool {
         let is_dropped = |ca: &String| old.roots.contains(ca) && !self.roots.contains(ca);
         old.facts.keys().any(|fact| {
@@ -211,19 +211,19 @@ impl Current {
         if let Ok(target) = &target {
             checks::report_refused_structure(self, target, &mut problems);
         }
-        let (Ok(target), false) = (target, problems.has_errors()) else {
-            return Err(problems.iter().cloned().collect());
+        let target = match target {
+            Ok(target) if !problems.has_errors() => target,
+            _ => return Err(problems.iter().cloned().collect()),
         };
 
         let objections = self.objections(&target.group, &target.known);
         if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
-            let lines = changes::between(&self.group, &target.group).into_iter();
-            let lines: String = lines
-                .map(|change| format!("\n{}", change.to_string().trim_start()))
-                .collect();
-            return Err(vec![
-                refusal.help(format!("correct configtx.yaml, which changes:{lines}")),
-            ]);
+            let mut help = "correct configtx.yaml, which changes:".to_owned();
+            for change in changes::between(&self.group, &target.group) {
+                help.push('\n');
+                help.push_str(change.to_string().trim_start());
+            }
+            return Err(vec![refusal.help(help)]);
         }
 
         let state = consensus::of_channel(&self.group).unwrap_or_default().state;
@@ -231,15 +231,12 @@ impl Current {
             (settings(&self.group), Membership::of_group(&self.group));
         let replaced = replaced_keys(&self.group, &target.group);
         for (new, old) in &replaced {
-            let key =
-                |tls_key: &String| SettingKey::new(&["Orderer"], Part::Consenter(tls_key.clone()));
-            let setting = running.remove(&key(old));
-            running.extend(setting.map(|setting| (key(new), setting)));
-            let listed = membership
-                .consenters
-                .iter_mut()
-                .filter(|consenter| *consenter == old);
-            listed.for_each(|consenter| consenter.clone_from(new));
+            if let Some(setting) = running.remove(&consenter_key(old.clone())) {
+                running.insert(consenter_key(new.clone()), setting);
+            }
+            for key in membership.consenters.iter_mut().filter(|key| *key == old) {
+                key.clone_from(new);
+            }
         }
         Ok(Comparison {
             running,
@@ -255,13 +252,10 @@ impl Current {
     /// Reports MSPs that would lose a revocation.
     pub fn check_revocations(&self, target: &Target, problems: &mut Problems) {
         let wanted = settings(&target.group);
-        for (key, old) in settings(&self.group)
-            .iter()
-            .filter(|(key, _)| key.is_value("MSP"))
-        {
-            if wanted
-                .get(key)
-                .is_some_and(|new| new.lacks_revocations_of(old))
+        for (key, old) in &settings(&self.group) {
+            if key.is_value("MSP")
+                && let Some(new) = wanted.get(key)
+                && new.lacks_revocations_of(old)
             {
                 let message = format!("the update would undo a revocation of `{}`", old.fact("ID"));
                 let help = "get the newest files of its folder `msp/crls`; to undo the \
@@ -281,13 +275,8 @@ pub(super) fn replaced_keys(
     current: &ConfigGroup,
     target: &ConfigGroup,
 ) -> BTreeMap<String, String> {
-    let [old, new] = [current, target].map(|group| {
-        let entry = |consenter: Consenter| (tls_key(&consenter), (consenter.host, consenter.port));
-        consenters(group)
-            .into_iter()
-            .map(entry)
-            .collect::<BTreeMap<_, _>>()
-    });
+    let old = addresses_by_key(current);
+    let new = addresses_by_key(target);
     let added = new.iter().filter(|(key, _)| !old.contains_key(*key));
     let pairs = added.filter_map(|(key, address)| {
         let (former, _) = old.iter().find(|(old_key, old_address)| {
@@ -298,6 +287,17 @@ pub(super) fn replaced_keys(
     pairs.collect()
 }
 
+fn addresses_by_key(group: &ConfigGroup) -> BTreeMap<String, String> {
+    consenters(group)
+        .iter()
+        .map(|consenter| (tls_key(consenter), consenter.address()))
+        .collect()
+}
+
+fn consenter_key(tls_key: String) -> SettingKey {
+    SettingKey::new(&["Orderer"], Part::Consenter(tls_key))
+}
+
 /// The default is a majority (fabric `core/chaincode/lifecycle/lifecycle.go`,
 /// LifecycleEndorsementPolicyAsBytes).
 fn commit_policy(root: &ConfigGroup) -> Rule {
@@ -305,16 +305,12 @@ fn commit_policy(root: &ConfigGroup) -> Rule {
     if application.is_some_and(|group| group.policies.contains_key("LifecycleEndorsement")) {
         return required(root, &["Application"], "LifecycleEndorsement");
     }
-    let orgs = application
-        .into_iter()
-        .flat_map(|group| group.groups.keys());
-    let rules: Vec<_> = orgs
+    let rules: Vec<_> = root
+        .groups_at(&["Application"])
+        .keys()
         .map(|org| required(root, &["Application", org], "Readers"))
         .collect();
-    Rule::OutOf {
-        n: u32::try_from(rules.len() / 2 + 1).unwrap_or(u32::MAX),
-        rules,
-    }
+    out_of(rules.len() / 2 + 1, rules)
 }
 
 pub(super) fn settings(root: &ConfigGroup) -> Settings {
@@ -323,27 +319,23 @@ pub(super) fn settings(root: &ConfigGroup) -> Settings {
 
     let orderer = root.at(&["Orderer"]).map(|group| &group.values);
     let list = orderer.and_then(|values| values.get("Orderers").or(values.get("ConsensusType")));
-    let guard = required(
-        root,
-        &["Orderer"],
-        list.map_or("", |value| &value.mod_policy),
-    );
+    let mod_policy = list.map_or("", |value| &value.mod_policy);
+    let guard = required(root, &["Orderer"], mod_policy);
     for consenter in consenters(root) {
         let certificates = [
             &*consenter.client_tls_cert,
             &consenter.server_tls_cert,
             &consenter.identity,
         ];
-        let address = format!("{}:{}", consenter.host, consenter.port);
         let mut facts = Facts::from([
-            ("address".to_owned(), address),
+            ("address".to_owned(), consenter.address()),
             ("certificates".to_owned(), digest(&certificates.concat())),
         ]);
         if !consenter.msp_id.is_empty() {
             let id = format!("{} of {}", consenter.id, consenter.msp_id);
             facts.insert("ID".to_owned(), id);
         }
-        let key = SettingKey::new(&["Orderer"], Part::Consenter(tls_key(&consenter)));
+        let key = consenter_key(tls_key(&consenter));
         all.insert(key, Setting::new(facts, guard.clone()));
     }
     all
@@ -361,7 +353,9 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
             facts.retain(|name, _| name != "state" && !name.starts_with("consenter "));
         }
         let mut setting = setting(facts, &value.mod_policy);
-        if let Some(msp) = (key == "MSP").then(|| msp_of(group)).flatten() {
+        if key == "MSP"
+            && let Some(msp) = msp_of(group)
+        {
             let roots = msp.root_certs.iter().chain(&msp.tls_root_certs);
             setting.roots = roots
                 .flat_map(|pem| Trusted::all("", pem))
@@ -376,12 +370,12 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
         add(Part::Value(key.clone()), setting);
     }
 
-    let is_bft = || consensus::of_channel(root).is_some_and(|consensus| consensus.r#type == BFT);
     for (name, policy) in &group.policies {
-        let text = match name == "BlockValidation" && is_bft() {
-            // It changes with each consenter.
-            true => "a quorum of the consenters".to_owned(),
-            false => changes::policy(policy.policy.as_ref()),
+        let text = if name == "BlockValidation" && is_bft(root) {
+            // The policy itself changes with each consenter, and is not a difference of its own.
+            "a quorum of the consenters".to_owned()
+        } else {
+            changes::policy(policy.policy.as_ref())
         };
         let facts = Facts::from([(String::new(), text)]);
         add(

@@ -3,7 +3,7 @@
 
 use super::checks::named_msp_ids;
 use crate::channel::config::block::{Stamp, now, payload, transaction};
-use crate::channel::config::orgs::{msp_of, sections};
+use crate::channel::config::orgs::{all_orgs, msp_of};
 use crate::channel::config::update_file::{self, Wrapping};
 use crate::channel::file::file_bytes;
 use crate::channel::inspect::inspection::Inspection;
@@ -112,13 +112,15 @@ impl Signable {
 
     /// Takes the signatures of another copy. Returns false if that is another update.
     pub fn merge(&mut self, other: &Self) -> bool {
-        let is_same = self.update.config_update == other.update.config_update;
-        for signature in other.update.signatures.iter().filter(|_| is_same) {
+        if self.update.config_update != other.update.config_update {
+            return false;
+        }
+        for signature in &other.update.signatures {
             if !self.update.signatures.contains(signature) {
                 self.update.signatures.push(signature.clone());
             }
         }
-        is_same
+        true
     }
 
     /// The MSP IDs of the signers whose signatures are right, and whom `accepts` accepts.
@@ -134,16 +136,12 @@ impl Signable {
 
     /// Whether an identity has already signed.
     pub fn is_signed_by(&self, identity: &SigningIdentity) -> bool {
-        let is_its = |known: SerializedIdentity| {
+        let mut signers = self.update.signatures.iter().filter_map(creator);
+        signers.any(|known| {
             known.mspid == identity.msp_id()
                 && Certificate::parse(&known.id_bytes)
                     .is_ok_and(|certificate| certificate.is_same_as(identity.certificate()))
-        };
-        self.update
-            .signatures
-            .iter()
-            .filter_map(creator)
-            .any(is_its)
+        })
     }
 
     /// Refuses to give NodeOUs to an org whose administrator has no role yet. Its nodes have none
@@ -154,12 +152,7 @@ impl Signable {
         problems: &mut Problems,
     ) -> Result<(), Stop> {
         let group = self.config_update().write_set.unwrap_or_default();
-        let sections = sections(&group);
-        let sections = sections.iter().filter_map(|section| group.at(section));
-        for org in sections.flat_map(|section| section.groups.values()) {
-            let Some(mut msp) = msp_of(org) else {
-                continue;
-            };
+        for mut msp in all_orgs(&group).filter_map(msp_of) {
             let mut own = identities.iter().rev();
             let Some(admin) = own.find(|identity| identity.msp_id() == msp.name) else {
                 continue;

@@ -3,11 +3,11 @@
 //! `orderer/consensus/etcdraft/membership.go`). BFT accepts any number, but a channel stops
 //! if too many of them do not run yet, so they are also added one by one.
 
-use crate::channel::config::consensus::{consenters, of_channel, replace_consenters};
-use fabric_proto::configtx::ConfigGroup;
-use fabric_proto::smartbft::Consenter;
+use crate::channel::config::consensus::{consenters, replace_consenters, orderer_type};
+use fabric_proto::configtx::{ConfigGroup};
+use fabric_proto::smartbft::{Consenter};
 
-/// What happens to one consenter. Such changes run in this order, which keeps as many votes as possible.
+/// What happens to one consenter. Changes run in this order, which keeps the most votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConsenterChange {
     Add,
@@ -23,13 +23,11 @@ pub enum ConsenterChange {
 /// Consenters are added before others are removed, so that there is always a majority. A consenter
 /// with a new certificate at its old address takes one step, as Fabric rotates certificates.
 pub(super) fn steps(current: &ConfigGroup, target: ConfigGroup) -> Vec<ConfigGroup> {
-    let consensus = |group| of_channel(group).map(|consensus| consensus.r#type);
     let mut steps = Vec::new();
-    if consensus(current) == consensus(&target) {
+    if orderer_type(current) == orderer_type(&target) {
         let mut with_leaving = target.clone();
         if let Some(orderer) = with_leaving.groups.get_mut("Orderer") {
-            let known = current.at(&["Orderer"]).into_iter();
-            for (name, org) in known.flat_map(|orderer| &orderer.groups) {
+            for (name, org) in current.groups_at(&["Orderer"]) {
                 orderer
                     .groups
                     .entry(name.clone())
@@ -46,50 +44,49 @@ pub(super) fn steps(current: &ConfigGroup, target: ConfigGroup) -> Vec<ConfigGro
     steps
 }
 
-/// BFT identifies consenters by their IDs, Raft by their certificates.
-fn is_same(one: &Consenter, other: &Consenter) -> bool {
-    if one.msp_id.is_empty() {
-        one.client_tls_cert == other.client_tls_cert
-    } else {
-        (one.id, &one.msp_id) == (other.id, &other.msp_id)
-    }
+/// Finds a consenter in a list. BFT identifies consenters by their IDs, Raft by their certificates.
+fn position(list: &[Consenter], wanted: &Consenter) -> Option<usize> {
+    list.iter().position(|known| {
+        if known.msp_id.is_empty() {
+            known.client_tls_cert == wanted.client_tls_cert
+        } else {
+            known.id == wanted.id && known.msp_id == wanted.msp_id
+        }
+    })
 }
 
-/// Whether a Raft consenter has the address of another one, and so replaces it.
-fn is_at(one: &Consenter, other: &Consenter) -> bool {
-    one.msp_id.is_empty() && (&one.host, one.port) == (&other.host, other.port)
+/// Finds the Raft consenter that a new one would replace, because it has the same address.
+fn position_by_address(list: &[Consenter], new: &Consenter) -> Option<usize> {
+    list.iter()
+        .position(|known| known.msp_id.is_empty() && known.address() == new.address())
 }
 
 /// The lists of consenters between the old and the new one.
 fn memberships(old: &[Consenter], new: &[Consenter]) -> Vec<Vec<Consenter>> {
-    let has = |list: &[Consenter], consenter: &Consenter| {
-        list.iter().any(|known| is_same(known, consenter))
-    };
-    let at = |list: &[Consenter], consenter: &Consenter| {
-        list.iter().position(|known| is_at(known, consenter))
-    };
-    // Remaining consenters get all their changes in the first step.
-    let newest = old.iter().map(|known| {
-        let new = new.iter().find(|new| is_same(new, known));
-        new.unwrap_or(known).clone()
-    });
-    let mut list: Vec<Consenter> = newest.collect();
-    let mut lists = Vec::new();
-    let is_rotated = |consenter: &Consenter| at(old, consenter).is_some_and(|i| !has(new, &old[i]));
-    let coming = new.iter().filter(|consenter| !has(old, consenter));
-    let coming = coming.map(|consenter| match is_rotated(consenter) {
-        true => (ConsenterChange::Replace, consenter),
-        false => (ConsenterChange::Add, consenter),
-    });
-    let leaving = old.iter().filter(|consenter| !has(new, consenter));
-    let mut changes: Vec<_> = coming
-        .chain(leaving.map(|consenter| (ConsenterChange::Remove, consenter)))
-        .collect();
+    let mut changes = Vec::new();
+    for consenter in new.iter().filter(|new| position(old, new).is_none()) {
+        let change = match position_by_address(old, consenter) {
+            Some(i) if position(new, &old[i]).is_none() => ConsenterChange::Replace,
+            _ => ConsenterChange::Add,
+        };
+        changes.push((change, consenter));
+    }
+    let mut list = Vec::new();
+    for consenter in old {
+        if let Some(i) = position(new, consenter) {
+            // Remaining consenters get all their changes in the first step.
+            list.push(new[i].clone());
+        } else {
+            list.push(consenter.clone());
+            changes.push((ConsenterChange::Remove, consenter));
+        }
+    }
     changes.sort_by_key(|(change, _)| *change);
 
+    let mut lists = Vec::new();
     for (change, consenter) in changes {
-        let same = list.iter().position(|known| is_same(known, consenter));
-        match (change, at(&list, consenter), same) {
+        let same = position(&list, consenter);
+        match (change, position_by_address(&list, consenter), same) {
             (ConsenterChange::Add, ..) => list.push(consenter.clone()),
             (ConsenterChange::Replace, Some(i), _) => list[i] = consenter.clone(),
             (ConsenterChange::Remove, _, Some(i)) => _ = list.remove(i),

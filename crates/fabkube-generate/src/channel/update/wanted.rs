@@ -4,18 +4,18 @@
 
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
-use super::normalize;
-use crate::channel::config::consensus::{consenters, of_channel, replace_consenters};
+use super::{normalize};
+use crate::channel::config::consensus::{consenters, replace_consenters, orderer_type};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
 use crate::channel::config::trial::{Known, Places};
-use crate::channel::encode::groups;
-use crate::channel::encode::input::Encoding;
-use crate::channel::encode::known::known;
+use crate::channel::encode::{groups};
+use crate::channel::encode::input::{Encoding};
+use crate::channel::encode::known::{known};
 use crate::crypto::{Certificate, MspFolder, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::{Beginning, Channel, Network, Node, Role};
-use fabric_proto::configtx::ConfigGroup;
-use prost::Message;
+use fabkube_model::network::{Beginning, Channel, Network, Role};
+use fabric_proto::configtx::{ConfigGroup};
+use prost::{Message};
 
 /// The first field of the file. A change of the format needs a new number.
 const KIND: &str = "fabkube channel 1";
@@ -105,24 +105,20 @@ impl Wanted {
         if keeps_root && channel.config.orderer_orgs().is_empty() {
             group.groups.remove("Orderer");
         }
-        let orderers = encoding
-            .network
+        let network = encoding.network;
+        let consenter_keys = network
             .nodes()
-            .filter(|node| node.role == Role::Orderer);
-        let key = |node: &Node| key_of(&encoding.public.node(node.id).tls.certificate.pem);
+            .filter(|node| node.role == Role::Orderer)
+            .map(|node| key_of(&encoding.public.node(node.id).tls.certificate.pem))
+            .collect();
         let content = Content {
             kind: KIND.to_owned(),
             channel: channel.name.clone(),
             group,
             elsewhere,
             keeps_root,
-            own: encoding
-                .network
-                .orgs
-                .iter()
-                .map(|org| org.msp_id.clone())
-                .collect::<Vec<_>>(),
-            consenter_keys: orderers.map(key).collect(),
+            own: network.orgs.iter().map(|org| org.msp_id.clone()).collect(),
+            consenter_keys,
             known: known(channel, encoding),
         };
         Ok(Self {
@@ -182,20 +178,13 @@ impl Wanted {
     /// certificate does not count: with an old export, a proposal that brings back a leaked key
     /// would match the files.
     pub(super) fn with_new_keys(mut self, current: &ConfigGroup, proposed: &ConfigGroup) -> Self {
-        let start = |pem: &[u8]| {
-            Certificate::parse(pem)
-                .ok()
-                .map(|certificate| certificate.not_before)
-        };
+        let start = |pem: &[u8]| Some(Certificate::parse(pem).ok()?.not_before);
         let known = consenters(current);
         for new in consenters(proposed) {
             let key = key_of(&new.server_tls_cert);
-            let old = known
-                .iter()
-                .find(|consenter| (&consenter.host, consenter.port) == (&new.host, new.port));
-            let old = old.map(|consenter| &consenter.server_tls_cert);
-            if old
-                .is_some_and(|old| key_of(old) != key && start(old) <= start(&new.server_tls_cert))
+            if let Some(old) = known.iter().find(|old| old.address() == new.address())
+                && key_of(&old.server_tls_cert) != key
+                && start(&old.server_tls_cert) <= start(&new.server_tls_cert)
             {
                 self.content.consenter_keys.push(key);
             }
@@ -263,26 +252,22 @@ fn keep_other_companies(
                     .is_some_and(|id| !own.contains(&id) && msp_id_of(known) == Some(id))
             {
                 org.clone_from(known);
-                others.extend(msp_of(known).filter(|_| path == ["Orderer"]));
+                if path == ["Orderer"] {
+                    others.extend(msp_of(known));
+                }
             }
         }
     }
 
-    let consensus = |group| of_channel(group).map(|consensus| consensus.r#type);
-    if others.is_empty() || consensus(current) != consensus(fresh) {
+    if others.is_empty() || orderer_type(current) != orderer_type(fresh) {
         return;
     }
     let others: Vec<_> = others.iter().map(MspFolder::of_channel).collect();
     let mut list = consenters(fresh);
     for known in consenters(current) {
-        let certificate = Certificate::parse(&known.server_tls_cert);
-        if certificate.is_ok_and(|certificate| {
-            others
-                .iter()
-                .any(|msp| msp.has_issued(&certificate, Usage::Tls))
-        }) && let Some(same) = list
-            .iter_mut()
-            .find(|consenter| (&consenter.host, consenter.port) == (&known.host, known.port))
+        if let Ok(certificate) = Certificate::parse(&known.server_tls_cert)
+            && others.iter().any(|msp| msp.has_issued(&certificate, Usage::Tls))
+            && let Some(same) = list.iter_mut().find(|new| new.address() == known.address())
             // Another company can add any TLS CA to its MSP.
             && !consenter_keys.contains(&key_of(&same.server_tls_cert))
         {

@@ -1,22 +1,16 @@
 //! The identities that act in a channel, and Fabric's evaluation of policies with them.
 
-use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, sections};
-use crate::channel::config::policy::find;
+use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
+use crate::channel::config::policy::{find, read_policy};
 use crate::crypto::{Certificate, ChannelMsp};
-use fabkube_model::network::{ImplicitRule, PrincipalRole};
-use fabric_proto::configtx::ConfigGroup;
-use fabric_proto::msp::{
-    MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,
-    PRINCIPAL_ROLE, SerializedIdentity,
-};
-use fabric_proto::policies::{
-    ImplicitMetaPolicy, POLICY_IMPLICIT_META, POLICY_SIGNATURE, SignaturePolicy,
-    SignaturePolicyEnvelope,
-};
-use prost::Message;
+use fabkube_model::network::{PrincipalRole, Policy};
+use fabric_proto::configtx::{ConfigGroup};
+use fabric_proto::msp::{MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT, PRINCIPAL_ROLE, SerializedIdentity};
+use fabric_proto::policies::{POLICY_SIGNATURE, SignaturePolicy, SignaturePolicyEnvelope};
+use prost::{Message};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many identities of each kind an organization may have at most, for all that fabkube knows.
+/// How many identities of each kind [`Assumption::Generous`] gives an organization.
 const MANY: usize = 8;
 
 /// What a project knows about those who use a channel. It contains no secrets.
@@ -81,107 +75,109 @@ pub(super) struct Cast<'a> {
     actors: Vec<Actor>,
 }
 
+/// An organization in a configuration. It can be in several sections.
+struct Member<'a> {
+    group: &'a ConfigGroup,
+    /// The kinds of identities that act for it.
+    kinds: BTreeSet<Kind>,
+}
+
 impl<'a> Cast<'a> {
     pub fn new(root: &'a ConfigGroup, known: &[Identity]) -> Self {
-        let mut members = BTreeMap::<_, (_, Vec<_>)>::new();
-        for path in sections(root) {
-            let node = if path[0] == "Orderer" {
-                Kind::Orderer
-            } else {
-                Kind::Peer
-            };
-            for org in root
-                .at(&path)
-                .into_iter()
-                .flat_map(|section| section.groups.values())
-            {
-                let member = members.entry(msp_id_of(org).unwrap_or_default());
-                member
-                    .or_insert((org, vec![Kind::Client, Kind::Admin]))
-                    .1
-                    .push(node);
-            }
+        let mut members = BTreeMap::new();
+        for (path, group) in orgs_with_paths(root) {
+            let msp_id = msp_id_of(group).unwrap_or_default();
+            let member = members.entry(msp_id).or_insert(Member {
+                group,
+                kinds: [Kind::Client, Kind::Admin].into(),
+            });
+            member.kinds.insert(match path[0].as_str() {
+                "Orderer" => Kind::Orderer,
+                _ => Kind::Peer,
+            });
         }
 
-        let (mut actors, mut others) = (Vec::new(), BTreeSet::new());
-        for (msp_id, (org, kinds)) in members {
-            let config = msp_of(org);
-            let msp = config
-                .as_ref()
-                .map(|config| ChannelMsp::new(config, msp_version(root)));
-            let own: Vec<_> = known
-                .iter()
-                .filter(|identity| identity.msp_id == msp_id)
-                .collect();
-            for kind in kinds.into_iter().collect::<BTreeSet<_>>() {
-                let actor = |roles, certificate, exists_if| Actor {
-                    msp_id: msp_id.clone(),
-                    kind,
-                    roles,
-                    certificate,
-                    exists_if,
-                };
-                let of_kind = own.iter().filter(|identity| identity.kind() == kind);
-                let mut certificates: Vec<_> = of_kind
-                    .flat_map(|identity| Certificate::parse(&identity.certificate))
-                    .collect();
-                if certificates.is_empty() {
-                    let roles = |assumption| assumed_roles(msp.as_ref(), kind, assumption);
-                    actors.extend(
-                        own.is_empty()
-                            .then(|| actor(roles(Assumption::Usual), None, Assumption::Usual)),
-                    );
-                    actors.extend(vec![
-                        actor(
-                            roles(Assumption::Generous),
-                            None,
-                            Assumption::Generous
-                        );
-                        MANY
-                    ]);
-                }
-                // Somebody has the keys of the administrators that an MSP lists.
-                let listed = config
-                    .iter()
-                    .flat_map(|config| &config.admins)
-                    .flat_map(|pem| Certificate::parse(pem));
-                let is_new = |admin: &Certificate| {
-                    certificates
-                        .iter()
-                        .all(|own| own.key_fingerprint != admin.key_fingerprint)
-                };
-                let listed: Vec<_> = listed
-                    .filter(|admin| kind == Kind::Admin && !own.is_empty() && is_new(admin))
-                    .collect();
-                let count = certificates.len();
-                certificates.extend(listed);
-                for (index, certificate) in certificates.into_iter().enumerate() {
-                    let roles = msp.iter().flat_map(|msp| msp.roles(&certificate)).collect();
-                    let exists_if = if index < count {
-                        Assumption::Nothing
-                    } else {
-                        Assumption::Generous
-                    };
-                    actors.push(actor(roles, Some(certificate), exists_if));
-                }
-            }
-            others.extend(own.is_empty().then_some(msp_id));
-        }
-        Self {
+        let mut cast = Self {
             root,
-            others,
-            actors,
+            others: BTreeSet::new(),
+            actors: Vec::new(),
+        };
+        for (msp_id, member) in &members {
+            cast.add_member(msp_id, member, known);
+        }
+        cast
+    }
+
+    /// Adds the identities of a member that the project has, and those that may exist elsewhere.
+    fn add_member(&mut self, msp_id: &str, member: &Member<'_>, known: &[Identity]) {
+        let config = msp_of(member.group);
+        let msp = config
+            .as_ref()
+            .map(|config| ChannelMsp::new(config, msp_version(self.root)));
+        let own: Vec<_> = known
+            .iter()
+            .filter(|known| known.msp_id == msp_id)
+            .collect();
+        if own.is_empty() {
+            self.others.insert(msp_id.to_owned());
+        }
+
+        for &kind in &member.kinds {
+            let actor = |certificate: Option<Certificate>, exists_if| Actor {
+                msp_id: msp_id.to_owned(),
+                kind,
+                roles: match &certificate {
+                    Some(certificate) => {
+                        msp.iter().flat_map(|msp| msp.roles(certificate)).collect()
+                    }
+                    None => assumed_roles(msp.as_ref(), kind, exists_if),
+                },
+                certificate,
+                exists_if,
+            };
+            let certificates: Vec<_> = own
+                .iter()
+                .filter(|identity| identity.kind() == kind)
+                .flat_map(|identity| Certificate::parse(&identity.certificate))
+                .collect();
+            // Somebody has the keys of the administrators that an MSP lists.
+            let listed = match &config {
+                Some(config) if kind == Kind::Admin && !own.is_empty() => {
+                    with_other_keys(&config.admins, &certificates)
+                }
+                _ => Vec::new(),
+            };
+
+            let actors = &mut self.actors;
+            if own.is_empty() {
+                actors.push(actor(None, Assumption::Usual));
+            }
+            if certificates.is_empty() {
+                actors.extend(vec![actor(None, Assumption::Generous); MANY]);
+            }
+            for certificate in certificates {
+                actors.push(actor(Some(certificate), Assumption::Nothing));
+            }
+            for certificate in listed {
+                actors.push(actor(Some(certificate), Assumption::Generous));
+            }
         }
     }
 
-    /// Those of these kinds who exist under an assumption.
+    /// The actors of these kinds that exist under an assumption.
     pub fn actors(&self, kinds: &[Kind], assumption: Assumption) -> Vec<&Actor> {
-        let exists = |actor: &&Actor| [Assumption::Nothing, assumption].contains(&actor.exists_if);
         self.actors
             .iter()
-            .filter(exists)
+            .filter(|actor| [Assumption::Nothing, assumption].contains(&actor.exists_if))
             .filter(|actor| kinds.contains(&actor.kind))
             .collect()
+    }
+
+    /// Whether the signature of one actor satisfies all these policies.
+    pub fn permits(&self, actor: &Actor, policies: &[&str]) -> bool {
+        policies
+            .iter()
+            .all(|policy| self.satisfies(&[actor], &[], policy))
     }
 
     /// Whether the signatures of `signers` satisfy a policy. `name` is absolute, or relative to the
@@ -190,31 +186,32 @@ impl<'a> Cast<'a> {
         let Some((group, policy)) = find(self.root, path, name) else {
             return false;
         };
-        match policy.r#type {
-            POLICY_SIGNATURE => SignaturePolicyEnvelope::decode(&*policy.value)
-                .is_ok_and(|policy| signs(signers, &policy)),
-            // fabric `common/policies/implicitmeta.go`.
-            POLICY_IMPLICIT_META => ImplicitMetaPolicy::decode(&*policy.value).is_ok_and(|meta| {
-                let below: Vec<_> = self
-                    .root
-                    .at(&group)
-                    .into_iter()
-                    .flat_map(|found| found.groups.keys())
-                    .collect();
-                // A path in place of a name could refer to this policy again.
-                let holds = |key: &&&String| {
-                    !meta.sub_policy.contains('/')
-                        && self.satisfies(signers, &[&group[..], &[key]].concat(), &meta.sub_policy)
-                };
-                let rules = [ImplicitRule::Any, ImplicitRule::All, ImplicitRule::Majority];
-                let rule = rules.into_iter().find(|rule| *rule as i32 == meta.rule);
-                rule.is_some_and(|rule| {
-                    below.iter().filter(holds).count() >= rule.needed(below.len())
-                })
-            }),
-            _ => false,
+        if policy.r#type == POLICY_SIGNATURE {
+            return SignaturePolicyEnvelope::decode(&*policy.value)
+                .is_ok_and(|policy| signs(signers, &policy));
         }
+
+        // fabric `common/policies/implicitmeta.go`.
+        let Some(Policy::ImplicitMeta { rule, sub_policy }) = read_policy(policy) else {
+            return false;
+        };
+        let below = self.root.groups_at(&group);
+        let satisfied = below.keys().filter(|key| {
+            // A path in place of a name could refer to this policy again.
+            !sub_policy.contains('/')
+                && self.satisfies(signers, &[&group[..], &[key]].concat(), &sub_policy)
+        });
+        satisfied.count() >= rule.needed(below.len())
     }
+}
+
+/// The certificates in `pems` whose keys are not among those of `known`.
+fn with_other_keys(pems: &[Vec<u8>], known: &[Certificate]) -> Vec<Certificate> {
+    let keys: Vec<_> = known.iter().map(|known| &known.key_fingerprint).collect();
+    pems.iter()
+        .flat_map(|pem| Certificate::parse(pem))
+        .filter(|certificate| !keys.contains(&&certificate.key_fingerprint))
+        .collect()
 }
 
 /// `msp` is `None` for Idemix, whose credentials state their roles.
@@ -231,14 +228,13 @@ fn assumed_roles(
         // Before Fabric 1.4.3, there was no role for them.
         Kind::Orderer => (Orderer, &[Client, Peer]),
     };
-    let possible = possible
-        .iter()
-        .copied()
-        .filter(|_| assumption == Assumption::Generous);
-    let roles = possible
-        .chain([usual])
-        .filter(|role| *role == Admin || msp.is_none_or(|msp| msp.defines(*role)));
-    roles.chain([Member]).collect()
+    let mut roles = BTreeSet::from([usual]);
+    if assumption == Assumption::Generous {
+        roles.extend(possible);
+    }
+    roles.retain(|role| *role == Admin || msp.is_none_or(|msp| msp.defines(*role)));
+    roles.insert(Member);
+    roles
 }
 
 /// Whether the signatures of `signers` satisfy a signature policy.
@@ -254,13 +250,15 @@ pub(super) fn signs(signers: &[&Actor], policy: &SignaturePolicyEnvelope) -> boo
 /// principal already holds (fabric `common/cauthdsl/cauthdsl.go`).
 fn consume(rule: &SignaturePolicy, principals: &[MspPrincipal], unused: &mut Vec<&Actor>) -> bool {
     if let Some(gate) = &rule.n_out_of {
-        let holds = |rule: &&SignaturePolicy| {
+        let mut satisfied = 0;
+        for rule in &gate.rules {
             let mut left = unused.clone();
-            consume(rule, principals, &mut left)
-                .then(|| *unused = left)
-                .is_some()
-        };
-        return gate.rules.iter().filter(holds).count() >= usize::try_from(gate.n).unwrap_or(0);
+            if consume(rule, principals, &mut left) {
+                *unused = left;
+                satisfied += 1;
+            }
+        }
+        return satisfied >= gate.n;
     }
     let principal = rule
         .signed_by
@@ -273,11 +271,9 @@ fn consume(rule: &SignaturePolicy, principals: &[MspPrincipal], unused: &mut Vec
 impl Actor {
     /// A consenter of BFT, whose certificate the configuration has.
     pub fn consenter(root: &ConfigGroup, msp_id: &str, pem: &[u8]) -> Self {
-        let orgs = root
-            .at(&["Orderer"])
-            .into_iter()
-            .flat_map(|section| section.groups.values());
-        let config = orgs.filter_map(msp_of).find(|config| config.name == msp_id);
+        let config = orgs_in(root, "Orderer")
+            .filter_map(msp_of)
+            .find(|config| config.name == msp_id);
         let certificate = Certificate::parse(pem).ok();
         let both = config.as_ref().zip(certificate.as_ref());
         let roles = both.map(|(config, certificate)| {
@@ -293,7 +289,8 @@ impl Actor {
     }
 
     fn is(&self, principal: &MspPrincipal) -> bool {
-        let (bytes, own) = (&*principal.principal, self.certificate.as_ref());
+        let bytes = principal.principal.as_slice();
+        let own = self.certificate.as_ref();
         let may_be_anyone = own.is_none() && self.exists_if == Assumption::Generous;
         let fits = match principal.principal_classification {
             PRINCIPAL_ROLE => MspRole::decode(bytes).is_ok_and(|wanted| {
@@ -301,9 +298,9 @@ impl Actor {
                     && self.roles.iter().any(|role| *role as i32 == wanted.role)
             }),
             PRINCIPAL_ORGANIZATION_UNIT => OrganizationUnit::decode(bytes).is_ok_and(|unit| {
-                let is_in =
-                    |own: &Certificate| own.units.contains(&unit.organizational_unit_identifier);
-                unit.msp_identifier == self.msp_id && (may_be_anyone || own.is_some_and(is_in))
+                let is_in_unit =
+                    own.is_some_and(|own| own.units.contains(&unit.organizational_unit_identifier));
+                unit.msp_identifier == self.msp_id && (may_be_anyone || is_in_unit)
             }),
             PRINCIPAL_IDENTITY => SerializedIdentity::decode(bytes).is_ok_and(|identity| {
                 let is_same = |own: &Certificate| {

@@ -1,18 +1,18 @@
 //! What must be possible in a channel, and which policies and values decide that.
 
 use super::cast::{Actor, Assumption, Cast, Kind, Known, signs};
-use super::undo::Undo;
-use crate::channel::config::consensus::{BFT, ETCDRAFT, bft_options, consenters, of_channel};
-use crate::channel::config::orgs::{msp_id_of, msp_of, sections};
+use super::undo::{Undo};
+use crate::channel::config::consensus::{bft_options, consenters, of_channel, is_bft, raft_metadata};
+use crate::channel::config::orgs::{msp_id_of, msp_of, sections, all_orgs, orgs_in};
 use crate::channel::config::policy::{find, read_policy};
 use crate::crypto::{Certificate, MspFolder, Usage};
-use fabkube_model::network::duration;
-use fabric_proto::configtx::ConfigGroup;
-use fabric_proto::configuration::OrdererAddresses;
-use fabric_proto::orderer::{BatchSize, BatchTimeout, RaftMetadata};
+use fabkube_model::network::{duration, Policy};
+use fabric_proto::configtx::{ConfigGroup};
+use fabric_proto::configuration::{OrdererAddresses};
+use fabric_proto::orderer::{BatchSize, BatchTimeout};
 use fabric_proto::peer::{Acls, ApplicationPolicy};
-use prost::Message;
-use std::collections::BTreeSet;
+use prost::{Message};
+use std::collections::{BTreeSet, BTreeMap};
 
 const READERS: &str = "/Channel/Readers";
 const WRITERS: &str = "/Channel/Writers";
@@ -43,459 +43,391 @@ pub(super) struct Duty {
     pub needs: Option<Assumption>,
 }
 
-impl Duty {
-    fn new(
+/// The duties of a configuration, with the worst failure first.
+pub(super) fn all(cast: &Cast<'_>, known: &Known, undo: &Undo) -> Vec<Duty> {
+    let groups = &cast.root.groups;
+    let mut duties = Duties {
+        cast,
+        list: Vec::new(),
+    };
+    if let Some(section) = groups.get("Orderer") {
+        duties.add_ordering();
+        duties.add_reachability();
+        duties.add_timeouts(section);
+    }
+    duties.add_undo(undo);
+    duties.add_undo_size(undo);
+    duties.add_later_updates(undo);
+    // A system channel has no transactions.
+    if groups.contains_key("Application") && !groups.contains_key("Consortiums") {
+        duties.add_for_each(Kind::Peer, Weight::Vital, READERS, "fetch blocks");
+        duties.add_for_each(Kind::Peer, Weight::Useful, APPLICATION_READERS, "gossip");
+        duties.add_transactions();
+        duties.add_endorsements(known);
+    }
+    for (key, failure) in oddities(cast.root) {
+        duties.add(Weight::Useful, &key, &failure, |_| false);
+    }
+    duties.list
+}
+
+/// Collects the duties of one configuration.
+struct Duties<'a> {
+    cast: &'a Cast<'a>,
+    list: Vec<Duty>,
+}
+
+impl Duties<'_> {
+    fn add(
+        &mut self,
         weight: Weight,
-        key: String,
-        failure: String,
+        key: &str,
+        failure: &str,
         holds: impl Fn(Assumption) -> bool,
-    ) -> Self {
+    ) {
         let all = [Assumption::Nothing, Assumption::Usual, Assumption::Generous];
-        Self {
-            key,
-            failure,
+        self.list.push(Duty {
+            key: key.to_owned(),
+            failure: failure.to_owned(),
             weight,
             needs: all.into_iter().find(|assumption| holds(*assumption)),
-        }
+        });
     }
-}
 
-/// The worst first.
-pub(super) fn all(cast: &Cast<'_>, known: &Known, undo: &Undo) -> Vec<Duty> {
-    let mut all = of_orderers(cast);
-    all.extend(of_administrators(cast, undo));
-    // A system channel has no transactions.
-    if cast.root.groups.contains_key("Application") && !cast.root.groups.contains_key("Consortiums")
-    {
-        all.extend(of_peers(cast));
-        all.extend(of_clients(cast, known));
-    }
-    all.extend(oddities(cast.root));
-    all
-}
-
-fn absolute(path: &[impl AsRef<str>], name: &str) -> String {
-    let groups: String = path
-        .iter()
-        .map(|group| format!("/{}", group.as_ref()))
-        .collect();
-    match name.starts_with('/') {
-        true => name.to_owned(),
-        false => format!("/Channel{groups}/{name}"),
-    }
-}
-
-fn orgs<'a>(
-    root: &'a ConfigGroup,
-    section: &str,
-) -> impl Iterator<Item = &'a ConfigGroup> + use<'a> {
-    root.groups
-        .get(section)
-        .into_iter()
-        .flat_map(|section| section.groups.values())
-}
-
-/// The policies that orderers demand of every message (fabric
-/// `orderer/common/msgprocessor/sigfilter.go`). Maintenance mode is meant to end.
-fn senders(root: &ConfigGroup) -> Vec<&'static str> {
-    let is_in_maintenance = of_channel(root).is_some_and(|consensus| consensus.state != 0);
-    [WRITERS]
-        .into_iter()
-        .chain(is_in_maintenance.then_some("/Channel/Orderer/Writers"))
-        .collect()
-}
-
-/// For each organization with identities of a kind: each of them satisfies a policy alone.
-fn each(cast: &Cast<'_>, kind: Kind, weight: Weight, policy: &str, task: &str) -> Vec<Duty> {
-    let (section, who) = match kind {
-        Kind::Orderer => ("Orderer", "orderers"),
-        Kind::Peer => ("Application", "peers"),
-        Kind::Admin => ("Application", "administrators"),
-        Kind::Client => ("Application", "clients"),
-    };
-    let members = orgs(cast.root, section).filter_map(msp_of);
-    let duties = members.filter_map(|msp| {
-        let of_org = |assumption| {
-            let mut actors = cast.actors(&[kind], assumption);
-            actors.retain(|actor| actor.msp_id == msp.name);
-            actors
+    /// In every organization, each identity of a kind must satisfy a policy without help.
+    fn add_for_each(&mut self, kind: Kind, weight: Weight, policy: &str, task: &str) {
+        let cast = self.cast;
+        let (section, who) = match kind {
+            Kind::Orderer => ("Orderer", "orderers"),
+            Kind::Peer => ("Application", "peers"),
+            Kind::Admin => ("Application", "administrators"),
+            Kind::Client => ("Application", "clients"),
         };
-        let is_other = cast.others.contains(&msp.name);
-        // The administrators of others need not be able to do anything for this project.
-        if of_org(Assumption::Nothing).is_empty() && (!is_other || kind == Kind::Admin) {
-            return None;
+        for msp in orgs_in(cast.root, section).filter_map(msp_of) {
+            let msp_id = msp.name;
+            let actors_if = |assumption| {
+                let mut actors = cast.actors(&[kind], assumption);
+                actors.retain(|actor| actor.msp_id == msp_id);
+                actors
+            };
+            let is_other = cast.others.contains(&msp_id);
+            // This project does not depend on the administrators of other companies.
+            if actors_if(Assumption::Nothing).is_empty() && (!is_other || kind == Kind::Admin) {
+                continue;
+            }
+
+            // Another company may have no peers.
+            let weight = if is_other && kind != Kind::Orderer {
+                Weight::Useful
+            } else {
+                weight
+            };
+            let key = format!("{who} {msp_id} {policy}");
+            let failure =
+                format!("the {who} of `{msp_id}` could not {task}: they do not satisfy `{policy}`");
+            self.add(weight, &key, &failure, |assumption| {
+                let actors = actors_if(assumption);
+                !actors.is_empty() && actors.iter().all(|actor| cast.permits(actor, &[policy]))
+            });
         }
-        // Another company may have no peers.
-        let weight = if is_other && kind != Kind::Orderer {
-            Weight::Useful
+    }
+
+    /// Orderers must be able to sign blocks, to order updates and to catch up.
+    fn add_ordering(&mut self) {
+        let root = self.cast.root;
+        if is_bft(root) {
+            let actors: Vec<_> = consenters(root)
+                .iter()
+                .map(|consenter| Actor::consenter(root, &consenter.msp_id, &consenter.identity))
+                .collect();
+            let signers: Vec<_> = actors.iter().collect();
+            let failure = format!(
+                "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
+            );
+            let holds = self.cast.satisfies(&signers, &[], BLOCK_VALIDATION);
+            self.add(Weight::Vital, "consenters", &failure, |_| holds);
         } else {
-            weight
-        };
-        let failure = format!(
-            "the {who} of `{}` could not {task}: they do not satisfy `{policy}`",
-            msp.name
-        );
-        Some(Duty::new(
-            weight,
-            format!("{who} {} {policy}", msp.name),
-            failure,
-            |assumption| {
-                let actors = of_org(assumption);
-                !actors.is_empty()
-                    && actors
-                        .iter()
-                        .all(|actor| cast.satisfies(&[actor], &[], policy))
-            },
-        ))
-    });
-    duties.collect()
-}
+            let task = "sign blocks";
+            self.add_for_each(Kind::Orderer, Weight::Vital, BLOCK_VALIDATION, task);
+        }
 
-fn of_orderers(cast: &Cast<'_>) -> Vec<Duty> {
-    let (root, mut all) = (cast.root, Vec::new());
-    let Some(section) = root.groups.get("Orderer") else {
-        return all;
-    };
-    let fact = |weight, key: &str, failure: &str, holds: bool| {
-        Duty::new(weight, key.to_owned(), failure.to_owned(), |_| holds)
-    };
+        // An orderer signs each new configuration, and then checks it like any message.
+        for policy in sender_policies(root) {
+            self.add_for_each(Kind::Orderer, Weight::Vital, policy, "order an update");
+        }
+        let task = "fetch blocks from each other";
+        self.add_for_each(Kind::Orderer, Weight::Useful, READERS, task);
+    }
 
-    if of_channel(root).is_some_and(|consensus| consensus.r#type == BFT) {
-        let signers = consenters(root).into_iter();
-        let signers: Vec<_> = signers
-            .map(|consenter| Actor::consenter(root, &consenter.msp_id, &consenter.identity))
+    /// Nodes must trust the TLS certificates of consenters, and know the address of one.
+    fn add_reachability(&mut self) {
+        let root = self.cast.root;
+        let consenters = consenters(root);
+        let folders: Vec<_> = orgs_in(root, "Orderer")
+            .filter_map(msp_of)
+            .map(|msp| MspFolder::of_channel(&msp))
             .collect();
-        let failure = format!(
-            "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
-        );
-        let holds = cast.satisfies(&signers.iter().collect::<Vec<_>>(), &[], BLOCK_VALIDATION);
-        all.push(fact(Weight::Vital, "consenters", &failure, holds));
-    } else {
-        all.extend(each(
-            cast,
-            Kind::Orderer,
-            Weight::Vital,
-            BLOCK_VALIDATION,
-            "sign blocks",
-        ));
-    }
-    // An orderer signs each new configuration, and then checks it like any message.
-    for policy in senders(root) {
-        all.extend(each(
-            cast,
-            Kind::Orderer,
-            Weight::Vital,
-            policy,
-            "order an update",
-        ));
-    }
-    all.extend(each(
-        cast,
-        Kind::Orderer,
-        Weight::Useful,
-        READERS,
-        "fetch blocks from each other",
-    ));
+        for consenter in &consenters {
+            let Ok(certificate) = Certificate::parse(&consenter.server_tls_cert) else {
+                continue;
+            };
+            let name = &certificate.common_name;
+            let failure =
+                format!("`{name}` would be unreachable: no ordering organization has its TLS CA");
+            let holds = folders
+                .iter()
+                .any(|folder| folder.has_issued(&certificate, Usage::Tls));
+            self.add(Weight::Vital, &format!("TLS {name}"), &failure, |_| holds);
+        }
 
-    let folders: Vec<_> = orgs(root, "Orderer")
-        .filter_map(msp_of)
-        .map(|msp| MspFolder::of_channel(&msp))
-        .collect();
-    let certificates = consenters(root)
-        .into_iter()
-        .flat_map(|consenter| Certificate::parse(&consenter.server_tls_cert));
-    for certificate in certificates {
-        let name = &certificate.common_name;
-        let failure =
-            format!("`{name}` would be unreachable: no ordering organization has its TLS CA");
-        let holds = folders
-            .iter()
-            .any(|folder| folder.has_issued(&certificate, Usage::Tls));
-        all.push(fact(Weight::Vital, &format!("TLS {name}"), &failure, holds));
+        if root.groups.contains_key("Application") {
+            let endpoints: Vec<_> = orgs_in(root, "Orderer")
+                .filter_map(|org| org.value::<OrdererAddresses>("Endpoints"))
+                .chain(root.value("OrdererAddresses"))
+                .flat_map(|list| list.addresses)
+                .collect();
+            let has_consenter = consenters.iter().any(|consenter| {
+                let host = format!("{}:", consenter.host);
+                endpoints.iter().any(|endpoint| endpoint.starts_with(&host))
+            });
+            let holds = has_consenter || consenters.is_empty() && !endpoints.is_empty();
+            let failure =
+                "peers may find no orderer: none of the orderers' endpoints is a consenter";
+            self.add(Weight::Useful, "endpoints", failure, |_| holds);
+        }
     }
 
-    let of_orgs = orgs(root, "Orderer").map(|org| org.value::<OrdererAddresses>("Endpoints"));
-    let lists = of_orgs.chain([root.value("OrdererAddresses")]).flatten();
-    let endpoints: Vec<_> = lists.flat_map(|list| list.addresses).collect();
-    let hosts: Vec<_> = consenters(root)
-        .into_iter()
-        .map(|consenter| format!("{}:", consenter.host))
-        .collect();
-    let has_consenter = endpoints
-        .iter()
-        .any(|endpoint| hosts.iter().any(|host| endpoint.starts_with(host)));
-    if root.groups.contains_key("Application") {
-        let failure = "peers may find no orderer: none of the orderers' endpoints is a consenter";
-        all.push(fact(
-            Weight::Useful,
-            "endpoints",
-            failure,
-            has_consenter || hosts.is_empty() && !endpoints.is_empty(),
-        ));
-    }
-
-    // Raft reads these at the next start, and an undo then needs a leader.
-    let raft = of_channel(root).filter(|consensus| consensus.r#type == ETCDRAFT);
-    let options = raft
-        .and_then(|raft| RaftMetadata::decode(&*raft.metadata).ok()?.options)
-        .unwrap_or_default();
-    let election = duration(&options.tick_interval)
-        .unwrap_or(0)
-        .saturating_mul(options.election_tick.into());
-    for (weight, key, limit) in [
-        (Weight::Vital, "election", 100 * LONGEST_WAIT),
-        (Weight::Useful, "quick election", 2 * LONGEST_WAIT),
-    ] {
+    /// Elections and blocks must not take too long.
+    fn add_timeouts(&mut self, orderer: &ConfigGroup) {
+        let root = self.cast.root;
+        // Raft reads these at the next start, and an undo then needs a leader.
+        let options = raft_metadata(root)
+            .and_then(|raft| raft.options)
+            .unwrap_or_default();
+        let election = duration(&options.tick_interval)
+            .unwrap_or(0)
+            .saturating_mul(options.election_tick.into());
         let failure =
             "the orderers would have no leader for too long: `TickInterval` times `ElectionTick`";
-        all.push(fact(weight, key, failure, election < limit));
+        for (weight, key, limit) in [
+            (Weight::Vital, "election", 100 * LONGEST_WAIT),
+            (Weight::Useful, "quick election", 2 * LONGEST_WAIT),
+        ] {
+            self.add(weight, key, failure, |_| election < limit);
+        }
+
+        let batch: BatchTimeout = orderer.value("BatchTimeout").unwrap_or_default();
+        let is_short = [batch.timeout, bft_options(root).request_batch_max_interval]
+            .iter()
+            .all(|text| duration(text).unwrap_or(0) < LONGEST_WAIT);
+        let failure = "clients would give up before the orderers cut a block";
+        self.add(Weight::Useful, "timeout", failure, |_| is_short);
     }
 
-    let timeout: BatchTimeout = section.value("BatchTimeout").unwrap_or_default();
-    let is_long = [
-        timeout.timeout,
-        bft_options(root).request_batch_max_interval,
-    ]
-    .iter()
-    .flat_map(|text| duration(text))
-    .any(|timeout| timeout >= LONGEST_WAIT);
-    all.push(fact(
-        Weight::Useful,
-        "timeout",
-        "clients would give up before the orderers cut a block",
-        !is_long,
-    ));
-    all
-}
+    /// Administrators must be able to sign and send the undo.
+    fn add_undo(&mut self, undo: &Undo) {
+        for (path, name) in &undo.guards {
+            self.add_for_admins(Weight::Vital, &absolute(path, name));
+        }
 
-fn of_administrators(cast: &Cast<'_>, undo: &Undo) -> Vec<Duty> {
-    let (root, mut all) = (cast.root, Vec::new());
-    let admins = |assumption| cast.actors(&[Kind::Admin], assumption);
-    let can_sign = |weight, path: &[String], name: &str| {
-        let policy = absolute(path, name);
+        let cast = self.cast;
+        let policies = sender_policies(cast.root);
         let failure = format!(
-            "some settings could never change again: the administrators do not satisfy `{policy}`"
+            "no update could be sent: no administrator satisfies `{}`",
+            policies.join("` and `")
         );
-        Duty::new(
-            weight,
-            format!("administrators {policy}"),
-            failure,
-            |assumption| cast.satisfies(&admins(assumption), &[], &policy),
-        )
-    };
-    all.extend(
-        undo.guards
-            .iter()
-            .map(|(path, name)| can_sign(Weight::Vital, path, name)),
-    );
+        self.add(Weight::Vital, "sender", &failure, |assumption| {
+            let admins = cast.actors(&[Kind::Admin], assumption);
+            admins.iter().any(|admin| cast.permits(admin, policies))
+        });
+    }
 
-    let failure = format!(
-        "no update could be sent: no administrator satisfies `{}`",
-        senders(root).join("` and `")
-    );
-    all.push(Duty::new(
-        Weight::Vital,
-        "sender".to_owned(),
-        failure,
-        |assumption| {
-            let can_send = |admin: &&Actor| {
-                senders(root)
-                    .iter()
-                    .all(|policy| cast.satisfies(&[admin], &[], policy))
-            };
-            admins(assumption).iter().any(can_send)
-        },
-    ));
-
-    if let Some(limit) = root
-        .at(&["Orderer"])
-        .and_then(|section| section.value::<BatchSize>("BatchSize"))
-    {
-        let of_bft = Some(bft_options(root).request_max_bytes).filter(|limit| *limit > 0);
-        let limit = of_bft
-            .unwrap_or(u64::MAX)
-            .min(limit.absolute_max_bytes.into());
-        let signed = undo.size + SIGNATURE_SIZE * (admins(Assumption::Usual).len() + 3);
+    /// Orderers must accept a message as large as the undo.
+    fn add_undo_size(&mut self, undo: &Undo) {
+        let orderer = self.cast.root.at(&["Orderer"]);
+        let Some(batch) = orderer.and_then(|group| group.value::<BatchSize>("BatchSize")) else {
+            return;
+        };
+        let limit = match bft_options(self.cast.root).request_max_bytes {
+            0 => batch.absolute_max_bytes.into(),
+            of_bft => of_bft.min(batch.absolute_max_bytes.into()),
+        };
+        let admins = self.cast.actors(&[Kind::Admin], Assumption::Usual);
+        let signed = undo.size + SIGNATURE_SIZE * (admins.len() + 3);
+        let failure = format!(
+            "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed} bytes"
+        );
         for (weight, key, size) in [
             (Weight::Vital, "size", undo.size),
             (Weight::Useful, "signed size", signed),
         ] {
-            let failure = format!(
-                "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed} bytes"
-            );
-            all.push(Duty::new(weight, key.to_owned(), failure, |_| {
-                limit >= size as u64
-            }));
+            self.add(weight, key, &failure, |_| limit >= size as u64);
         }
     }
 
-    let sections = sections(root).into_iter().filter(|path| path.len() == 1);
-    for path in sections {
-        let orgs = root
-            .at(&path)
-            .into_iter()
-            .flat_map(|section| section.groups.keys());
-        let groups = orgs
-            .map(|org| vec![path[0].clone(), org.clone()])
-            .chain([path.clone()]);
-        let unguarded =
-            groups.filter(|group| !undo.guards.contains(&(group.clone(), "Admins".to_owned())));
-        all.extend(unguarded.map(|group| can_sign(Weight::Useful, &group, "Admins")));
+    /// Administrators should also be able to change the groups that the undo does not touch.
+    fn add_later_updates(&mut self, undo: &Undo) {
+        let root = self.cast.root;
+        for path in sections(root).into_iter().filter(|path| path.len() == 1) {
+            let orgs = root
+                .groups_at(&path)
+                .keys()
+                .map(|org| vec![path[0].clone(), org.clone()]);
+            for group in orgs.chain([path.clone()]) {
+                if !undo.guards.contains(&(group.clone(), "Admins".to_owned())) {
+                    self.add_for_admins(Weight::Useful, &absolute(&group, "Admins"));
+                }
+            }
+        }
     }
-    all
+
+    /// All administrators together must satisfy a policy.
+    fn add_for_admins(&mut self, weight: Weight, policy: &str) {
+        let cast = self.cast;
+        let key = format!("administrators {policy}");
+        let failure = format!(
+            "some settings could never change again: the administrators do not satisfy `{policy}`"
+        );
+        self.add(weight, &key, &failure, |assumption| {
+            cast.satisfies(&cast.actors(&[Kind::Admin], assumption), &[], policy)
+        });
+    }
+
+    /// Users must be able to send transactions and to read their results.
+    fn add_transactions(&mut self) {
+        let root = self.cast.root;
+        let propose = acl(root, "peer/Propose", APPLICATION_WRITERS);
+        let status = acl(root, "gateway/CommitStatus", APPLICATION_READERS);
+        let send = "send a transaction";
+        self.add_for_any_user(Weight::Vital, "transactions", send, &[&propose, WRITERS]);
+        let wait = "wait for a transaction";
+        self.add_for_any_user(Weight::Useful, "results", wait, &[&propose, &status]);
+
+        // fabkube observes channels with these.
+        for resource in ["qscc/GetChainInfo", "cscc/GetChannelConfig", "event/Block"] {
+            let policy = acl(root, resource, APPLICATION_READERS);
+            self.add_for_each(Kind::Admin, Weight::Useful, &policy, "read the channel");
+        }
+    }
+
+    /// At least one user of a member must satisfy all these policies.
+    fn add_for_any_user(&mut self, weight: Weight, key: &str, task: &str, policies: &[&str]) {
+        let cast = self.cast;
+        let members: Vec<_> = orgs_in(cast.root, "Application")
+            .filter_map(msp_id_of)
+            .collect();
+        let failure = format!(
+            "users could not {task}: none satisfies `{}`",
+            policies.join("` and `")
+        );
+        self.add(weight, key, &failure, |assumption| {
+            cast.actors(&[Kind::Client, Kind::Admin], assumption)
+                .iter()
+                .any(|user| members.contains(&user.msp_id) && cast.permits(user, policies))
+        });
+    }
+
+    /// Peers must be able to endorse each chaincode, and should be able to endorse future ones.
+    fn add_endorsements(&mut self, known: &Known) {
+        let cast = self.cast;
+        let peers = |assumption| cast.actors(&[Kind::Peer], assumption);
+        let mut unused = vec![
+            "/Channel/Application/Endorsement",
+            "/Channel/Application/LifecycleEndorsement",
+        ];
+        for (name, policy) in &known.chaincodes {
+            let policy = ApplicationPolicy::decode(policy.as_slice()).unwrap_or_default();
+            let reference = policy
+                .channel_config_policy_reference
+                .map(|name| absolute(&[""; 0], &name));
+            let reference = reference.as_deref();
+            unused.retain(|name| Some(*name) != reference);
+
+            let key = format!("chaincode {name}");
+            let shown = reference.map_or("its policy".to_owned(), |name| format!("`{name}`"));
+            let failure =
+                format!("`{name}` could not be endorsed: the peers do not satisfy {shown}");
+            self.add(Weight::Vital, &key, &failure, |assumption| {
+                match &policy.signature_policy {
+                    Some(policy) => signs(&peers(assumption), policy),
+                    None => cast.satisfies(&peers(assumption), &[], reference.unwrap_or_default()),
+                }
+            });
+        }
+
+        unused.retain(|name| find(cast.root, &[], name).is_some());
+        for policy in unused {
+            let key = format!("endorsers {policy}");
+            let failure = format!(
+                "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"
+            );
+            self.add(Weight::Useful, &key, &failure, |assumption| {
+                cast.satisfies(&peers(assumption), &[], policy)
+            });
+        }
+    }
 }
 
-fn of_peers(cast: &Cast<'_>) -> Vec<Duty> {
-    let mut all = each(cast, Kind::Peer, Weight::Vital, READERS, "fetch blocks");
-    all.extend(each(
-        cast,
-        Kind::Peer,
-        Weight::Useful,
-        APPLICATION_READERS,
-        "gossip",
-    ));
-    all
+/// The full path of a policy whose name may be relative to the group at `path`.
+fn absolute(path: &[impl AsRef<str>], name: &str) -> String {
+    if name.starts_with('/') {
+        return name.to_owned();
+    }
+    let groups: String = path.iter().flat_map(|key| ["/", key.as_ref()]).collect();
+    format!("/Channel{groups}/{name}")
+}
+
+/// The policies that orderers demand of every message (fabric
+/// `orderer/common/msgprocessor/sigfilter.go`). In maintenance mode, the usual policy is included
+/// because the channel will return to normal.
+fn sender_policies(root: &ConfigGroup) -> &'static [&'static str] {
+    if of_channel(root).is_some_and(|consensus| consensus.state != 0) {
+        &[WRITERS, "/Channel/Orderer/Writers"]
+    } else {
+        &[WRITERS]
+    }
 }
 
 fn acls(root: &ConfigGroup) -> Acls {
-    let section = root.at(&["Application"]);
-    section
+    root.at(&["Application"])
         .and_then(|section| section.value("ACLs"))
         .unwrap_or_default()
 }
 
 /// The policy for a resource of peers (fabric `core/aclmgmt`).
 fn acl(root: &ConfigGroup, resource: &str, default: &str) -> String {
-    let found = acls(root).acls.remove(resource);
-    absolute(
-        &["Application"],
-        found.as_ref().map_or(default, |found| &found.policy_ref),
-    )
+    match acls(root).acls.get(resource) {
+        Some(acl) => absolute(&["Application"], &acl.policy_ref),
+        None => default.to_owned(),
+    }
 }
 
-fn of_clients(cast: &Cast<'_>, known: &Known) -> Vec<Duty> {
-    let root = cast.root;
-    let members: Vec<_> = orgs(root, "Application").filter_map(msp_id_of).collect();
-    let anyone = |weight, key: &str, task: &str, policies: &[&str]| {
-        let failure = format!(
-            "users could not {task}: none satisfies `{}`",
-            policies.join("` and `")
-        );
-        Duty::new(weight, key.to_owned(), failure, |assumption| {
-            let users = cast.actors(&[Kind::Client, Kind::Admin], assumption);
-            let mut users = users.iter().filter(|user| members.contains(&user.msp_id));
-            users.any(|user| {
-                policies
-                    .iter()
-                    .all(|policy| cast.satisfies(&[user], &[], policy))
-            })
-        })
-    };
-    let propose = acl(root, "peer/Propose", APPLICATION_WRITERS);
-    let status = acl(root, "gateway/CommitStatus", APPLICATION_READERS);
-    let mut all = vec![
-        anyone(
-            Weight::Vital,
-            "transactions",
-            "send a transaction",
-            &[&propose, WRITERS],
-        ),
-        anyone(
-            Weight::Useful,
-            "results",
-            "wait for a transaction",
-            &[&propose, &status],
-        ),
-    ];
-    // fabkube observes channels with these.
-    for resource in ["qscc/GetChainInfo", "cscc/GetChannelConfig", "event/Block"] {
-        let policy = acl(root, resource, APPLICATION_READERS);
-        all.extend(each(
-            cast,
-            Kind::Admin,
-            Weight::Useful,
-            &policy,
-            "read the channel",
-        ));
-    }
-
-    let peers = |assumption| cast.actors(&[Kind::Peer], assumption);
-    let mut unused = BTreeSet::from([
-        "/Channel/Application/Endorsement".to_owned(),
-        "/Channel/Application/LifecycleEndorsement".to_owned(),
-    ]);
-    for (name, policy) in &known.chaincodes {
-        let policy = ApplicationPolicy::decode(&**policy).unwrap_or_default();
-        let reference = policy
-            .channel_config_policy_reference
-            .as_ref()
-            .map(|name| absolute(&[""; 0], name));
-        let shown = reference
-            .as_ref()
-            .map_or("its policy".to_owned(), |name| format!("`{name}`"));
-        unused.retain(|name| Some(name) != reference.as_ref());
-        let failure = format!("`{name}` could not be endorsed: the peers do not satisfy {shown}");
-        all.push(Duty::new(
-            Weight::Vital,
-            format!("chaincode {name}"),
-            failure,
-            |assumption| match (&policy.signature_policy, &reference) {
-                (Some(policy), _) => signs(&peers(assumption), policy),
-                (None, name) => {
-                    cast.satisfies(&peers(assumption), &[], name.as_deref().unwrap_or_default())
-                }
-            },
-        ));
-    }
-    for policy in unused
-        .into_iter()
-        .filter(|name| find(root, &[], name).is_some())
-    {
-        let failure = format!(
-            "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"
-        );
-        all.push(Duty::new(
-            Weight::Useful,
-            format!("endorsers {policy}"),
-            failure,
-            |assumption| cast.satisfies(&peers(assumption), &[], &policy),
-        ));
-    }
-    all
-}
-
-/// Likely mistakes, as duties that fail.
-pub(super) fn oddities(root: &ConfigGroup) -> Vec<Duty> {
-    let failed = |key, failure| Duty::new(Weight::Useful, key, failure, |_| false);
-    let mut all = Vec::new();
+/// Describes likely mistakes, by the key of each.
+pub(super) fn oddities(root: &ConfigGroup) -> BTreeMap<String, String> {
+    let mut all = BTreeMap::new();
     for (resource, acl) in acls(root).acls {
         let policy = absolute(&["Application"], &acl.policy_ref);
         if find(root, &[], &policy).is_none() {
             let failure = format!(
                 "`{resource}` would be unusable: its ACL names `{policy}`, which does not exist"
             );
-            all.push(failed(format!("ACL {resource} {policy}"), failure));
+            all.insert(format!("ACL {resource} {policy}"), failure);
         }
     }
 
-    let sections = sections(root);
-    let groups = sections
-        .iter()
-        .filter_map(|path| root.at(path))
-        .flat_map(|section| section.groups.values());
-    let members: Vec<_> = groups
+    let members: Vec<_> = all_orgs(root)
         .filter_map(|org| Some((msp_id_of(org)?, org)))
         .collect();
     for (msp_id, org) in &members {
         for (name, policy) in &org.policies {
             let policy = policy.policy.as_ref().and_then(read_policy);
-            let named: BTreeSet<_> = policy.iter().flat_map(|policy| policy.msp_ids()).collect();
+            let named: BTreeSet<_> = policy.iter().flat_map(Policy::msp_ids).collect();
             // An MSP that is not a member has a message of its own.
             if !named.contains(&**msp_id)
                 && members.iter().any(|(other, _)| named.contains(&**other))
             {
                 let failure = format!("the policy `{name}` of `{msp_id}` names only other MSPs");
-                all.push(failed(format!("policy {msp_id} {name}"), failure));
+                all.insert(format!("policy {msp_id} {name}"), failure);
             }
         }
     }

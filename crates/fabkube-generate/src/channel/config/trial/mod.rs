@@ -10,14 +10,15 @@ mod undo;
 pub use cast::{Identity, Kind, Known};
 
 use cast::{Assumption, Cast};
-use duties::{Duty, Weight};
+use duties::{Weight};
 use fabkube_model::diag::{Code, Place, Problem};
-use fabkube_model::network::Channel;
-use fabric_proto::configtx::ConfigGroup;
-use std::collections::BTreeMap;
-use undo::Undo;
+use fabkube_model::network::{Channel};
+use fabric_proto::configtx::{ConfigGroup};
+use std::collections::{BTreeMap};
+use undo::{Undo};
+use fabric_proto::policies::{Policy};
 
-/// What speaks against a configuration.
+/// The reasons not to use a configuration.
 #[derive(Clone, Debug, Default)]
 pub struct Objections {
     /// The first reason why transactions or the undo are certain to fail.
@@ -33,72 +34,68 @@ pub fn objections(before: Option<&ConfigGroup>, after: &ConfigGroup, known: &Kno
     if before == Some(after) {
         return found;
     }
-    let (old, new) = (
-        before.map(|root| Cast::new(root, &known.identities)),
-        Cast::new(after, &known.identities),
-    );
+    let old = before.map(|root| Cast::new(root, &known.identities));
+    let new = Cast::new(after, &known.identities);
     let undo = Undo::new(before, after);
-    // The change itself is what the old configuration has to permit.
-    let of_old = old
+    // For the old configuration, the change itself takes the place of the undo.
+    let former: BTreeMap<_, _> = old
         .iter()
-        .flat_map(|cast| duties::all(cast, known, &Undo::new(Some(after), cast.root)));
-    let former: BTreeMap<_, _> = of_old.map(|duty| (duty.key.clone(), duty)).collect();
-    // Whoever admits a company means to rely on it as on the others.
+        .flat_map(|cast| duties::all(cast, known, &Undo::new(Some(after), cast.root)))
+        .map(|duty| (duty.key, duty.needs))
+        .collect();
+    // A user who admits a company expects the channel to rely on its identities.
     let admits_others = old
         .as_ref()
         .is_none_or(|old| !new.others.is_subset(&old.others) && has_same_policies(old.root, after));
 
-    for Duty {
-        key,
-        failure,
-        weight,
-        needs,
-    } in duties::all(&new, known, &undo)
-    {
-        let needed = former
-            .get(&key)
-            .map_or(Some(Assumption::Usual), |duty| duty.needs);
-        let text = match needs {
-            _ if needed.is_none() || needs.is_some_and(|needs| Some(needs) <= needed) => continue,
+    for duty in duties::all(&new, known, &undo) {
+        let needed_before = match former.get(&duty.key) {
+            Some(Some(needed)) => *needed,
+            // It was already impossible.
+            Some(None) => continue,
+            None => Assumption::Usual,
+        };
+        let failure = duty.failure;
+        let text = match duty.needs {
+            Some(needs) if needs <= needed_before => continue,
             Some(Assumption::Usual) if admits_others => continue,
             Some(_) => {
                 format!("{failure}, unless identities that your project lacks make up for it")
             }
-            None if weight == Weight::Vital => {
+            None if duty.weight == Weight::Vital => {
                 found.fatal.get_or_insert(failure);
                 continue;
             }
             None => failure,
         };
-        found.doubts.insert(key, text);
+        found.doubts.insert(duty.key, text);
     }
     found
 }
 
 /// Whether the groups that both have are equal in their policies.
 fn has_same_policies(one: &ConfigGroup, other: &ConfigGroup) -> bool {
-    // With BFT, it changes with each consenter.
-    let policies = |group: &'_ ConfigGroup| {
-        let all = group
-            .policies
-            .iter()
-            .filter(|(name, _)| *name != "BlockValidation");
-        all.map(|(name, found)| (name.clone(), found.policy.clone()))
-            .collect::<Vec<_>>()
-    };
     let mut both = one
         .groups
         .iter()
         .filter_map(|(name, group)| Some((group, other.groups.get(name)?)));
-    policies(one) == policies(other) && both.all(|(one, other)| has_same_policies(one, other))
+    policies(one).eq(policies(other)) && both.all(|(one, other)| has_same_policies(one, other))
 }
 
-/// The doubts that need no identities, and so cost nothing.
+/// The policies of a group, except `BlockValidation`: with BFT, it changes with each consenter.
+fn policies(group: &ConfigGroup) -> impl Iterator<Item = (&String, &Option<Policy>)> {
+    group
+        .policies
+        .iter()
+        .filter(|(name, _)| *name != "BlockValidation")
+        .map(|(name, found)| (name, &found.policy))
+}
+
+/// The doubts that can be found quickly, without identities.
 pub fn oddities(root: &ConfigGroup) -> Objections {
-    let all = duties::oddities(root).into_iter();
     Objections {
         fatal: None,
-        doubts: all.map(|duty| (duty.key, duty.failure)).collect(),
+        doubts: duties::oddities(root),
     }
 }
 
@@ -148,15 +145,16 @@ impl Objections {
         Some(places.problem(Code::FK0438, message).help(help))
     }
 
-    /// That error, or else a warning for each doubt.
+    /// The [`Self::refusal`], or else a warning for each doubt.
     pub fn problems(&self, channel: &str, places: &Places) -> Vec<Problem> {
-        let warning = |doubt| {
-            let problem = places.problem(Code::FK0439, format!("in `{channel}`, {doubt}"));
-            problem.help("correct the policy or the value in configtx.yaml, unless you intend this")
-        };
-        match self.refusal(channel, places) {
-            Some(refusal) => vec![refusal],
-            None => self.doubts.values().map(warning).collect(),
+        if let Some(refusal) = self.refusal(channel, places) {
+            return vec![refusal];
         }
+        let help = "correct the policy or the value in configtx.yaml, unless you intend this";
+        self.doubts
+            .values()
+            .map(|doubt| format!("in `{channel}`, {doubt}"))
+            .map(|message| places.problem(Code::FK0439, message).help(help))
+            .collect()
     }
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 pub(super) struct Undo {
     /// The policies that it must satisfy, each with the path to which its name is relative.
     pub guards: BTreeSet<(Vec<String>, String)>,
-    /// Of the configuration that it leads to, and of itself, in bytes.
+    /// The bytes of the update and of the configuration that it restores.
     pub size: usize,
 }
 
@@ -21,47 +21,34 @@ impl Undo {
             size: before.unwrap_or(after).encoded_len()
                 + update.map_or(0, |update| update.encoded_len()),
         };
-        undo.add_guards(Vec::new(), before, after);
+        undo.add_guards(&[], before, after);
         undo
     }
 
     /// fabric `common/configtx/update.go`, verifyDeltaSet.
-    fn add_guards(&mut self, path: Vec<String>, before: Option<&ConfigGroup>, after: &ConfigGroup) {
-        let mut add = |name: &String| self.guards.insert((path.clone(), name.clone()));
-        let is_same = |before: &ConfigGroup| {
-            before.mod_policy == after.mod_policy
-                && before.values.keys().eq(after.values.keys())
-                && before.policies.keys().eq(after.policies.keys())
-                && before.groups.keys().eq(after.groups.keys())
-        };
+    fn add_guards(&mut self, path: &[String], before: Option<&ConfigGroup>, after: &ConfigGroup) {
+        let mut add = |name: &String| self.guards.insert((path.to_vec(), name.clone()));
         // Nothing ever changes the members of `/Channel` itself.
-        if before.map_or(!path.is_empty(), |before| !is_same(before)) {
+        if before.map_or(!path.is_empty(), |before| before.needs_new_version(after)) {
             add(&after.mod_policy);
         }
         for (key, new) in &after.values {
             let old = before.and_then(|before| before.values.get(key));
-            if old.is_some_and(|old| (&old.value, &old.mod_policy) != (&new.value, &new.mod_policy))
-            {
+            if old.is_some_and(|old| old.value != new.value || old.mod_policy != new.mod_policy) {
                 add(&new.mod_policy);
             }
         }
         for (key, new) in &after.policies {
             let old = before.and_then(|before| before.policies.get(key));
-            if old
-                .is_some_and(|old| (&old.policy, &old.mod_policy) != (&new.policy, &new.mod_policy))
-            {
+            if old.is_some_and(|old| old.policy != new.policy || old.mod_policy != new.mod_policy) {
                 add(&new.mod_policy);
             }
         }
         for (name, group) in &after.groups {
-            let old = before.map(|before| before.groups.get(name));
+            let old = before.and_then(|before| before.groups.get(name));
             // The undo removes a new group as a whole.
-            if !matches!(old, Some(None)) {
-                self.add_guards(
-                    [&path[..], std::slice::from_ref(name)].concat(),
-                    old.flatten(),
-                    group,
-                );
+            if before.is_none() || old.is_some() {
+                self.add_guards(&[path, std::slice::from_ref(name)].concat(), old, group);
             }
         }
     }

@@ -54,16 +54,14 @@ pub fn decode_as_needed(
     schema: &'static Schema,
     named: Option<Major>,
 ) -> Result<Decoded, String> {
-    match named {
-        Some(major) => decode(bytes, schema, major),
-        None => {
-            let newest = decode(bytes, schema, Major::V3)?;
-            if needs_v3(&newest.value) {
-                Ok(newest)
-            } else {
-                decode(bytes, schema, Major::V2)
-            }
-        }
+    if let Some(major) = named {
+        return decode(bytes, schema, major);
+    }
+    let newest = decode(bytes, schema, Major::V3)?;
+    if needs_v3(&newest.value) {
+        Ok(newest)
+    } else {
+        decode(bytes, schema, Major::V2)
     }
 }
 

@@ -102,7 +102,7 @@ impl Reader {
         self.path.join(".").replace(".[", "[")
     }
 
-    /// A message, its keys in order.
+    /// Reads a message into an object with sorted keys.
     fn message(&mut self, bytes: &[u8], message: &'static Schema) -> Result<Value, String> {
         if self.depth == MAX_DEPTH {
             return Err(format!(
@@ -137,20 +137,15 @@ impl Reader {
             }
         }
         self.depth -= 1;
-        Ok(members
-            .into_iter()
-            .map(|(name, value)| (name.to_owned(), value))
-            .collect::<Map<_, _>>()
-            .into())
+        Ok(members.into_iter().collect())
     }
 
     fn field(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
         match field.label {
             Label::One | Label::Choice => self.one(wire, field),
             Label::Many => {
-                let all: Vec<&[u8]> = wire.all_bytes(field.number).collect();
                 let mut list = Vec::new();
-                for (i, bytes) in all.into_iter().enumerate() {
+                for (i, bytes) in wire.all_bytes(field.number).enumerate() {
                     list.push(self.below(format!("[{i}]"), |reader| {
                         reader.element(bytes, field.kind, wire)
                     })?);
@@ -182,10 +177,14 @@ impl Reader {
                 Some(name) => json!(name),
                 None => json!(number as i32),
             },
-            Kind::Text => json!(utf8(
-                wire.all_bytes(field.number)
-                    .try_fold(&b""[..], |_, text| utf8(text).map(str::as_bytes))?
-            )?),
+            Kind::Text => {
+                // The last occurrence counts, but all must be valid.
+                let mut text = "";
+                for bytes in wire.all_bytes(field.number) {
+                    text = utf8(bytes)?;
+                }
+                json!(text)
+            }
             Kind::Bytes => match wire.bytes(field.number) {
                 Some(bytes) if !bytes.is_empty() || self.major == Major::V1 => base64(bytes),
                 _ if self.major == Major::V3 => json!(""),
@@ -337,31 +336,16 @@ fn base64(bytes: &[u8]) -> Value {
 /// For example `2026-11-20T12:12:46Z`, with 0, 3, 6 or 9 decimal places.
 fn timestamp(bytes: &[u8]) -> Result<Value, String> {
     let wire = Fields::parse(bytes)?;
-    let (seconds, nanos) = (
-        wire.varint(1).unwrap_or_default() as i64,
-        wire.varint(2).unwrap_or_default() as i32,
-    );
-    let out_of_range = || format!("invalid timestamp: {seconds} seconds and {nanos} nanoseconds");
-    let nanos = u32::try_from(nanos)
-        .ok()
-        .filter(|nanos| *nanos < 1_000_000_000)
-        .ok_or_else(out_of_range)?;
-    let moment = SECONDS
-        .contains(&seconds)
-        .then(|| OffsetDateTime::from_unix_timestamp(seconds).ok())
-        .flatten();
-    let whole = moment
-        .and_then(|moment| moment.format(&Rfc3339).ok())
-        .ok_or_else(out_of_range)?;
-    let digits = match nanos {
-        0 => String::new(),
-        _ => {
-            let mut digits = format!(".{nanos:09}");
-            while digits.ends_with("000") {
-                digits.truncate(digits.len() - 3);
-            }
-            digits
-        }
-    };
+    let seconds = wire.varint(1).unwrap_or_default().cast_signed();
+    let nanos = wire.varint(2).unwrap_or_default() as i32;
+    let invalid = || format!("invalid timestamp: {seconds} seconds and {nanos} nanoseconds");
+    if !SECONDS.contains(&seconds) || !(0..1_000_000_000).contains(&nanos) {
+        return Err(invalid());
+    }
+
+    let moment = OffsetDateTime::from_unix_timestamp(seconds).map_err(|_| invalid())?;
+    let whole = moment.format(&Rfc3339).map_err(|_| invalid())?;
+    let fraction = format!(".{nanos:09}");
+    let digits = fraction.trim_end_matches("000").trim_end_matches('.');
     Ok(json!(format!("{}{digits}Z", whole.trim_end_matches('Z'))))
 }

@@ -21,17 +21,13 @@ const CANDIDATES: &[(SchemaOf, &[&str])] = &[
 /// The type that fits best: one that can be decoded, has its required fields set, and has the
 /// fewest unknown fields. `None` if no type fits.
 pub fn recognize(bytes: &[u8]) -> Option<&'static Schema> {
-    let fit = |(schema, needed): &(SchemaOf, &[&str])| {
-        let decoded = decode(bytes, schema(), Major::V3).ok()?;
-        let has = |key: &str| is_something(&decoded.value[key]);
-        needed
-            .iter()
-            .all(|key| has(key))
-            .then_some((decoded.remarks.len(), schema()))
-    };
     CANDIDATES
         .iter()
-        .filter_map(fit)
+        .filter_map(|(schema, needed)| {
+            let decoded = decode(bytes, schema(), Major::V3).ok()?;
+            let fits = needed.iter().all(|key| is_something(&decoded.value[key]));
+            fits.then_some((decoded.remarks.len(), schema()))
+        })
         .min_by_key(|(remarks, _)| *remarks)
         .map(|(_, schema)| schema)
 }

@@ -1,15 +1,15 @@
 //! Summarizes envelopes: type of transaction, channel, and who created it.
 
-use super::page::Page;
+use super::page::{Page};
 use super::{signers, text, tree, update};
-use serde_json::Value;
+use serde_json::{Value};
 
 /// An envelope, in a block or by itself.
 pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {
     let payload = &envelope["payload"];
     let header = &payload["header"]["channel_header"];
-    let (kind, data) = (header["type"].as_i64(), &payload["data"]);
-    match kind {
+    let data = &payload["data"];
+    match header["type"].as_i64() {
         // The numbers of `common.HeaderType`.
         Some(1) => configuration(data, &heading(what, "configuration", header), page),
         Some(2) => {
@@ -47,10 +47,8 @@ fn heading(what: &str, kind: &str, header: &Value) -> String {
 /// A configuration and the update that created it.
 pub fn configuration(envelope: &Value, what: &str, page: &mut Page) {
     let config = &envelope["config"];
-    page.line(
-        0,
-        &format!("{what}, sequence {}", text(&config["sequence"])),
-    );
+    let sequence = text(&config["sequence"]);
+    page.line(0, &format!("{what}, sequence {sequence}"));
     let last = &envelope["last_update"]["payload"];
     if !last.is_null() {
         page.line(1, "created by a config update");

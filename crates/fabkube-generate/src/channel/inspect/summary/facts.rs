@@ -112,27 +112,14 @@ fn msp(value: &Value) -> Facts {
         ("tls_root_certs", "tlscacerts"),
         ("tls_intermediate_certs", "tlsintermediatecerts"),
     ] {
-        let certificates = list(&config[key]).iter();
-        facts.extend(items(
-            certificates.map(|pem| format!("{folder} {}", certificate(pem))),
-        ));
+        for pem in list(&config[key]) {
+            facts.insert(format!("{folder} {}", certificate(pem)), String::new());
+        }
     }
-    let files = |key| list(&config[key]).iter().map(bytes).collect();
-    let revocations = Revocations::of(&MspFolder::of_channel(&FabricMspConfig {
-        root_certs: files("root_certs"),
-        intermediate_certs: files("intermediate_certs"),
-        revocation_list: files("revocation_list"),
-        ..FabricMspConfig::default()
-    }));
-    facts.extend(items(
-        revocations.names().map(|name| format!("{REVOKED}{name}")),
-    ));
-    let unverified = revocations.unverified.iter();
-    facts.extend(items(
-        unverified.map(|list| format!("{UNVERIFIED}{}", digest(list))),
-    ));
-    let units = list(&config["organizational_unit_identifiers"]).iter();
-    facts.extend(items(units.map(|unit| format!("OU {}", self::unit(unit)))));
+    facts.extend(revocations(config));
+    for identifier in list(&config["organizational_unit_identifiers"]) {
+        facts.insert(format!("OU {}", unit(identifier)), String::new());
+    }
 
     let node_ous = &config["fabric_node_ous"];
     if node_ous["enable"] == true {
@@ -157,6 +144,22 @@ fn msp(value: &Value) -> Facts {
     if config.is_string() {
         facts.insert("type".to_owned(), scalar(&value["type"]));
         facts.insert("config".to_owned(), digest(&bytes(config)));
+    }
+    facts
+}
+
+/// The certificates that an MSP has revoked, and its revocation lists that cannot be verified.
+fn revocations(config: &Value) -> Facts {
+    let files = |key| list(&config[key]).iter().map(bytes).collect();
+    let revocations = Revocations::of(&MspFolder::of_channel(&FabricMspConfig {
+        root_certs: files("root_certs"),
+        intermediate_certs: files("intermediate_certs"),
+        revocation_list: files("revocation_list"),
+        ..FabricMspConfig::default()
+    }));
+    let mut facts = items(revocations.names().map(|name| format!("{REVOKED}{name}")));
+    for list in &revocations.unverified {
+        facts.insert(format!("{UNVERIFIED}{}", digest(list)), String::new());
     }
     facts
 }
@@ -204,7 +207,8 @@ fn issued(authority: &Value) -> String {
 
 /// The TLS certificates of a consenter. Server and client certificate are usually the same.
 fn tls(consenter: &Value) -> String {
-    let (server, client) = (&consenter["server_tls_cert"], &consenter["client_tls_cert"]);
+    let server = &consenter["server_tls_cert"];
+    let client = &consenter["client_tls_cert"];
     if server == client {
         certificate(server)
     } else {

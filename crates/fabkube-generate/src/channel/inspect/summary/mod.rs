@@ -26,19 +26,14 @@ pub fn page(message: &str, value: &Value) -> String {
         "common.Envelope" => envelope::envelope(value, "envelope", &mut page),
         "common.ConfigEnvelope" => envelope::configuration(value, "configuration", &mut page),
         "common.Config" => {
-            page.line(
-                0,
-                &format!("configuration, sequence {}", text(&value["sequence"])),
-            );
+            let sequence = text(&value["sequence"]);
+            page.line(0, &format!("configuration, sequence {sequence}"));
             tree::group("/Channel", &value["channel_group"], &mut page);
         }
         "common.ConfigUpdateEnvelope" => {
             let channel = text(&value["config_update"]["channel_id"]);
-            update::envelope(
-                value,
-                &format!("config update for channel {channel}"),
-                &mut page,
-            );
+            let heading = format!("config update for channel {channel}");
+            update::envelope(value, &heading, &mut page);
         }
         "common.ConfigUpdate" => update::update(value, "unsigned config update", &mut page),
         _ => page.line(

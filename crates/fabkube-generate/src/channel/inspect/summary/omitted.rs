@@ -17,24 +17,18 @@ const LONGEST_TEXT: usize = 80;
 pub fn omitted<T: PartialEq>(value: &Value, describe: impl Fn(&Value) -> T) -> Facts {
     let fields = set_fields(value);
     if fields.len() > MOST_FIELDS {
-        return [(
-            "all fields".to_owned(),
-            digest(value.to_string().as_bytes()),
-        )]
-        .into();
+        let digest = digest(value.to_string().as_bytes());
+        return Facts::from([("all fields".to_owned(), digest)]);
     }
 
-    let (description, mut changed) = (describe(value), value.clone());
+    let description = describe(value);
     let mut omitted = Facts::new();
     for (pointer, field) in fields {
-        let mut replace = |new: Value| {
-            if let Some(field) = changed.pointer_mut(&pointer) {
-                *field = new;
-            }
-            changed.clone()
-        };
-        let is_shown = describe(&replace(other_than(field))) != description;
-        replace(field.clone());
+        let mut changed = value.clone();
+        if let Some(target) = changed.pointer_mut(&pointer) {
+            *target = other_than(field);
+        }
+        let is_shown = describe(&changed) != description;
 
         let content = bytes(field);
         let text = if only_certificates(content.clone()).is_some_and(|only| only != content) {
@@ -68,11 +62,13 @@ pub(super) fn set_fields(value: &Value) -> Vec<(String, &Value)> {
         }
         _ => return vec![(String::new(), value)],
     };
-    let below = |(name, child): (String, _)| {
-        let fields = set_fields(child).into_iter();
-        fields.map(move |(pointer, field)| (format!("/{name}{pointer}"), field))
-    };
-    children.into_iter().flat_map(below).collect()
+    let mut fields = Vec::new();
+    for (name, child) in children {
+        for (pointer, field) in set_fields(child) {
+            fields.push((format!("/{name}{pointer}"), field));
+        }
+    }
+    fields
 }
 
 fn other_than(field: &Value) -> Value {

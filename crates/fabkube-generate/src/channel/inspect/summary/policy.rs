@@ -28,11 +28,13 @@ pub fn policy(policy: &Value) -> String {
     }
 }
 
-/// The same, with the fields that this notation omits.
+/// Like [`policy`], with the fields that its notation omits.
 pub fn whole_policy(value: &Value) -> String {
-    let omitted = omitted(value, policy).into_iter();
-    let omitted = omitted.map(|(name, text)| format!("; {name}: {text}"));
-    [policy(value)].into_iter().chain(omitted).collect()
+    let mut parts = vec![policy(value)];
+    for (name, text) in omitted(value, policy) {
+        parts.push(format!("{name}: {text}"));
+    }
+    parts.join("; ")
 }
 
 fn implicit_rule(name: &str) -> Option<ImplicitRule> {
@@ -49,13 +51,8 @@ fn rule(value: &Value, identities: &[Value]) -> String {
             .iter()
             .map(|rule| self::rule(rule, identities))
             .collect();
-        return gate(
-            inner["n"]
-                .as_i64()
-                .and_then(|n| u32::try_from(n).ok())
-                .unwrap_or_default(),
-            &rules,
-        );
+        let n = inner["n"].as_i64().and_then(|n| u32::try_from(n).ok());
+        return gate(n.unwrap_or_default(), &rules);
     }
     let index = value["signed_by"]
         .as_u64()
@@ -86,19 +83,17 @@ fn principal(identity: &Value) -> String {
         }
         .to_string();
     }
-    match (
-        text(&principal["organizational_unit_identifier"]),
-        Certificate::parse(&bytes(&principal["id_bytes"])),
-    ) {
-        ("", Ok(certificate)) => {
-            format!(
-                "{} {} ({})",
-                text(&principal["mspid"]),
-                certificate.common_name,
-                digest(&certificate.der)
-            )
-        }
-        ("", Err(_)) => "unknown principal".to_owned(),
-        (unit, _) => format!("{msp_id} unit {unit}"),
+    let unit = text(&principal["organizational_unit_identifier"]);
+    if !unit.is_empty() {
+        return format!("{msp_id} unit {unit}");
+    }
+    match Certificate::parse(&bytes(&principal["id_bytes"])) {
+        Ok(certificate) => format!(
+            "{} {} ({})",
+            text(&principal["mspid"]),
+            certificate.common_name,
+            digest(&certificate.der)
+        ),
+        Err(_) => "unknown principal".to_owned(),
     }
 }

@@ -1,8 +1,8 @@
 //! Lists who signed. Signatures are not verified.
 
-use super::list;
+use super::{list};
 use super::page::{Page, identity};
-use serde_json::Value;
+use serde_json::{Value};
 
 /// The creator of a message, from its signature header.
 pub fn creator(header: &Value, depth: usize, page: &mut Page) {
@@ -19,12 +19,7 @@ pub fn of_update(envelope: &Value, depth: usize, page: &mut Page) {
         page.line(depth, "no signatures");
     }
     for signature in signatures {
-        page.line(
-            depth,
-            &format!(
-                "signed by {}",
-                identity(&signature["signature_header"]["creator"])
-            ),
-        );
+        let signer = identity(&signature["signature_header"]["creator"]);
+        page.line(depth, &format!("signed by {signer}"));
     }
 }

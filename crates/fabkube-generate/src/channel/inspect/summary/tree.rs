@@ -15,14 +15,9 @@ pub fn group(path: &str, group: &Value, page: &mut Page) {
         element(key, value, page);
     }
     for (key, policy) in members(&group["policies"]) {
-        page.line(
-            1,
-            &format!(
-                "policy {key}: {}{}",
-                policy::policy(&policy["policy"]),
-                version_and_mod_policy(policy)
-            ),
-        );
+        let rule = policy::policy(&policy["policy"]);
+        let version = version_and_mod_policy(policy);
+        page.line(1, &format!("policy {key}: {rule}{version}"));
     }
     for (key, below) in members(&group["groups"]) {
         self::group(&format!("{path}/{key}"), below, page);
@@ -48,10 +43,8 @@ pub fn value(key: &str, value: &Value, page: &mut Page) {
     } else {
         named(&facts, page);
     }
-    named(
-        &omitted(&value["value"], |value| super::facts(key, value)),
-        page,
-    );
+    let omitted = omitted(&value["value"], |value| super::facts(key, value));
+    named(&omitted, page);
 }
 
 /// Whether a value fits on one line: it is a single text or a list.

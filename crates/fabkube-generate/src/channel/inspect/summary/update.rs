@@ -18,10 +18,8 @@ pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {
 
 /// An update without signatures.
 pub fn update(update: &Value, what: &str, page: &mut Page) {
-    page.line(
-        0,
-        &format!("{what}, for channel {}", text(&update["channel_id"])),
-    );
+    let channel = text(&update["channel_id"]);
+    page.line(0, &format!("{what}, for channel {channel}"));
     sets(update, page);
 }
 
@@ -30,13 +28,8 @@ fn sets(update: &Value, page: &mut Page) {
     // `orderer/common/msgprocessor`).
     let consortium = &update["write_set"]["values"]["Consortium"]["value"];
     if consortium.is_object() {
-        page.line(
-            1,
-            &format!(
-                "creates the channel in consortium {}",
-                text(&consortium["name"])
-            ),
-        );
+        let name = text(&consortium["name"]);
+        page.line(1, &format!("creates the channel in consortium {name}"));
     }
     page.line(0, "");
     page.line(0, "reads");
@@ -51,22 +44,21 @@ fn sets(update: &Value, page: &mut Page) {
 
 /// Every element of the read set with its version.
 fn read(path: &str, group: &Value, page: &mut Page) {
-    page.line(1, &format!("{path} version {}", version(group)));
-    ignored(path, group, page);
+    read_element(path, group, page);
     for (key, value) in members(&group["values"]) {
-        page.line(1, &format!("{path}/{key} version {}", version(value)));
-        ignored(&format!("{path}/{key}"), value, page);
+        read_element(&format!("{path}/{key}"), value, page);
     }
     for (key, policy) in members(&group["policies"]) {
-        page.line(
-            1,
-            &format!("{path}/{key} (policy) version {}", version(policy)),
-        );
-        ignored(&format!("{path}/{key} (policy)"), policy, page);
+        read_element(&format!("{path}/{key} (policy)"), policy, page);
     }
     for (key, below) in members(&group["groups"]) {
         read(&format!("{path}/{key}"), below, page);
     }
+}
+
+fn read_element(path: &str, element: &Value, page: &mut Page) {
+    page.line(1, &format!("{path} version {}", version(element)));
+    ignored(path, element, page);
 }
 
 fn version(element: &Value) -> &str {
@@ -134,13 +126,8 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
     }
     for (key, policy) in members(&written["policies"]) {
         if let Some(change) = change(&read["policies"][key], policy) {
-            page.line(
-                1,
-                &format!(
-                    "{path}/{key} (policy) {change}: {}",
-                    policy::whole_policy(&policy["policy"])
-                ),
-            );
+            let rule = policy::whole_policy(&policy["policy"]);
+            page.line(1, &format!("{path}/{key} (policy) {change}: {rule}"));
         } else {
             ignored(&format!("{path}/{key} (policy)"), policy, page);
         }
@@ -152,20 +139,12 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
 
 /// The members of a changed group. The update names all members that stay; others are removed.
 fn held(written: &Value, page: &mut Page) {
-    let kinds = [("groups", ""), ("values", ""), ("policies", " (policy)")];
-    let all = kinds.iter().flat_map(|(kind, what)| {
-        members(&written[*kind]).map(move |(key, _)| format!("{key}{what}"))
-    });
-    let all: Vec<String> = all.collect();
-    page.line(
-        2,
-        &format!(
-            "members after the update: {}",
-            if all.is_empty() {
-                "nothing".to_owned()
-            } else {
-                all.join(", ")
-            }
-        ),
-    );
+    let mut all = Vec::new();
+    for (kind, suffix) in [("groups", ""), ("values", ""), ("policies", " (policy)")] {
+        all.extend(members(&written[kind]).map(|(key, _)| format!("{key}{suffix}")));
+    }
+    if all.is_empty() {
+        all.push("nothing".to_owned());
+    }
+    page.line(2, &format!("members after the update: {}", all.join(", ")));
 }
