@@ -256,7 +256,8 @@ impl<'a> View<'a> {
     }
 
     fn gateway(&self) -> Option<(String, Value)> {
-        let (address, service) = (self.gateway_address()?, self.org.service.as_ref()?);
+        let address = self.gateway_address()?;
+        let service = self.org.service.as_ref()?;
         let mut roots: Vec<&[u8]> = Vec::new();
         for node in &self.org.nodes {
             let root = self.public.node(node.id).tls.ca.as_slice();

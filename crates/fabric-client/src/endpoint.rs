@@ -59,14 +59,9 @@ impl Tls {
         fn unusable(error: impl ToString) -> Error {
             Error::Credentials(error.to_string())
         }
-        let certificates = |pem| {
-            CertificateDer::pem_slice_iter(pem)
-                .flatten()
-                .collect::<Vec<_>>()
-        };
 
         let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(certificates(roots));
+        store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots).flatten());
         if store.is_empty() {
             return Err(unusable("no TLS root certificate"));
         }
@@ -84,7 +79,9 @@ impl Tls {
                 certificate_hash: Vec::new(),
             });
         };
-        let chain = certificates(identity.certificate);
+        let chain: Vec<_> = CertificateDer::pem_slice_iter(identity.certificate)
+            .flatten()
+            .collect();
         // The parser's error could quote the key.
         let key =
             PrivateKeyDer::from_pem_slice(identity.key).map_err(|_| unusable("invalid TLS key"))?;
@@ -120,10 +117,8 @@ impl Endpoint {
             .map_err(|_| Error::Tls(format!("invalid host name `{}`", self.host)))?;
         let mut config = tls.config.clone();
         config.alpn_protocols = vec![protocol.into()];
-        match TlsConnector::from(Arc::new(config))
-            .connect(name, plain)
-            .await
-        {
+        let connector = TlsConnector::from(Arc::new(config));
+        match connector.connect(name, plain).await {
             Ok(stream) => Ok(Box::new(stream)),
             Err(error) => Err(Error::from_transport(&error)),
         }
@@ -143,7 +138,8 @@ impl Endpoint {
         let ended = tokio::time::timeout(self.timeout, call).await;
         let ended = ended.unwrap_or(Err(Error::Timeout(self.timeout)));
 
-        let (host, elapsed) = (&self.host, begun.elapsed());
+        let host = &self.host;
+        let elapsed = begun.elapsed();
         match &ended {
             Ok(_) => debug!("{host} has answered after {elapsed:.0?}"),
             Err(error) if error.is_transient() => {

@@ -172,8 +172,10 @@ impl Error {
 
     /// From a text of a peer or of a system chaincode.
     pub(crate) fn from_text(text: String) -> Self {
-        let known = TEXTS.iter().find(|(part, _)| text.contains(part));
-        known.map_or(Self::Refused as Variant, |(_, variant)| *variant)(text)
+        match TEXTS.iter().find(|(part, _)| text.contains(part)) {
+            Some((_, variant)) => variant(text),
+            None => Self::Refused(text),
+        }
     }
 
     /// For a gateway without TLS, which regards all other peers as unavailable.

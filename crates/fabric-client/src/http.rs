@@ -50,27 +50,19 @@ impl Http {
         let failed = |error: hyper::Error| Error::from_transport(&error);
 
         let call = async {
-            let mut sender = idle.take();
-            if let Some(open) = &mut sender
-                && open.ready().await.is_err()
+            let mut sender = if let Some(mut open) = idle.take()
+                && open.ready().await.is_ok()
             {
-                sender = None;
-            }
-            let mut sender = match sender {
-                Some(sender) => sender,
-                None => {
-                    let stream = TokioIo::new(endpoint.connect("http/1.1").await?);
-                    let (sender, connection) = http1::handshake(stream).await.map_err(failed)?;
-                    tokio::spawn(connection);
-                    sender
-                }
+                open
+            } else {
+                let stream = TokioIo::new(endpoint.connect("http/1.1").await?);
+                let (sender, connection) = http1::handshake(stream).await.map_err(failed)?;
+                tokio::spawn(connection);
+                sender
             };
 
-            let (head, body) = sender
-                .send_request(request)
-                .await
-                .map_err(failed)?
-                .into_parts();
+            let response = sender.send_request(request).await.map_err(failed)?;
+            let (head, body) = response.into_parts();
             let body = Limited::new(body, MAX_BODY_BYTES).collect().await;
             let body = body.map_err(|error| Error::from_transport(&*error))?;
             *idle = Some(sender);

@@ -64,14 +64,20 @@ pub struct Metrics(pub String);
 impl Metrics {
     /// The sum of a metric's series that have all these labels, each given as a name and a value.
     pub fn total(&self, metric: &str, labels: &[(&str, &str)]) -> f64 {
-        let labels: Vec<_> = (labels.iter())
+        let labels: Vec<_> = labels
+            .iter()
             .map(|(name, value)| format!("{name}=\"{value}\""))
             .collect();
         let values = self.0.lines().filter_map(|line| {
             let (series, value) = line.strip_prefix(metric)?.rsplit_once(' ')?;
-            let has = |label: &String| series.split(['{', ',', '}']).any(|own| own == label);
-            let is_selected = series.is_empty() || series.starts_with('{');
-            (is_selected && labels.iter().all(has)).then(|| value.parse::<f64>().ok())?
+            let is_selected = (series.is_empty() || series.starts_with('{'))
+                && labels
+                    .iter()
+                    .all(|label| series.split(['{', ',', '}']).any(|own| own == label));
+            if !is_selected {
+                return None;
+            }
+            value.parse::<f64>().ok()
         });
         values.sum()
     }

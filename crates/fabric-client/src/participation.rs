@@ -75,11 +75,8 @@ impl Participation {
 
     /// Fails with [`crate::Error::NotFound`] if the orderer has not joined the channel.
     pub async fn channel(&mut self, name: &str) -> Result<ChannelStatus> {
-        self.0
-            .get(&format!("{CHANNELS}/{name}"))
-            .await?
-            .success()?
-            .json()
+        let answer = self.0.get(&format!("{CHANNELS}/{name}")).await?;
+        answer.success()?.json()
     }
 
     /// Joins the channel of an encoded config block, or fails with [`crate::Error::AlreadyExists`].

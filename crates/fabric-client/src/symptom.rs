@@ -74,12 +74,11 @@ impl Symptom {
 impl Error {
     /// The damage that this answer of a node shows.
     pub fn symptom(&self) -> Option<Symptom> {
-        // These repeat what was asked.
-        let is_own = !matches!(
-            self,
-            Self::Denied(_) | Self::NotFound(_) | Self::NoEndorsers(_)
-        );
-        Symptom::of(&self.to_string()).filter(|symptom| is_own && *symptom == Symptom::Database)
+        match self {
+            // These errors quote the request, so a caller could fake a symptom.
+            Self::Denied(_) | Self::NotFound(_) | Self::NoEndorsers(_) => None,
+            _ => Symptom::of(&self.to_string()).filter(|symptom| *symptom == Symptom::Database),
+        }
     }
 }
 

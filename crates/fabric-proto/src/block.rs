@@ -83,22 +83,19 @@ pub fn last_stored_block(mut files: &[u8]) -> Option<(u64, Vec<u8>)> {
         bytes.split_off(..usize::try_from(size).ok()?)
     }
 
-    let blocks = std::iter::from_fn(|| {
+    let mut blocks = std::iter::from_fn(|| {
         let block = &mut sized(&mut files)?;
         let number = decode_varint(block).ok()?;
         Some((number, [sized(block)?, sized(block)?].concat()))
     });
-    let mut last: Option<(u64, _)> = None;
+    let mut last = blocks.next()?;
     for (number, header) in blocks {
-        if last
-            .as_ref()
-            .is_some_and(|(before, _)| before.checked_add(1) != Some(number))
-        {
+        if last.0.checked_add(1) != Some(number) {
             break;
         }
-        last = Some((number, header));
+        last = (number, header);
     }
-    last
+    Some(last)
 }
 
 /// A transaction in a block. Parts that it does not have, or that cannot be decoded, are empty.
@@ -145,9 +142,10 @@ impl BlockTransaction {
         self.arguments = arguments(&action).unwrap_or_default();
 
         let action = required(action.action, "endorsement")?;
-        let endorsers = action.endorsements.iter();
-        let endorsers = endorsers.map(|one| decode::<SerializedIdentity>(&one.endorser));
-        self.signers = endorsers.flatten().collect();
+        for endorsement in &action.endorsements {
+            self.signers
+                .extend(decode::<SerializedIdentity>(&endorsement.endorser));
+        }
 
         let outcome = outcome(&action.proposal_response_payload)?;
         // Peers validate this name, but not the one in the input.
@@ -239,8 +237,10 @@ impl Block {
 
     /// Whether its transactions have the hash in its header.
     pub fn is_intact(&self) -> bool {
-        let hash = self.envelopes().iter();
-        let hash = hash.fold(Sha256::new(), Sha256::chain_update);
+        let mut hash = Sha256::new();
+        for envelope in self.envelopes() {
+            hash.update(envelope);
+        }
         *hash.finalize() == *self.data_hash()
     }
 
@@ -258,10 +258,12 @@ impl Block {
     /// Removes what a node has added when it stored the block. Returns whether there was anything.
     pub fn remove_additions(&mut self) -> bool {
         let entries = self.metadata.iter_mut().flat_map(|all| &mut all.metadata);
-        let sizes = entries
-            .skip(TRANSACTIONS_FILTER)
-            .map(|entry| std::mem::take(entry).len());
-        sizes.sum::<usize>() > 0
+        let mut had_any = false;
+        for entry in entries.skip(TRANSACTIONS_FILTER) {
+            had_any |= !entry.is_empty();
+            entry.clear();
+        }
+        had_any
     }
 
     /// The content of a block file.
@@ -272,7 +274,8 @@ impl Block {
     /// Its transactions. Only blocks from peers have validation codes.
     pub fn transactions(&self) -> Vec<BlockTransaction> {
         let codes = self.metadata_at(TRANSACTIONS_FILTER);
-        let read = |(index, bytes): (usize, &Vec<u8>)| {
+        let mut transactions = Vec::with_capacity(self.envelopes().len());
+        for (index, bytes) in self.envelopes().iter().enumerate() {
             let mut transaction = BlockTransaction {
                 height: Height {
                     block: self.number(),
@@ -285,9 +288,9 @@ impl Block {
             }
             // Blocks also contain malformed transactions, which their code marks as invalid.
             let _ = transaction.read(&decode(bytes).unwrap_or_default());
-            transaction
-        };
-        self.envelopes().iter().enumerate().map(read).collect()
+            transactions.push(transaction);
+        }
+        transactions
     }
 
     /// The configuration in a config block.

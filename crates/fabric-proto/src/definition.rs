@@ -32,11 +32,8 @@ impl StoredDefinition {
             })
         };
         let field = |name: &str| {
-            let value = get(
-                "_lifecycle",
-                format!("namespaces/fields/{chaincode}/{name}"),
-            )?;
-            Ok(decoded::<StateData>(value).map(|data| data.bytes))
+            let key = format!("namespaces/fields/{chaincode}/{name}");
+            Ok(decoded::<StateData>(get("_lifecycle", key)?).map(|data| data.bytes))
         };
 
         let (policy, collections) = match decoded::<ValidationInfo>(field("ValidationInfo")?) {

@@ -81,9 +81,10 @@ pub enum Update {
 impl RangeRead {
     /// Whether the range covers a key.
     pub fn contains(&self, key: &StateKey) -> bool {
-        let is_before_end = match self.is_exhausted {
-            true => self.end.is_empty() || key.key < self.end,
-            false => key.key <= self.end,
+        let is_before_end = if self.is_exhausted {
+            self.end.is_empty() || key.key < self.end
+        } else {
+            key.key <= self.end
         };
         key.chaincode == self.chaincode
             && key.collection.is_empty()
@@ -109,16 +110,21 @@ impl RangeRead {
 impl Effects {
     /// Whether the same read has found other versions in another run of the call.
     pub fn saw_other_state(&self, other: &Self) -> bool {
-        let versions = other.reads.iter().map(|read| (&read.key, read.version));
-        let versions: BTreeMap<_, _> = versions.collect();
-        let differs = |read: &Read| {
-            versions
+        let versions: BTreeMap<_, _> = other
+            .reads
+            .iter()
+            .map(|read| (&read.key, read.version))
+            .collect();
+        for read in &self.reads {
+            if versions
                 .get(&read.key)
                 .is_some_and(|other| *other != read.version)
-        };
+            {
+                return true;
+            }
+        }
         let mut ranges = self.ranges.iter().zip(&other.ranges);
-        self.reads.iter().any(differs)
-            || ranges.any(|(one, other)| one.start == other.start && one.digest != other.digest)
+        ranges.any(|(one, other)| one.start == other.start && one.digest != other.digest)
     }
 
     /// Decodes `ChaincodeAction.results`. An empty value deletes its key (fabric
@@ -136,30 +142,28 @@ impl Effects {
             for KvRead { key: name, version } in public.reads {
                 all.read(key("", name.into()), version);
             }
-            let ranges = public.range_queries_info.into_iter();
-            all.ranges
-                .extend(ranges.map(|query| RangeRead::new(&sets.namespace, query)));
+            for query in public.range_queries_info {
+                all.ranges.push(RangeRead::new(&sets.namespace, query));
+            }
             for write in public.writes {
-                let value = Some(write.value).filter(|value| !write.is_delete && !value.is_empty());
-                all.write(key("", write.key.into()), value);
+                let is_put = !write.is_delete && !write.value.is_empty();
+                all.write(key("", write.key.into()), is_put.then_some(write.value));
             }
             for write in public.metadata_writes {
                 all.write_metadata(key("", write.key.into()), write.entries);
             }
 
             for set in &sets.collection_hashed_rwset {
-                let (name, hashed) = (
-                    &set.collection_name,
-                    decode::<HashedRwSet>(&set.hashed_rwset)?,
-                );
+                let name = &set.collection_name;
+                let hashed = decode::<HashedRwSet>(&set.hashed_rwset)?;
                 for read in hashed.hashed_reads {
                     all.read(key(name, read.key_hash), read.version);
                 }
                 for write in hashed.hashed_writes {
-                    let hash = Some(write.value_hash).filter(|hash| {
-                        !write.is_delete && !hash.is_empty() && **hash != *Sha256::digest([])
-                    });
-                    all.write(key(name, write.key_hash), hash);
+                    let hash = write.value_hash;
+                    let is_put =
+                        !write.is_delete && !hash.is_empty() && *hash != *Sha256::digest([]);
+                    all.write(key(name, write.key_hash), is_put.then_some(hash));
                 }
                 for write in hashed.metadata_writes {
                     all.write_metadata(key(name, write.key_hash), write.entries);

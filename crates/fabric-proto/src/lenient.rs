@@ -43,22 +43,24 @@ fn fitting(mut bytes: &[u8], fits: &dyn Fn(&[u8]) -> bool, depth: usize) -> Opti
         let content = bytes.split_off(..length)?;
         let field = &start[..start.len() - bytes.len()];
 
-        let wrapped = |content: &[u8]| {
-            let mut field = Vec::new();
-            encode_varint(key, &mut field);
-            encode_varint(content.len() as u64, &mut field);
-            [&field, content].concat()
-        };
         if open_groups > 0 {
             // Fabric's messages have no groups.
         } else if fits(field) {
             kept.extend(field);
-        } else if key & 7 == 2 && depth < DEEPEST && fits(&wrapped(&[])) {
-            let parts = fitting(content, &|part| fits(&wrapped(part)), depth + 1)?;
-            kept.extend(wrapped(&parts));
+        } else if key & 7 == 2 && depth < DEEPEST && fits(&wrapped(key, &[])) {
+            let parts = fitting(content, &|part| fits(&wrapped(key, part)), depth + 1)?;
+            kept.extend(wrapped(key, &parts));
         }
     }
     Some(kept)
+}
+
+/// Encodes a length-delimited field.
+fn wrapped(key: u64, content: &[u8]) -> Vec<u8> {
+    let mut field = Vec::new();
+    encode_varint(key, &mut field);
+    encode_varint(content.len() as u64, &mut field);
+    [&field, content].concat()
 }
 
 #[cfg(test)]

@@ -142,10 +142,8 @@ impl Builder {
         } else {
             Delivery::local(context)?
         };
-        let (image, scratch) = (
-            &server.image.reference,
-            tempfile::tempdir().map_err(Error::from)?,
-        );
+        let image = &server.image.reference;
+        let scratch = tempfile::tempdir().map_err(Error::from)?;
         // BuildKit finds its copy from the last build by the name of the folder.
         self.build(image, build, &scratch.path().join(&server.chaincode))?;
 

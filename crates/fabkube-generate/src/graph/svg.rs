@@ -80,8 +80,11 @@ impl Layout {
     }
 
     fn org(&self, place: usize, org: &OrgBox) -> String {
-        let (x, width, height) = (self.left(place), self.columns[place], self.org);
-        let (name, msp_id) = (escaped(&org.name), escaped(&org.msp_id));
+        let x = self.left(place);
+        let width = self.columns[place];
+        let height = self.org;
+        let name = escaped(&org.name);
+        let msp_id = escaped(&org.msp_id);
         let dashes = if org.nodes.is_empty() {
             " stroke-dasharray=\"5 4\""
         } else {

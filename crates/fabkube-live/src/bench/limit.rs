@@ -59,10 +59,10 @@ impl PeerMetrics {
 impl Evidence {
     /// How much a metric has grown, at all peers together.
     fn growth(&self, metric: &str, labels: &[(&str, &str)]) -> f64 {
-        let growth = |peer: &PeerMetrics| {
-            peer.after.total(metric, labels) - peer.before.total(metric, labels)
-        };
-        self.peers.iter().map(growth).sum()
+        self.peers
+            .iter()
+            .map(|peer| peer.after.total(metric, labels) - peer.before.total(metric, labels))
+            .sum()
     }
 
     /// The seconds that a histogram has gained for the channel.
@@ -131,60 +131,54 @@ impl Limit {
     fn new(cause: Cause, share: f64, evidence: &Evidence) -> Self {
         let config = &evidence.config;
         let percent = format!("{:.0}%", share.min(1.0) * 100.0);
-        let slow = |what: &str| format!("{what}, where calls spend {percent} of their time");
-        let (message, help) = match cause {
-            Cause::BatchTimeout => (
-                slow("the batch timeout"),
-                format!(
-                    "the channel has `{}: {}`; halve it in configtx.yaml, and run `fabkube apply`",
-                    config.batch_timeout_key(),
-                    config.batch_timeout
-                ),
+        let place = match cause {
+            Cause::BatchTimeout => Some("the batch timeout"),
+            Cause::KeyConflicts => None,
+            Cause::StateDatabase => Some("the state database"),
+            Cause::Chaincode => Some("the chaincode"),
+            Cause::Connection => Some("this command's connection through the API server"),
+            Cause::Nodes | Cause::ConcurrencyLimit => Some("the work of peers and orderers"),
+        };
+        let message = match place {
+            Some(place) => format!("{place}, where calls spend {percent} of their time"),
+            None => format!("key conflicts, which invalidate {percent} of the calls"),
+        };
+
+        let has_couchdb = evidence.growth("couchdb_processing_time_count", &[]) != 0.0;
+        let help = match cause {
+            Cause::BatchTimeout => &format!(
+                "the channel has `{}: {}`; halve it in configtx.yaml, and run `fabkube apply`",
+                config.batch_timeout_key(),
+                config.batch_timeout
             ),
-            Cause::KeyConflicts => (
-                format!("key conflicts, which invalidate {percent} of the calls"),
+            Cause::KeyConflicts => {
                 "spread the calls over more keys; `fabkube ledger blocks --invalid` lists the \
                  conflicts"
-                    .to_owned(),
-            ),
-            Cause::StateDatabase
-                if evidence.growth("couchdb_processing_time_count", &[]) == 0.0 =>
-            {
-                (
-                    slow("the state database"),
-                    "write less in each call, or choose faster disks with `peer.storage.className`"
-                        .to_owned(),
-                )
             }
-            Cause::StateDatabase => (
-                slow("the state database"),
+            Cause::StateDatabase if has_couchdb => {
                 "give CouchDB more CPU (`couchdb.resources`) or a faster disk; for a new network \
                  without rich queries, set `peer.stateDatabase` to `leveldb` in values.yaml"
-                    .to_owned(),
-            ),
-            Cause::Chaincode => (
-                slow("the chaincode"),
+            }
+            Cause::StateDatabase => {
+                "write less in each call, or choose faster disks with `peer.storage.className`"
+            }
+            Cause::Chaincode => {
                 "profile the function; if pods lack CPU, raise `chaincode.resources` and \
                  `peer.resources` in values.yaml"
-                    .to_owned(),
-            ),
-            Cause::Connection => (
-                slow("this command's connection through the API server"),
+            }
+            Cause::Connection => {
                 "applications in the cluster do not have this delay; run `fabkube bench` closer \
                  to it, on an idle machine"
-                    .to_owned(),
-            ),
-            Cause::Nodes | Cause::ConcurrencyLimit => (
-                slow("the work of peers and orderers"),
+            }
+            Cause::Nodes | Cause::ConcurrencyLimit => {
                 "give them more CPU with `peer.resources` and `orderer.resources` in values.yaml, \
                  or faster disks"
-                    .to_owned(),
-            ),
+            }
         };
         Self {
             cause,
             message,
-            help,
+            help: help.to_owned(),
         }
     }
 }
@@ -201,28 +195,22 @@ fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
     });
     if endorsements.count < tally.total.len() as f64 / 2.0 {
         // The gateway's metrics are missing, so only an obvious cause can be named.
-        return (batch > total / 2.0)
-            .then_some((Cause::BatchTimeout, batch))
-            .into_iter()
-            .collect();
+        if batch > total / 2.0 {
+            return vec![(Cause::BatchTimeout, batch)];
+        }
+        return Vec::new();
     }
 
     // Endorsers can work side by side, so their times can add up to more than the gateway's.
     let proposals = evidence.seconds("endorser_proposal_duration");
     let endorsing = proposals.min(endorsements.seconds) / endorsements.count;
-    let in_shim = ratio(
-        evidence.seconds("chaincode_shim_request_duration"),
-        proposals,
-    )
-    .min(1.0);
+    let shim_requests = evidence.seconds("chaincode_shim_request_duration");
+    let in_shim = ratio(shim_requests, proposals).min(1.0);
     // A proposal also waits while its peer writes a block to the database (fabric
     // `lockbased_txmgr.go`, commitRWLock).
     let storing = evidence.seconds("ledger_statedb_commit_time");
-    let locked = ratio(
-        storing,
-        evidence.peers.len() as f64 * tally.elapsed.as_secs_f64(),
-    )
-    .min(1.0);
+    let peer_seconds = evidence.peers.len() as f64 * tally.elapsed.as_secs_f64();
+    let locked = ratio(storing, peer_seconds).min(1.0);
     let reading = endorsing * (in_shim + (1.0 - in_shim) * locked);
 
     // A block also waits for those before it, which are slow for the same reasons.
@@ -248,9 +236,9 @@ fn batch_wait(tally: &Tally, evidence: &Evidence) -> f64 {
     let timeout =
         fabkube_model::network::duration(&evidence.config.batch_timeout).unwrap_or(0) as f64 / 1e9;
     let blocks = tally.blocks.len() as f64;
-    let is_full = |size: &&u64| **size >= evidence.config.batch_size.into();
-    let in_full_blocks: u64 = tally.blocks.values().filter(is_full).sum();
-    // Blocks that follow each other faster are full by their bytes.
+    let full = u64::from(evidence.config.batch_size);
+    let in_full_blocks: u64 = tally.blocks.values().filter(|size| **size >= full).sum();
+    // If blocks come faster than the timeout allows, orderers cut them by their size in bytes.
     if blocks == 0.0 || (blocks - 1.0) * timeout > tally.elapsed.as_secs_f64() * 1.1 {
         return 0.0;
     }
@@ -282,7 +270,8 @@ mod tests {
 
     /// One call of 10 seconds.
     fn tally(code: ValidationCode) -> Tally {
-        let (mut tally, ended) = (Tally::default(), Duration::from_secs(10));
+        let mut tally = Tally::default();
+        let ended = Duration::from_secs(10);
         let times = Times {
             endorsed: Duration::ZERO,
             submitted: Duration::ZERO,

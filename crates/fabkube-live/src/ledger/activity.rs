@@ -89,8 +89,10 @@ impl Activity {
         let time = |group: &Group| group.time.clamp(0, now.max(0));
         let start = groups.first().map_or(0, time);
         let end = groups.iter().map(time).max().unwrap_or(0);
-        let fits = |(length, _): &(i64, &str)| end / length - start / length < PERIODS;
-        let (length, period) = LENGTHS.into_iter().find(fits).unwrap_or(LENGTHS[8]);
+        let (length, period) = LENGTHS
+            .into_iter()
+            .find(|(length, _)| end / length - start / length < PERIODS)
+            .unwrap_or(LENGTHS[8]);
         let first = (start / length).max(end / length + 1 - PERIODS);
 
         let mut activity = Self {

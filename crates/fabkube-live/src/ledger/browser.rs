@@ -1,21 +1,22 @@
 //! Answers questions about one channel: from single blocks where that is enough, and otherwise from
 //! the index, which it builds and repairs.
 
-use super::conflict::Search;
-use super::explanation::Explanation;
-use super::index::Index;
-use super::policy;
+use super::conflict::{Search};
+use super::explanation::{Explanation};
+use super::index::{Index};
+use super::{policy};
 use super::source::{Error, Source};
 use super::transaction::{Summary, Transaction};
-use super::value::Value;
-use fabkube_generate::channel;
+use super::value::{Value};
+use fabkube_generate::{channel};
 use fabkube_model::diag::{Progress, first};
-use fabkube_model::fs::Dir;
-use fabric_proto::common::Block;
-use fabric_proto::configtx::Config;
+use fabkube_model::fs::{Dir};
+use fabric_proto::common::{Block};
+use fabric_proto::configtx::{Config};
 use fabric_proto::{BlockTransaction, Height, ValidationCode};
-use std::path::PathBuf;
+use std::path::{PathBuf};
 use std::time::{Duration, Instant};
+use std::ops::{Range};
 
 /// How far the search for a conflict goes back, in blocks.
 const SEARCH_DEPTH: u64 = 1000;
@@ -44,16 +45,24 @@ pub struct Ledger<S> {
     pub cache: Dir,
 }
 
+/// A transaction with the block that contains it.
+pub struct Located {
+    block: Block,
+    pub transaction: BlockTransaction,
+}
+
 impl<S: Source> Ledger<S> {
     /// One block.
     pub async fn block(&self, number: u64) -> Result<Block, Error> {
         if let Some(block) = self.source.block(number).await? {
             return Ok(block);
         }
-        let (channel, newest) = (&self.channel, self.source.height().await?.saturating_sub(1));
-        Err(Error::Unknown(match number > newest {
-            true => format!("block {number} does not exist: the newest of `{channel}` is {newest}"),
-            false => format!("the peers began from a snapshot, and do not have block {number}"),
+        let channel = &self.channel;
+        let newest = self.source.height().await?.saturating_sub(1);
+        Err(Error::Unknown(if number > newest {
+            format!("block {number} does not exist: the newest of `{channel}` is {newest}")
+        } else {
+            format!("the peers began from a snapshot, and do not have block {number}")
         }))
     }
 
@@ -64,13 +73,11 @@ impl<S: Source> Ledger<S> {
             return self.transaction(height, progress).await;
         }
         if id.len() >= ID_LENGTH {
-            let Some(block) = self.source.block_with(id).await? else {
-                return Err(self.unknown(id).await);
-            };
-            let all = block.transactions();
-            let found = all.iter().find(|transaction| transaction.id == id);
-            return match found {
-                Some(found) => self.describe(&block, &all, found, progress).await,
+            return match self.locate(id).await? {
+                Some(found) => {
+                    self.describe(&found.block, &found.transaction, progress)
+                        .await
+                }
                 None => Err(self.unknown(id).await),
             };
         }
@@ -83,6 +90,15 @@ impl<S: Source> Ledger<S> {
                 first(3, all.iter().map(|one| format!("{:.16}", one.id)))
             ))),
         }
+    }
+
+    /// Asks the peers for the first transaction with this whole ID.
+    pub async fn locate(&self, id: &str) -> Result<Option<Located>, Error> {
+        let Some(block) = self.source.block_with(id).await? else {
+            return Ok(None);
+        };
+        let found = block.transactions().into_iter().find(|one| one.id == id);
+        Ok(found.map(|transaction| Located { block, transaction }))
     }
 
     async fn unknown(&self, id: &str) -> Error {
@@ -104,28 +120,23 @@ impl<S: Source> Ledger<S> {
     ) -> Result<Transaction, Error> {
         let block = self.block(height.block).await?;
         let all = block.transactions();
-        let found = all.iter().find(|transaction| transaction.height == height);
-        let found = found.ok_or_else(|| {
-            Error::Unknown(format!(
-                "block {} has no transaction {}",
-                height.block, height.index
-            ))
-        })?;
-        self.describe(&block, &all, found, progress).await
+        let Some(found) = all.iter().find(|transaction| transaction.height == height) else {
+            let message = format!("block {} has no transaction {}", height.block, height.index);
+            return Err(Error::Unknown(message));
+        };
+        self.describe(&block, found, progress).await
     }
 
-    /// `all` are the transactions of the block.
     async fn describe(
         &self,
         block: &Block,
-        all: &[BlockTransaction],
         transaction: &BlockTransaction,
         progress: &dyn Progress,
     ) -> Result<Transaction, Error> {
         let mut described = Transaction::new(transaction);
         match transaction.code {
             ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {
-                described.explanation = Some(self.conflict(all, transaction).await?);
+                described.explanation = Some(self.conflict(block, transaction).await?);
             }
             // Any older transaction can have given a key a policy of its own.
             ValidationCode::ENDORSEMENT_POLICY_FAILURE => {
@@ -134,11 +145,9 @@ impl<S: Source> Ledger<S> {
                 described.explanation = Some(self.indexed(progress, explain).await?);
             }
             ValidationCode::DUPLICATE_TXID => {
-                let first = self.source.block_with(&transaction.id).await?;
-                let all = first.iter().flat_map(Block::transactions);
-                let first = all.into_iter().find(|other| other.id == transaction.id);
+                let first = self.locate(&transaction.id).await?;
                 if let Some(explanation) = &mut described.explanation {
-                    explanation.winner = first.as_ref().map(Summary::new);
+                    explanation.winner = first.map(|first| Summary::new(&first.transaction));
                 }
             }
             _ => {}
@@ -146,7 +155,7 @@ impl<S: Source> Ledger<S> {
         if transaction.is_config {
             described.changes = self.changes(block).await?;
         }
-        // They are an extra, for which nobody should wait.
+        // The previous values are optional, so the index is not built for them.
         let before = self.values_before(block, transaction).unwrap_or_default();
         for (written, before) in described.writes.iter_mut().zip(before) {
             written.before = Some(before);
@@ -156,11 +165,11 @@ impl<S: Source> Ledger<S> {
 
     async fn conflict(
         &self,
-        block: &[BlockTransaction],
+        block: &Block,
         loser: &BlockTransaction,
     ) -> Result<Explanation, Error> {
         let mut search = Search::new(loser);
-        let mut found = search.look_at(block);
+        let mut found = search.look_at(&block.transactions());
         let mut depth = 0;
         while found.is_none()
             && !search.is_over()
@@ -195,7 +204,7 @@ impl<S: Source> Ledger<S> {
         Ok(Vec::new())
     }
 
-    /// For each write, if the index already has this block and all before it.
+    /// The previous value for each write. Empty unless the index has this block and all before it.
     fn values_before(
         &self,
         block: &Block,
@@ -205,9 +214,10 @@ impl<S: Source> Ledger<S> {
             return Ok(Vec::new());
         }
         let index = Index::open(&self.cache.real().join(self.file()), block.number())?;
-        let is_known = index.has(block)? && index.first()? == 0;
-        let writes = transaction.effects.writes.iter().filter(|_| is_known);
-        let values = writes.map(|write| {
+        if !index.has(block)? || index.first()? > 0 {
+            return Ok(Vec::new());
+        }
+        let values = transaction.effects.writes.iter().map(|write| {
             let value = index.value_before(&write.key, transaction.height)?;
             Ok(value.map(|value| Value::of(&write.key, &value)))
         });
@@ -254,13 +264,16 @@ impl<S: Source> Ledger<S> {
     async fn update(&self, progress: &dyn Progress) -> Result<Index, Error> {
         let height = self.source.height().await?;
         let index = self.open(height)?;
-        let known = index.blocks()?;
-        let (first, next) = match known.is_empty() {
-            true => self.first_block(height).await.map(|first| (first, first))?,
-            false => (known.start, known.end),
-        };
-        if !known.is_empty() {
-            let common = known.end.min(height).saturating_sub(1);
+        let Range {
+            start: mut first,
+            end: mut next,
+        } = index.blocks()?;
+        if first >= next {
+            first = self.first_block(height).await?;
+            next = first;
+        } else {
+            // The peers must have the last block of the index, and none before its first.
+            let common = next.min(height).saturating_sub(1);
             let last = self.source.block(common).await?;
             let has_older = first > 0 && matches!(self.source.block(first - 1).await, Ok(Some(_)));
             if has_older || !last.map_or(Ok(false), |block| index.has(&block))? {
@@ -272,18 +285,19 @@ impl<S: Source> Ledger<S> {
         }
 
         let missing = usize::try_from(height - next).unwrap_or(usize::MAX);
-        progress.begin(
-            &format!("reading the blocks of `{}`", self.channel),
-            missing,
-        );
-        let (mut batch, mut bytes, mut saved) = (Vec::new(), 0, Instant::now());
+        let task = format!("reading the blocks of `{}`", self.channel);
+        progress.begin(&task, missing);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
+        let mut saved = Instant::now();
         let add = |block: Block| {
             progress.step();
             bytes += block.size();
             batch.push(block);
             if bytes > BATCH_BYTES || saved.elapsed() > BATCH_TIME {
                 index.append(&std::mem::take(&mut batch), first)?;
-                (bytes, saved) = (0, Instant::now());
+                bytes = 0;
+                saved = Instant::now();
             }
             Ok(())
         };

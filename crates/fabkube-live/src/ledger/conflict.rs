@@ -20,17 +20,19 @@ pub(super) struct Search<'a> {
 
 impl<'a> Search<'a> {
     pub fn new(loser: &'a BlockTransaction) -> Self {
-        let is_phantom = loser.code == ValidationCode::PHANTOM_READ_CONFLICT;
-        let reads = loser.effects.reads.iter().filter(|_| !is_phantom);
-        Self {
+        let mut search = Self {
             loser,
-            reads: reads.map(|read| (&read.key, read.version)).collect(),
-            ranges: if is_phantom {
-                &loser.effects.ranges
-            } else {
-                &[]
-            },
+            reads: BTreeMap::new(),
+            ranges: &[],
+        };
+        if loser.code == ValidationCode::PHANTOM_READ_CONFLICT {
+            search.ranges = &loser.effects.ranges;
+        } else {
+            for read in &loser.effects.reads {
+                search.reads.insert(&read.key, read.version);
+            }
         }
+        search
     }
 
     /// Whether older blocks cannot contain the cause.
@@ -83,10 +85,7 @@ impl<'a> Search<'a> {
     }
 
     fn phantom(&self, write: &Write) -> Option<Explanation> {
-        let was_found = |range: &RangeRead| {
-            let found = range.found.as_ref();
-            found.map(|found| found.contains(&write.key.key))
-        };
+        let was_found = |range: &RangeRead| Some(range.found.as_ref()?.contains(&write.key.key));
         let range = self.ranges.iter().find(|range| {
             range.contains(&write.key)
                 && (matches!(write.update, Update::Put(_)) || was_found(range) != Some(false))
@@ -106,27 +105,26 @@ impl<'a> Search<'a> {
         ))
     }
 
-    /// If the search has found nothing in this many blocks.
+    /// The explanation if the search has found nothing in this many blocks.
     pub fn give_up(&self, blocks: u64) -> Explanation {
-        match self.is_over() {
-            true => Explanation::new(
+        if self.is_over() {
+            return Explanation::new(
                 "it read a version of a key that the ledger does not have: private data has \
                  expired, or the state of an endorser was altered",
                 "repeat the call; `fabkube status` finds peers that have forked",
-            ),
-            false => Explanation::new(
-                format!(
-                    "its reads were stale, but the {blocks} blocks before it do not change them"
-                ),
-                "repeat the call, and submit it soon after the endorsement",
-            ),
+            );
         }
+        Explanation::new(
+            format!("its reads were stale, but the {blocks} blocks before it do not change them"),
+            "repeat the call, and submit it soon after the endorsement",
+        )
     }
 }
 
 /// A range for people: ``the keys from `a` to `c` ``.
 pub(super) fn describe(range: &RangeRead) -> String {
-    let (start, end) = (key::bound(&range.start), key::bound(&range.end));
+    let start = key::bound(&range.start);
+    let end = key::bound(&range.end);
     match (&*start, &*end) {
         ("", "") => "all keys".to_owned(),
         _ if start == end => format!("the keys that begin with `{start}`"),

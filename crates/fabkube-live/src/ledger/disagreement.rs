@@ -1,9 +1,9 @@
 //! Why endorsers have computed different results for the same call.
 
-use super::key::Key;
-use super::transaction::policy_text;
-use super::value::Value;
-use fabric_proto::{Effects, StateKey, Update};
+use super::key::{Key};
+use super::transaction::{policy_text};
+use super::value::{Value};
+use fabric_proto::{Effects, Update};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many characters of a value are shown.
@@ -44,46 +44,52 @@ pub struct Side {
     pub value: String,
 }
 
+impl Answer {
+    /// The parts that can differ between peers, by their [`Difference::subject`].
+    fn facts(&self, chaincode: &str) -> BTreeMap<String, Value> {
+        let mut facts = BTreeMap::from([
+            ("the answer".to_owned(), Value::new(&self.result)),
+            ("the event".to_owned(), Value::new(&self.event)),
+        ]);
+        for read in &self.effects.reads {
+            let version = read.version.map_or("missing".to_owned(), |version| {
+                format!("block {}, position {}", version.block, version.index)
+            });
+            let name = Key::new(&read.key).name_in(chaincode);
+            let subject = format!("the version of `{name}`");
+            facts.insert(subject, Value::new(version.as_bytes()));
+        }
+        for write in &self.effects.writes {
+            let name = Key::new(&write.key).name_in(chaincode);
+            let value = match &write.update {
+                Update::Put(value) => Value::of(&write.key, value),
+                Update::Delete => Value::new(b"(deleted)"),
+                Update::Keep => Value::new(b"(unchanged)"),
+            };
+            facts.insert(format!("the write of `{name}`"), value);
+            if let Some(policy) = &write.policy {
+                let policy = Value::new(policy_text(policy).as_bytes());
+                facts.insert(format!("the policy of `{name}`"), policy);
+            }
+        }
+        facts
+    }
+}
+
 impl Disagreement {
     /// Compares the answers to a call of `chaincode`.
     pub fn new(chaincode: &str, answers: &[Answer]) -> Self {
-        let name = |key: &StateKey| Key::new(key).name_in(chaincode);
-        let facts = answers.iter().map(|answer| {
-            let mut facts = BTreeMap::from([
-                ("the answer".to_owned(), Value::new(&answer.result)),
-                ("the event".to_owned(), Value::new(&answer.event)),
-            ]);
-            for read in &answer.effects.reads {
-                let version = read.version.map_or("missing".to_owned(), |version| {
-                    format!("block {}, position {}", version.block, version.index)
-                });
-                let subject = format!("the version of `{}`", name(&read.key));
-                facts.insert(subject, Value::new(version.as_bytes()));
-            }
-            for write in &answer.effects.writes {
-                let value = match &write.update {
-                    Update::Put(value) => Value::of(&write.key, value),
-                    Update::Delete => Value::new(b"(deleted)"),
-                    Update::Keep => Value::new(b"(unchanged)"),
-                };
-                facts.insert(format!("the write of `{}`", name(&write.key)), value);
-                facts.extend(write.policy.as_deref().map(|policy| {
-                    let subject = format!("the policy of `{}`", name(&write.key));
-                    (subject, Value::new(policy_text(policy).as_bytes()))
-                }));
-            }
-            facts
-        });
-        let facts: Vec<_> = facts.collect();
-
-        let subjects: BTreeSet<_> = facts.iter().flat_map(BTreeMap::keys).collect();
-        let differences = subjects.into_iter().filter_map(|subject| {
-            let values: Vec<_> = facts.iter().map(|facts| facts.get(subject)).collect();
+        let facts: Vec<_> = answers.iter().map(|one| one.facts(chaincode)).collect();
+        let subjects: BTreeSet<_> = facts.iter().flat_map(BTreeMap::keys).cloned().collect();
+        let mut differences = Vec::new();
+        for subject in subjects {
+            let values: Vec<_> = facts.iter().map(|facts| facts.get(&subject)).collect();
             let sides = sides(answers, &values);
-            let subject = subject.clone();
-            (sides.len() > 1).then_some(Difference { subject, sides })
-        });
-        let differences: Vec<_> = differences.collect();
+            if sides.len() > 1 {
+                differences.push(Difference { subject, sides });
+            }
+        }
+
         let (cause, help) = cause(chaincode, answers, &differences);
         Self {
             differences,
@@ -111,24 +117,20 @@ fn sides(answers: &[Answer], values: &[Option<&Value>]) -> Vec<Side> {
             None => groups.push((*value, vec![answer.peer.clone()])),
         }
     }
-    let shown = |value: &Value| match skipped {
-        0 => value.short(WIDTH),
-        _ => format!(
-            "…{}",
-            value
-                .text
-                .chars()
-                .skip(skipped)
-                .take(WIDTH)
-                .collect::<String>()
-        ),
-    };
-    let groups = groups.into_iter();
-    let sides = groups.map(|(value, peers)| Side {
-        peers,
-        value: value.map_or("(none)".to_owned(), shown),
-    });
-    sides.collect()
+
+    let mut sides = Vec::new();
+    for (value, peers) in groups {
+        let value = match value {
+            None => "(none)".to_owned(),
+            Some(value) if skipped == 0 => value.short(WIDTH),
+            Some(value) => {
+                let rest: String = value.text.chars().skip(skipped).take(WIDTH).collect();
+                format!("…{rest}")
+            }
+        };
+        sides.push(Side { peers, value });
+    }
+    sides
 }
 
 fn cause(
@@ -175,7 +177,7 @@ fn cause(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabric_proto::{Height, Read};
+    use fabric_proto::{Height, Read, StateKey};
 
     fn answer(peer: &str, block: u64, result: &str) -> Answer {
         let key = StateKey {

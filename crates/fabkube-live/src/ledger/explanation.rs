@@ -30,7 +30,7 @@ impl Explanation {
         }
     }
 
-    /// What the code says by itself (fabric `core/committer/txvalidator`).
+    /// Explains a code without looking at the ledger (fabric `core/committer/txvalidator`).
     pub(super) fn of_code(code: ValidationCode) -> Self {
         let (message, help) = match &*code.to_string() {
             "DUPLICATE_TXID" => (

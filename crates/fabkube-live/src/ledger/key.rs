@@ -51,9 +51,10 @@ impl Key {
 
     /// With its chaincode, unless that is `called`.
     pub fn name_in(&self, called: &str) -> String {
-        match self.chaincode == called {
-            true => self.to_string(),
-            false => format!("{}: {self}", self.chaincode),
+        if self.chaincode == called {
+            self.to_string()
+        } else {
+            format!("{}: {self}", self.chaincode)
         }
     }
 }
@@ -90,12 +91,11 @@ impl Selection {
         let mut all = match self.collection {
             _ if self.text.is_empty() => vec![Vec::new()],
             Some(_) => {
-                let hash = hex::decode(self.text.trim_start_matches("sha256:")).ok();
+                let mut hashes = vec![Sha256::digest(&self.text).to_vec()];
+                let typed = hex::decode(self.text.trim_start_matches("sha256:")).ok();
                 // Short hex is more likely a key, such as `42`.
-                let hash = hash.filter(|hash| hash.len() >= 6);
-                (hash.into_iter())
-                    .chain([Sha256::digest(&self.text).to_vec()])
-                    .collect()
+                hashes.extend(typed.filter(|hash| hash.len() >= 6));
+                hashes
             }
             None => vec![self.composite(), self.text.clone().into()],
         };

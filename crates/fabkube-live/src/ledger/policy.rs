@@ -38,42 +38,15 @@ pub(super) fn explain(
         chaincode: called.clone(),
         ..StateKey::default()
     };
-    let mut keys: Vec<_> = transaction
-        .effects
-        .writes
-        .iter()
-        .map(|write| &write.key)
-        .take(MOST_KEYS)
-        .collect();
+    let writes = transaction.effects.writes.iter().take(MOST_KEYS);
+    let mut keys: Vec<_> = writes.map(|write| &write.key).collect();
+    // The policy of the called chaincode applies even if it has written nothing.
     if keys.iter().all(|key| key.chaincode != *called) {
         keys.push(&unwritten);
     }
 
     for key in keys {
-        let name = Key::new(key).name_in(called);
-        let own = index.policy_before(key, transaction.height)?;
-        if let Some(own) = &own
-            && own.height.block == transaction.height.block
-        {
-            let message = format!("the endorsement policy of `{name}` changed in the same block");
-            return Ok(Explanation {
-                key: Some(Key::new(key)),
-                winner: Some(index.summary(own.height)?),
-                ..Explanation::new(message, "repeat the call")
-            });
-        }
-
-        let own = own.and_then(|own| signature_rule(&key_policy(&own.policy)?));
-        let found = match own {
-            Some(rule) => {
-                unmet(transaction, &format!("the key `{name}`"), &rule).map(|found| Explanation {
-                    key: Some(Key::new(key)),
-                    ..found
-                })
-            }
-            None => inherited(key, transaction, config, index)?,
-        };
-        if let Some(explanation) = found {
+        if let Some(explanation) = explain_key(key, transaction, config, index)? {
             return Ok(explanation);
         }
     }
@@ -85,6 +58,32 @@ pub(super) fn explain(
         "check whether an endorser's certificate was revoked or has the wrong role; the peers' \
          logs have the details",
     ))
+}
+
+/// `None` if the transaction meets the policy that applies to this key.
+fn explain_key(
+    key: &StateKey,
+    transaction: &BlockTransaction,
+    config: &Config,
+    index: &Index,
+) -> Result<Option<Explanation>, Error> {
+    let Some(own) = index.policy_before(key, transaction.height)? else {
+        return inherited(key, transaction, config, index);
+    };
+    let name = Key::new(key).name_in(&transaction.chaincode);
+    let found = if own.height.block == transaction.height.block {
+        let message = format!("the endorsement policy of `{name}` changed in the same block");
+        Some(Explanation {
+            winner: Some(index.summary(own.height)?),
+            ..Explanation::new(message, "repeat the call")
+        })
+    } else if let Some(rule) = key_policy(&own.policy).as_ref().and_then(signature_rule) {
+        unmet(transaction, &format!("the key `{name}`"), &rule)
+    } else {
+        return inherited(key, transaction, config, index);
+    };
+    let key = Some(Key::new(key));
+    Ok(found.map(|found| Explanation { key, ..found }))
 }
 
 /// For a key without a policy, that of its collection or of its chaincode applies.

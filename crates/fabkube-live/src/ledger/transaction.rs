@@ -81,9 +81,10 @@ impl Summary {
 
     /// A short name that `ledger tx` accepts: the start of its ID, or else `BLOCK.POSITION`.
     pub fn label(&self) -> String {
-        match self.id.is_empty() || self.validity == ValidationCode::DUPLICATE_TXID.to_string() {
-            true => format!("{}.{}", self.height.block, self.height.index),
-            false => self.id.chars().take(12).collect(),
+        if self.id.is_empty() || self.validity == ValidationCode::DUPLICATE_TXID.to_string() {
+            format!("{}.{}", self.height.block, self.height.index)
+        } else {
+            self.id.chars().take(12).collect()
         }
     }
 }
@@ -174,17 +175,13 @@ pub struct Event {
 }
 
 impl Transaction {
-    /// What the transaction says by itself.
+    /// Describes a transaction without looking at the rest of the ledger.
     pub(super) fn new(transaction: &BlockTransaction) -> Self {
         let effects = &transaction.effects;
         // Peers add a read of the chaincode's definition to each call.
         let reads = effects.reads.iter().filter(|read| {
             read.key.chaincode == transaction.chaincode
                 || !["_lifecycle", "lscc"].contains(&&*read.key.chaincode)
-        });
-        let reads = reads.map(|read| Read {
-            key: Key::new(&read.key),
-            version: read.version,
         });
         let arguments = transaction.arguments.iter().skip(1);
         Self {
@@ -194,7 +191,12 @@ impl Transaction {
             arguments: arguments.map(|argument| Value::new(argument)).collect(),
             result: (!transaction.result.is_empty()).then(|| Value::new(&transaction.result)),
             signers: transaction.signers.iter().map(Identity::new).collect(),
-            reads: reads.collect(),
+            reads: reads
+                .map(|read| Read {
+                    key: Key::new(&read.key),
+                    version: read.version,
+                })
+                .collect(),
             ranges: effects.ranges.iter().map(conflict::describe).collect(),
             writes: effects.writes.iter().map(Written::new).collect(),
             event: transaction.event.as_ref().map(|event| Event {

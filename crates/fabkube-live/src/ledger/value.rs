@@ -27,9 +27,8 @@ pub enum Format {
 
 impl Value {
     pub fn new(bytes: &[u8]) -> Self {
-        let is_binary = |c: char| c.is_control() && !matches!(c, '\n' | '\r' | '\t');
-        let Some(text) = (str::from_utf8(bytes).ok()).filter(|text| !text.contains(is_binary))
-        else {
+        let text = str::from_utf8(bytes).ok();
+        let Some(text) = text.filter(|text| !text.contains(is_binary)) else {
             return Self {
                 format: Format::Hex,
                 text: hex::encode(bytes),
@@ -45,12 +44,12 @@ impl Value {
 
     /// The value of a key. Blocks have only the hashes of private data.
     pub fn of(key: &StateKey, bytes: &[u8]) -> Self {
-        match key.collection.is_empty() {
-            true => Self::new(bytes),
-            false => Self {
-                format: Format::Hash,
-                text: hex::encode(bytes),
-            },
+        if key.collection.is_empty() {
+            return Self::new(bytes);
+        }
+        Self {
+            format: Format::Hash,
+            text: hex::encode(bytes),
         }
     }
 
@@ -63,6 +62,10 @@ impl Value {
         };
         format!("{prefix}{}", guard::cut(&self.text, most))
     }
+}
+
+fn is_binary(c: char) -> bool {
+    c.is_control() && !matches!(c, '\n' | '\r' | '\t')
 }
 
 #[cfg(test)]

@@ -33,7 +33,7 @@ impl Guard {
         }
     }
 
-    /// With the token.
+    /// The address of the first page, with the token.
     pub fn url(&self) -> String {
         format!("http://127.0.0.1:{}/?token={}", self.port, self.token)
     }
@@ -50,16 +50,17 @@ impl Guard {
             values.map(|value| value.to_str().unwrap_or_default())
         };
         let hosts: Vec<_> = header(HOST).collect();
-        let is_host = |name: &str| {
+        let is_own_host = ["127.0.0.1", "localhost"].into_iter().any(|name| {
             hosts == [format!("{name}:{}", self.port)] || (self.port == 80 && hosts == [name])
-        };
+        });
         let name = format!("fabkube-{}=", self.port);
-        let cookies = header(COOKIE).flat_map(|line| line.split(';'));
-        let mut cookies = cookies.filter_map(|cookie| cookie.trim().strip_prefix(&name));
+        let mut cookies = header(COOKIE)
+            .flat_map(|line| line.split(';'))
+            .filter_map(|cookie| cookie.trim().strip_prefix(&name));
         let pairs = request.uri().query().unwrap_or_default().split('&');
         let mut given = pairs.filter_map(|pair| pair.strip_prefix("token="));
 
-        if !is_host("127.0.0.1") && !is_host("localhost") {
+        if !is_own_host {
             Access::ForeignHost
         } else if request.method() != Method::GET {
             Access::NotGet
@@ -72,7 +73,7 @@ impl Guard {
         }
     }
 
-    /// The time of this comparison says nothing about the token.
+    /// Compares digests, so that the time that it takes reveals nothing about the token.
     fn is_token(&self, text: &str) -> bool {
         Sha256::digest(text) == Sha256::digest(&self.token)
     }

@@ -71,9 +71,11 @@ impl Html {
 
 /// Text from a ledger can also hide other text, or change its direction.
 fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
-    match value.as_str().filter(|_| !value.is_safe()) {
-        Some(text) => minijinja::escape_formatter(out, state, &guard::printable(text).into()),
-        None => minijinja::escape_formatter(out, state, value),
+    match value.as_str() {
+        Some(text) if !value.is_safe() => {
+            minijinja::escape_formatter(out, state, &guard::printable(text).into())
+        }
+        _ => minijinja::escape_formatter(out, state, value),
     }
 }
 
@@ -92,7 +94,8 @@ fn number(number: u64) -> String {
 
 /// JSON with one member on each line. Parsing it would round numbers, and drop repeated names.
 fn indented(json: &str) -> String {
-    let (mut text, mut depth) = (String::new(), 0usize);
+    let mut text = String::new();
+    let mut depth = 0usize;
     let line = |depth: usize| format!("\n{}", "  ".repeat(depth.min(DEEPEST)));
     let mut rest = json.chars().peekable();
     while let Some(c) = rest.next() {
@@ -109,7 +112,8 @@ fn indented(json: &str) -> String {
                 }
             }
             '{' | '[' if matches!(rest.peek(), Some('}' | ']')) => {
-                text.extend([c].into_iter().chain(rest.next()))
+                text.push(c);
+                text.extend(rest.next());
             }
             '{' | '[' => {
                 depth += 1;

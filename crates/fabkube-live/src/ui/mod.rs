@@ -1,7 +1,7 @@
 //! The read-only pages of `fabkube ui`. They show the same values as the commands, and decide
 //! nothing.
 //!
-//! `server` guards the door, `pages` and `search` collect values, `html` turns them into HTML, and
+//! `server` checks each request, `pages` and `search` collect values, `html` renders them, and
 //! `watch` keeps them current.
 
 mod access;

@@ -40,11 +40,8 @@ struct Query(BTreeMap<String, String>);
 impl Query {
     fn new(uri: &Uri) -> Self {
         let query = uri.query().unwrap_or_default();
-        Self(
-            form_urlencoded::parse(query.as_bytes())
-                .into_owned()
-                .collect(),
-        )
+        let pairs = form_urlencoded::parse(query.as_bytes());
+        Self(pairs.into_owned().collect())
     }
 
     /// `None` if it is missing or empty.
@@ -76,6 +73,10 @@ pub(super) fn view(template: &'static str, values: Value) -> Page {
     })
 }
 
+fn unknown_page() -> Error {
+    Error::Unknown("this page does not exist".to_owned())
+}
+
 /// One page of a list that was read with one more row.
 fn paged<T: Serialize>(mut rows: Vec<T>) -> Value {
     let has_more = rows.len() > ROWS as usize;
@@ -104,81 +105,69 @@ impl<S: Source> Pages<'_, S> {
 
     pub async fn page(&self, uri: &Uri) -> Page {
         let path: Vec<_> = uri.path().split('/').skip(1).collect();
-        self.route(&path, &Query::new(uri))
-            .await
-            .unwrap_or_else(|error| {
-                let is_unknown = matches!(error, Error::Unknown(_));
-                Page::Html(View {
-                    status: match is_unknown {
-                        true => StatusCode::NOT_FOUND,
-                        false => StatusCode::SERVICE_UNAVAILABLE,
-                    },
-                    template: "failure",
-                    values: json!({"message": error.to_string(), "isUnknown": is_unknown}),
-                })
+        let page = self.route(&path, &Query::new(uri)).await;
+        page.unwrap_or_else(|error| {
+            let is_unknown = matches!(error, Error::Unknown(_));
+            Page::Html(View {
+                status: if is_unknown {
+                    StatusCode::NOT_FOUND
+                } else {
+                    StatusCode::SERVICE_UNAVAILABLE
+                },
+                template: "failure",
+                values: json!({"message": error.to_string(), "isUnknown": is_unknown}),
             })
+        })
     }
 
     async fn route(&self, path: &[&str], query: &Query) -> Result<Page, Error> {
-        let unknown = || Error::Unknown("this page does not exist".to_owned());
-        let answer = |name| self.watcher.answer(name);
-        let (ledger, path) = match path {
-            [""] => return Ok(self.overview().await),
-            ["search"] => return Ok(self.search(query.get("q").unwrap_or_default().trim()).await),
-            ["certificates"] => return Ok(self.certificates()),
+        Ok(match path {
+            [""] => self.overview().await,
+            ["search"] => self.search(query.get("q").unwrap_or_default().trim()).await,
+            ["certificates"] => self.certificates(),
             ["changes"] => {
-                return Ok(view(
-                    "changes",
-                    json!({"plan": answer("plan"), "runs": answer("runs")}),
-                ));
+                let plan = self.watcher.answer("plan");
+                let runs = self.watcher.answer("runs");
+                view("changes", json!({"plan": plan, "runs": runs}))
             }
             ["nodes", name] => {
-                return Ok(view(
-                    "node",
-                    json!({"name": name, "status": answer("status")}),
-                ));
+                let status = self.watcher.answer("status");
+                view("node", json!({"name": name, "status": status}))
             }
-            ["channels", name, rest @ ..] => {
-                let mut ledgers = self.site.ledgers.iter();
-                (
-                    ledgers
-                        .find(|ledger| ledger.channel == *name)
-                        .ok_or_else(unknown)?,
-                    rest,
-                )
-            }
-            _ => return Err(unknown()),
-        };
+            ["channels", name, rest @ ..] => self.route_channel(name, rest, query).await?,
+            _ => return Err(unknown_page()),
+        })
+    }
 
-        let (template, values) = match path {
-            [] => ("channel", self.channel(ledger, query).await?),
+    /// The pages below `/channels/NAME`.
+    async fn route_channel(&self, name: &str, path: &[&str], query: &Query) -> Result<Page, Error> {
+        let Some(ledger) = self.site.ledgers.iter().find(|one| one.channel == name) else {
+            return Err(unknown_page());
+        };
+        Ok(match path {
+            [] => view("channel", self.channel(ledger, query).await?),
             ["invalid"] => {
                 let read = |index: &Index| Ok(paged(index.invalid(query.before(), ROWS + 1)?));
-                (
-                    "invalid",
-                    json!({"index": self.indexed(ledger, read).await?}),
-                )
+                let index = self.indexed(ledger, read).await?;
+                view("invalid", json!({"index": index}))
             }
             ["blocks", number] => {
-                let block = ledger.block(number.parse().map_err(|_| unknown())?).await?;
+                let number = number.parse().map_err(|_| unknown_page())?;
+                let block = BlockSummary::new(&ledger.block(number).await?);
                 let height = ledger.source.height().await?;
-                (
-                    "block",
-                    json!({"block": BlockSummary::new(&block), "height": height}),
-                )
+                view("block", json!({"block": block, "height": height}))
             }
             ["blocks", block, index] => {
-                let height = parse_height(&format!("{block}.{index}")).ok_or_else(unknown)?;
-                // The index adds the values before the writes.
+                let height = parse_height(&format!("{block}.{index}")).ok_or_else(unknown_page)?;
+                // With an up-to-date index, the page also shows the values before the writes.
                 self.indexed(ledger, |_| Ok(json!({}))).await?;
                 let transaction = ledger.transaction(height, &Silent).await?;
-                ("transaction", json!({"transaction": transaction}))
+                view("transaction", json!({"transaction": transaction}))
             }
-            ["state"] => ("chaincode", self.chaincode(ledger, query).await?),
-            ["history"] => ("history", self.history(ledger, query).await?),
-            _ => return Err(unknown()),
-        };
-        Ok(view(template, values))
+            ["state"] => view("chaincode", self.chaincode(ledger, query).await?),
+            ["history"] => view("history", self.history(ledger, query).await?),
+            _ => return Err(unknown_page()),
+        })
     }
 
     /// `{value, first}` with the first block that it covers, or why the index is not ready.
@@ -194,7 +183,8 @@ impl<S: Source> Pages<'_, S> {
 
     async fn overview(&self) -> Page {
         let ledgers = self.site.ledgers.iter().take(NEWEST);
-        let (mut newest, mut failure) = (Vec::new(), None);
+        let mut newest = Vec::new();
+        let mut failure = None;
         for (ledger, found) in ledgers.clone().zip(join_all(ledgers.map(newest_of)).await) {
             match found {
                 Ok(found) => newest.extend(found.into_iter().map(|one| (&ledger.channel, one))),
@@ -213,8 +203,9 @@ impl<S: Source> Pages<'_, S> {
 
         let graph = &self.site.graph;
         let orgs = graph.orgs.iter().enumerate().map(|(place, org)| {
-            let lanes = graph.channels.iter();
-            let lanes = lanes
+            let lanes = graph
+                .channels
+                .iter()
                 .filter(|lane| lane.members.contains(&place) || lane.ordering.contains(&place));
             json!({
                 "name": org.name,
@@ -239,10 +230,8 @@ impl<S: Source> Pages<'_, S> {
         let now = OffsetDateTime::now_utc();
         let rows = all.into_iter().map(|certificate| {
             let mut row = json!(certificate);
-            row["days"] = (certificate.expires - now)
-                .whole_seconds()
-                .div_euclid(86_400)
-                .into();
+            let left = certificate.expires - now;
+            row["days"] = left.whole_seconds().div_euclid(86_400).into();
             row
         });
         view("certificates", json!({"rows": rows.collect::<Vec<_>>()}))
@@ -278,9 +267,10 @@ impl<S: Source> Pages<'_, S> {
                 .policy
                 .and_then(|policy| endorsement_rule(&config, &policy));
             let defined = definition.collections.iter().map(|collection| {
-                let members = collection.member_orgs_policy.as_ref();
-                let members =
-                    members.and_then(|policy| signature_rule(policy.signature_policy.as_ref()?));
+                let members = collection
+                    .member_orgs_policy
+                    .as_ref()
+                    .and_then(|policy| signature_rule(policy.signature_policy.as_ref()?));
                 json!({
                     "name": collection.name,
                     "members": members.as_ref().map(|rule| rule.msp_ids()),
@@ -304,8 +294,9 @@ impl<S: Source> Pages<'_, S> {
     async fn history(&self, ledger: &Ledger<S>, query: &Query) -> Result<Value, Error> {
         let selection = query.selection("key");
         let read = |index: &Index| {
-            let unknown = || Error::Unknown("no valid transaction has written this key".to_owned());
-            let key = index.key(&selection)?.ok_or_else(unknown)?;
+            let key = index.key(&selection)?.ok_or_else(|| {
+                Error::Unknown("no valid transaction has written this key".to_owned())
+            })?;
             Ok(json!({
                 "policy": index.policy(&key)?,
                 "changes": paged(index.history(&key, query.before(), ROWS + 1)?),
@@ -324,14 +315,8 @@ async fn newest_of<S: Source>(ledger: &Ledger<S>) -> Result<Vec<Summary>, Error>
         && let Some(number) = numbers.next()
         && let Some(block) = ledger.source.block(number).await?
     {
-        newest.extend(
-            block
-                .transactions()
-                .iter()
-                .rev()
-                .take(NEWEST)
-                .map(Summary::new),
-        );
+        let transactions = block.transactions();
+        newest.extend(transactions.iter().rev().take(NEWEST).map(Summary::new));
     }
     Ok(newest)
 }

@@ -56,6 +56,10 @@ impl<S: Source> Pages<'_, S> {
 
     /// Channels, nodes and chaincodes whose names contain the text.
     fn names(&self, text: &str) -> Vec<Match> {
+        // Most nodes have a number in their name, but a number means a block.
+        if text.parse::<u64>().is_ok() {
+            return Vec::new();
+        }
         let channels = self.site.ledgers.iter().map(|ledger| Match {
             kind: "channel",
             name: ledger.channel.clone(),
@@ -64,8 +68,6 @@ impl<S: Source> Pages<'_, S> {
         });
         let status = self.watcher.answer("status");
         let list = |name: &str| status["value"][name].as_array().into_iter().flatten();
-        let field =
-            |row: &serde_json::Value, name: &str| row[name].as_str().unwrap_or_default().to_owned();
         let nodes = list("nodes").map(|node| Match {
             kind: "node",
             name: field(node, "name"),
@@ -73,7 +75,8 @@ impl<S: Source> Pages<'_, S> {
             url: format!("/nodes/{}", field(node, "name")),
         });
         let chaincodes = list("chaincodes").map(|chaincode| {
-            let (name, place) = (field(chaincode, "name"), field(chaincode, "channel"));
+            let name = field(chaincode, "name");
+            let place = field(chaincode, "channel");
             Match {
                 kind: "chaincode",
                 url: format!("/channels/{place}/state?chaincode={}", url(&name)),
@@ -81,12 +84,13 @@ impl<S: Source> Pages<'_, S> {
                 place,
             }
         });
-        // Most nodes have a number in their name, but a number means a block.
-        let is_number = text.parse::<u64>().is_ok();
         let all = channels.chain(nodes).chain(chaincodes);
-        all.filter(|one| !is_number && one.name.contains(text))
-            .collect()
+        all.filter(|one| one.name.contains(text)).collect()
     }
+}
+
+fn field(row: &serde_json::Value, name: &str) -> String {
+    row[name].as_str().unwrap_or_default().to_owned()
 }
 
 /// A block by its number, or a transaction by its whole ID.
@@ -103,10 +107,8 @@ async fn without_index<S: Source>(ledger: &Ledger<S>, text: &str) -> Result<Opti
     if text.len() != crate::ledger::ID_LENGTH {
         return Ok(None);
     }
-    let block = ledger.source.block_with(text).await?;
-    let all = block.map(|block| block.transactions()).unwrap_or_default();
-    let found = all.iter().find(|transaction| transaction.id == text);
-    Ok(found.map(|found| transaction(channel, Summary::new(found))))
+    let found = ledger.locate(text).await?;
+    Ok(found.map(|found| transaction(channel, Summary::new(&found.transaction))))
 }
 
 fn transaction(channel: &str, summary: Summary) -> Match {

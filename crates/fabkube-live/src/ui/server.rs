@@ -46,7 +46,7 @@ const ASSETS: [(&str, &str, &str); 3] = [
     ),
 ];
 
-/// Of every response.
+/// Every response has these headers.
 const HEADERS: [(&str, &str); 5] = [
     (
         "content-security-policy",
@@ -130,7 +130,6 @@ impl Server {
         request: &Request<Incoming>,
         pages: &Pages<'_, S>,
     ) -> Response<Body> {
-        let refusal = |status, text: &str| response(status, "text/plain", format!("{text}\n"));
         match self.guard.check(request) {
             Access::Granted => {}
             // After a redirect from another site, browsers would withhold the cookie.
@@ -175,6 +174,10 @@ fn forward(url: &str) -> String {
         "<!doctype html><html lang=\"en\"><title>fabkube</title>\
          <meta http-equiv=\"refresh\" content=\"0; url={url}\"><a href=\"{url}\">Continue</a></html>"
     )
+}
+
+fn refusal(status: StatusCode, text: &str) -> Response<Body> {
+    response(status, "text/plain", format!("{text}\n"))
 }
 
 fn response(status: StatusCode, kind: &str, text: String) -> Response<Body> {

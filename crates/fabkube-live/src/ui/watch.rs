@@ -98,18 +98,18 @@ impl<'a, S: Source> Watcher<'a, S> {
 
     /// Never returns.
     pub async fn run(&self, monitor: &impl Monitor) {
-        let ledgers = || self.site.ledgers.iter();
+        let ledgers = &self.site.ledgers;
         tokio::join!(
             self.repeat("status", STATUS_PAUSE, async || monitor.status().await),
             async {
-                // Reading the files blocks the thread, so the first page comes first.
+                // Reading the files blocks the thread, so wait until the first page is served.
                 sleep(HEIGHT_PAUSE).await;
                 self.repeat("plan", PLAN_PAUSE, async || monitor.plan().await)
                     .await
             },
             self.repeat("runs", STATUS_PAUSE, async || monitor.runs().await),
-            join_all(ledgers().map(|ledger| self.follow(ledger))),
-            join_all(ledgers().map(|ledger| self.build(ledger))),
+            join_all(ledgers.iter().map(|ledger| self.follow(ledger))),
+            join_all(ledgers.iter().map(|ledger| self.build(ledger))),
         );
     }
 
@@ -144,10 +144,8 @@ impl<'a, S: Source> Watcher<'a, S> {
         loop {
             if !self.version.is_closed() {
                 let height = ledger.source.height().await.ok();
-                let now = (
-                    height,
-                    self.builds[&*ledger.channel].blocks.done.load(Relaxed),
-                );
+                let indexed = self.builds[&*ledger.channel].blocks.done.load(Relaxed);
+                let now = (height, indexed);
                 if known.replace(now) != Some(now) {
                     self.announce();
                 }
@@ -186,8 +184,8 @@ impl<'a, S: Source> Watcher<'a, S> {
                 build.wanted.notify_one();
             }
             if timeout(TIME_TO_INDEX, ended).await.is_err() {
-                let Blocks { done, total } = &build.blocks;
-                let (done, total) = (done.load(Relaxed), total.load(Relaxed));
+                let done = build.blocks.done.load(Relaxed);
+                let total = build.blocks.total.load(Relaxed);
                 return Ok(Err(json!({"done": done, "total": total.max(done)})));
             }
             if let Some(error) = &*build.failure.borrow() {

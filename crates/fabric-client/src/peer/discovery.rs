@@ -40,32 +40,28 @@ impl Peer {
             }],
         };
         let request = signed(&*self.signer, &request)?;
-        let mut answer: Response = self
-            .grpc
-            .call("/discovery.Discovery/Discover", request)
-            .await?;
+        let method = "/discovery.Discovery/Discover";
+        let mut answer: Response = self.grpc.call(method, request).await?;
 
         let result = required(answer.results.pop(), "result")?;
         if let Some(error) = result.error {
             return Err(Error::from_text(error.content));
         }
-        let found = required(
-            result
-                .cc_query_res
-                .and_then(|mut answer| answer.content.pop()),
-            "endorsers",
-        )?;
-        let group = |(name, &needed): (&String, &u32)| {
-            let peers = &required(found.endorsers_by_groups.get(name), "group")?.peers;
-            let peers = peers
-                .iter()
-                .filter_map(|peer| peer.identity.clone())
-                .collect();
-            Ok(EndorserGroup { needed, peers })
-        };
-        let layouts = found.layouts.iter();
-        layouts
-            .map(|layout| layout.quantities_by_group.iter().map(group).collect())
-            .collect()
+        let mut descriptors = result.cc_query_res.unwrap_or_default().content;
+        let found = required(descriptors.pop(), "endorsers")?;
+        let mut layouts = Vec::new();
+        for layout in &found.layouts {
+            let mut groups = Vec::new();
+            for (name, &needed) in &layout.quantities_by_group {
+                let group = required(found.endorsers_by_groups.get(name), "group")?;
+                let identities = group.peers.iter().filter_map(|peer| peer.identity.clone());
+                groups.push(EndorserGroup {
+                    needed,
+                    peers: identities.collect(),
+                });
+            }
+            layouts.push(groups);
+        }
+        Ok(layouts)
     }
 }

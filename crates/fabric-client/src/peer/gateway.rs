@@ -14,23 +14,18 @@ use prost::Message;
 impl Peer {
     /// Runs a proposal on a peer that has the chaincode, and returns the chaincode's answer.
     pub async fn evaluate(&self, proposal: &Proposal) -> Result<Vec<u8>> {
-        let answer: EvaluateResponse = self
-            .grpc
-            .call("/gateway.Gateway/Evaluate", request(proposal))
-            .await?;
+        let method = "/gateway.Gateway/Evaluate";
+        let answer: EvaluateResponse = self.grpc.call(method, request(proposal)).await?;
         Ok(required(answer.result, "result")?.payload)
     }
 
     /// Collects all endorsements that a proposal needs. Nothing is sent to orderers yet.
     pub async fn prepare(&self, proposal: &Proposal) -> Result<Transaction> {
-        let answer: EndorseResponse = self
-            .grpc
-            .call("/gateway.Gateway/Endorse", request(proposal))
-            .await
-            .map_err(|error| match self.grpc.endpoint.tls {
-                Some(_) => error,
-                None => error.without_tls(),
-            })?;
+        let method = "/gateway.Gateway/Endorse";
+        let answer: EndorseResponse = match self.grpc.call(method, request(proposal)).await {
+            Err(error) if self.grpc.endpoint.tls.is_none() => return Err(error.without_tls()),
+            answer => answer?,
+        };
         let prepared = required(answer.prepared_transaction, "transaction")?;
         proposal.complete(&*self.signer, &prepared)
     }
@@ -54,10 +49,8 @@ impl Peer {
             identity: self.signer.identity().encode_to_vec(),
         };
         let request = signed(&*self.signer, &request)?;
-        let answer: CommitStatusResponse = self
-            .grpc
-            .call("/gateway.Gateway/CommitStatus", request)
-            .await?;
+        let method = "/gateway.Gateway/CommitStatus";
+        let answer: CommitStatusResponse = self.grpc.call(method, request).await?;
         Ok(Commit {
             block: answer.block_number,
             code: ValidationCode(answer.result),

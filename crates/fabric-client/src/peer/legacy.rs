@@ -28,14 +28,12 @@ impl Peer {
 
     /// An instantiated chaincode as a definition with the sequence 0, or [`Error::NotFound`].
     pub async fn instantiation(&self, channel: &str, name: &str) -> Result<Definition> {
-        let call = |arguments: &[&[u8]]| Invocation::new(channel, "lscc", arguments);
-        let data: ChaincodeData = self
-            .query(call(&[b"getccdata", channel.as_bytes(), name.as_bytes()]))
-            .await?;
-        let collections = match self
-            .query(call(&[b"getcollectionsconfig", name.as_bytes()]))
-            .await
-        {
+        let arguments = [b"getccdata", channel.as_bytes(), name.as_bytes()];
+        let call = Invocation::new(channel, "lscc", &arguments);
+        let data: ChaincodeData = self.query(call).await?;
+
+        let call = Invocation::new(channel, "lscc", &[b"getcollectionsconfig", name.as_bytes()]);
+        let collections = match self.query(call).await {
             Err(Error::NotFound(_)) => CollectionConfigPackage::default(),
             collections => collections?,
         };

@@ -88,10 +88,8 @@ impl Peer {
         definition: &Definition,
     ) -> Result<Approvals> {
         let call = call(channel, "CheckCommitReadiness", &without_source(definition));
-        Ok(self
-            .query::<CheckCommitReadinessResult>(call)
-            .await?
-            .approvals)
+        let answer: CheckCommitReadinessResult = self.query(call).await?;
+        Ok(answer.approvals)
     }
 }
 
@@ -104,20 +102,14 @@ impl Invocation {
 
     /// Commits a definition. Its endorsers must satisfy the channel's `LifecycleEndorsement`.
     pub fn commit(channel: &str, definition: &Definition) -> Self {
-        call(
-            channel,
-            "CommitChaincodeDefinition",
-            &without_source(definition),
-        )
+        let definition = without_source(definition);
+        call(channel, "CommitChaincodeDefinition", &definition)
     }
 }
 
 fn call(channel: &str, function: &str, arguments: &impl Message) -> Invocation {
-    Invocation::new(
-        channel,
-        "_lifecycle",
-        &[function.as_bytes(), &arguments.encode_to_vec()],
-    )
+    let arguments = arguments.encode_to_vec();
+    Invocation::new(channel, "_lifecycle", &[function.as_bytes(), &arguments])
 }
 
 fn without_source(definition: &Definition) -> Definition {

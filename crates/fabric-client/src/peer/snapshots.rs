@@ -23,10 +23,8 @@ impl Peer {
     /// The block numbers of requested snapshots that are not complete yet.
     pub async fn pending_snapshots(&self, channel: &str) -> Result<Vec<u64>> {
         let request = self.snapshot_request(channel, 0)?;
-        let answer: QueryPendingSnapshotsResponse = self
-            .grpc
-            .call("/protos.Snapshot/QueryPendings", request)
-            .await?;
+        let method = "/protos.Snapshot/QueryPendings";
+        let answer: QueryPendingSnapshotsResponse = self.grpc.call(method, request).await?;
         Ok(answer.block_numbers)
     }
 

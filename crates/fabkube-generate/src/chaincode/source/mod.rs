@@ -31,7 +31,8 @@ pub fn has_indexes(folder: &Folder) -> Result<bool, Stop> {
 
 /// The CouchDB indexes in a folder; none if it has no `META-INF`.
 pub fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
-    let (dir, root) = (&folder.open()?, Path::new(METADATA));
+    let dir = &folder.open()?;
+    let root = Path::new(METADATA);
     if contains_project(dir, folder)? {
         // Links within this folder would reach all files of the project.
         dir.sub(root)?.check_no_links()?;

@@ -147,7 +147,8 @@ fn as_warning(mut problem: Problem, channel: &Channel) -> Problem {
 /// Orderers may have created the channel through a system channel. A second genesis block would
 /// split it.
 fn may_run(channel: &Channel, system: &str) -> Problem {
-    let (name, file) = (&channel.name, channel.file());
+    let name = &channel.name;
+    let file = channel.file();
     let message = format!(
         "the genesis block of channel `{name}` was not found, but the channel may already be \
          running, because this network had the system channel `{system}`"

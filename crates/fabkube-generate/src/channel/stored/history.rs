@@ -121,7 +121,8 @@ fn missing(
     known: Option<&ChannelLock>,
     generate: Generate,
 ) -> Option<Problem> {
-    let (name, path) = (&channel.name, path.display());
+    let name = &channel.name;
+    let path = path.display();
     if known.is_some() {
         let message = format!(
             "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
@@ -155,7 +156,8 @@ fn stored(
 ) -> Option<Stored> {
     let at = Place::file(&path);
     // Older lock files have the hash of a block as it was fetched.
-    let (of_file, bytes) = (sha256(&bytes), as_created(bytes));
+    let of_file = sha256(&bytes);
+    let bytes = as_created(bytes);
     let hash = sha256(&bytes);
     if let Some(ChannelLock { block: known, .. }) = known
         && *known != hash

@@ -129,7 +129,8 @@ fn shifts_control(change: &Change) -> bool {
 /// A consenter's key gives rights, but its address does not, and configtxgen writes other addresses
 /// than fabkube.
 fn use_addresses_of_block(block: &ConfigGroup, files: &mut ConfigGroup) {
-    let (known, mut list) = (consenters(block), consenters(files));
+    let known = consenters(block);
+    let mut list = consenters(files);
     for consenter in &mut list {
         if let Some(same) = known
             .iter()

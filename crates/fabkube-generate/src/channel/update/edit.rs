@@ -36,7 +36,8 @@ impl Current {
             Edit::RemoveConsenter(key) => {
                 let target = wanted.clone().target(self, problems)?;
                 let replaced = replaced_keys(&self.group, &target.group);
-                let (mut group, mut list) = (self.group.clone(), consenters(&self.group));
+                let mut group = self.group.clone();
+                let mut list = consenters(&self.group);
                 list.retain(|consenter| tls_key(consenter) != *replaced.get(key).unwrap_or(key));
                 replace_consenters(&mut group, list);
                 group
@@ -79,7 +80,8 @@ fn edited(current: &ConfigGroup, target: &ConfigGroup, keys: &[SettingKey]) -> C
         };
     }
 
-    let (mut edited, mut list) = (current.clone(), consenters(current));
+    let mut edited = current.clone();
+    let mut list = consenters(current);
     let mut has_new_list = false;
     for key in keys {
         let Some(parent) = key.parent() else { continue };
@@ -128,7 +130,8 @@ mod tests {
     use std::collections::BTreeSet;
 
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {
-        let (one, other) = (settings(one), settings(other));
+        let one = settings(one);
+        let other = settings(other);
         let keys = one
             .keys()
             .chain(other.keys())

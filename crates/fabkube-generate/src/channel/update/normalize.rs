@@ -94,7 +94,8 @@ pub(super) fn is_same_policy(one: &ConfigPolicy, other: &ConfigPolicy) -> bool {
 
 /// Keeps the channel's certificates if the new ones have the same keys and are not renewed.
 fn msp(known: &MspConfig, fresh: MspConfig, renewed: &[String]) -> Option<MspConfig> {
-    let (mut known, mut msp) = (known.fabric()?, fresh.fabric()?);
+    let mut known = known.fabric()?;
+    let mut msp = fresh.fabric()?;
     let is_added = renewed.contains(&msp.name);
     for (known, fresh) in known
         .certificates_mut()
@@ -162,13 +163,15 @@ fn consensus(current: &ConfigGroup, fresh: &mut ConfigGroup) {
         let state = known.state;
         orderer.replace_value("ConsensusType", &ConsensusType { state, ..consensus });
     }
-    let (known, mut list) = (consenters(current), consenters(fresh));
+    let known = consenters(current);
+    let mut list = consenters(fresh);
     if list.is_empty() {
         return;
     }
     for consenter in &mut list {
         if let Some(known) = position(&known, consenter).map(|i| &known[i]) {
-            let (client, server) = (&known.client_tls_cert, &known.server_tls_cert);
+            let client = &known.client_tls_cert;
+            let server = &known.server_tls_cert;
             keep(&[&known.identity], &mut consenter.identity);
             keep(&[client, server], &mut consenter.client_tls_cert);
             keep(&[server, client], &mut consenter.server_tls_cert);

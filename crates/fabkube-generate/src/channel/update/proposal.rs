@@ -237,9 +237,11 @@ impl<'a> Walk<'a> {
         read: Option<&ConfigGroup>,
         written: &ConfigGroup,
     ) -> ConfigGroup {
-        let (current, empty) = (self.root.at(path), ConfigGroup::default());
+        let current = self.root.at(path);
+        let empty = ConfigGroup::default();
         let is_written = read.map(|group| group.version) != Some(written.version);
-        let (known, read) = (current.unwrap_or(&empty), read.unwrap_or(&empty));
+        let known = current.unwrap_or(&empty);
+        let read = read.unwrap_or(&empty);
         let mut after = ConfigGroup {
             values: self.elements(
                 path,

@@ -227,8 +227,8 @@ impl Current {
         }
 
         let state = consensus::of_channel(&self.group).unwrap_or_default().state;
-        let (mut running, mut membership) =
-            (settings(&self.group), Membership::of_group(&self.group));
+        let mut running = settings(&self.group);
+        let mut membership = Membership::of_group(&self.group);
         let replaced = replaced_keys(&self.group, &target.group);
         for (new, old) in &replaced {
             if let Some(setting) = running.remove(&consenter_key(old.clone())) {

@@ -105,7 +105,8 @@ impl Signable {
         );
         problems.extend(alike.into_iter().map(|found| found.at(&self.place)));
 
-        let (bytes, message) = (self.update.encode_to_vec(), "common.ConfigUpdateEnvelope");
+        let bytes = self.update.encode_to_vec();
+        let message = "common.ConfigUpdateEnvelope";
         let place = self.place.clone();
         Ok(Inspection::from_bytes(&bytes, place, Some(message), None, problems)?.summary())
     }
@@ -157,8 +158,8 @@ impl Signable {
             let Some(admin) = own.find(|identity| identity.msp_id() == msp.name) else {
                 continue;
             };
-            let (common_name, units) =
-                (&admin.certificate().common_name, &admin.certificate().units);
+            let common_name = &admin.certificate().common_name;
+            let units = &admin.certificate().units;
             let has_node_ous = msp.fabric_node_ous.is_some();
             let mut known = msp.units_mut();
             if has_node_ous

@@ -160,7 +160,8 @@ impl Wanted {
     /// settings of `/Channel`, and the Orderer section unless its profile has one (fabric
     /// `orderer/common/msgprocessor/systemchannel.go`, NewChannelConfig).
     pub fn inherit(&mut self, system: &Self) {
-        let (own, from) = (&mut self.content, &system.content);
+        let own = &mut self.content;
+        let from = &system.content;
         if !std::mem::take(&mut own.keeps_root) {
             return;
         }

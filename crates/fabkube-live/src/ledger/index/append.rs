@@ -24,7 +24,8 @@ impl Index {
         let batch = Transaction::new_unchecked(&self.database, TransactionBehavior::Immediate)?;
         let query = "SELECT hash FROM blocks ORDER BY number DESC LIMIT 1";
         let mut last: Option<Vec<u8>> = batch.query_row(query, [], |row| row.get(0)).optional()?;
-        let (known, mut inserts) = (self.blocks()?, Inserts::new(self)?);
+        let known = self.blocks()?;
+        let mut inserts = Inserts::new(self)?;
 
         for block in blocks {
             let fits = match &last {
@@ -60,7 +61,8 @@ impl<'a> Inserts<'a> {
     }
 
     fn add_block(&mut self, block: &Block) -> Result<(), Error> {
-        let (number, hashes) = (integer(block.number()), block.hashes());
+        let number = integer(block.number());
+        let hashes = block.hashes();
         let values = params![number, block.hash(), hashes.codes, hashes.commit_hash];
         self.block.execute(values)?;
 

@@ -60,7 +60,8 @@ pub(super) fn checksum(key: &[u8], position: i64, value: Option<&[u8]>) -> u32 {
 impl Stored {
     /// From the columns `key, position, value, checksum`.
     fn read(row: &Row<'_>) -> Result<Self, Error> {
-        let (key, value): (Vec<u8>, Option<Vec<u8>>) = (row.get(0)?, row.get(2)?);
+        let key: Vec<u8> = row.get(0)?;
+        let value: Option<Vec<u8>> = row.get(2)?;
         if checksum(&key, row.get(1)?, value.as_deref()) != row.get::<_, u32>(3)? {
             return Err(Error::DamagedIndex);
         }
@@ -77,10 +78,8 @@ impl Index {
 
     /// The chaincodes that have written anything.
     pub fn chaincodes(&self) -> Result<Vec<String>, Error> {
-        self.distinct(
-            "SELECT min(chaincode) FROM writes WHERE chaincode > ?1",
-            &[],
-        )
+        let query = "SELECT min(chaincode) FROM writes WHERE chaincode > ?1";
+        self.distinct(query, &[])
     }
 
     /// The collections that a chaincode has written to.
@@ -95,10 +94,8 @@ impl Index {
         loop {
             let last = names.last().map_or("", String::as_str);
             let values = rusqlite::params_from_iter(std::iter::once(&last).chain(others));
-            match self
-                .database
-                .query_row(query, values, |row| row.get::<_, Option<String>>(0))?
-            {
+            let next: Option<String> = self.database.query_row(query, values, |row| row.get(0))?;
+            match next {
                 Some(name) if *name > *last => names.push(name),
                 Some(_) => return Err(Error::DamagedIndex),
                 None => return Ok(names),
@@ -135,10 +132,10 @@ impl Index {
             let lifetime = config.map_or(0, |config| config.block_to_live);
             for prefix in selection.prefixes() {
                 let end = [&prefix[..], &[0xff; 33]].concat();
-                let start = match *collection == after.collection && !after.key.is_empty() {
-                    true => prefix.max([&after.key[..], &[0]].concat()),
-                    false => prefix,
-                };
+                let mut start = prefix;
+                if *collection == after.collection && !after.key.is_empty() {
+                    start = start.max([&after.key[..], &[0]].concat());
+                }
                 let mut rows =
                     statement.query(params![chaincode, collection, start, end, self.end()])?;
                 while entries.len() < most
@@ -148,11 +145,10 @@ impl Index {
                     // Peers purge it with block `written + blockToLive + 1` (fabric
                     // `core/ledger/pvtdatapolicy/btlpolicy.go`).
                     let has_expired = lifetime > 0 && self.height - 1 - height.block > lifetime;
-                    let Some(value) =
-                        value.filter(|_| !has_expired && key != INITIALIZED.as_bytes())
-                    else {
+                    if has_expired || key == INITIALIZED.as_bytes() {
                         continue;
-                    };
+                    }
+                    let Some(value) = value else { continue };
                     let key = StateKey {
                         chaincode: chaincode.clone(),
                         collection: collection.clone(),
@@ -202,10 +198,8 @@ impl Index {
         before: Option<Height>,
         most: u32,
     ) -> Result<Vec<Change>, Error> {
-        let (key, end) = (
-            key.stored(),
-            before.map_or(i64::MAX, position).min(self.end()),
-        );
+        let key = key.stored();
+        let end = before.map_or(i64::MAX, position).min(self.end());
         let mut statement = self.database.prepare(&format!(
             "SELECT key, position, value, checksum {OF_KEY} AND NOT is_kept
              ORDER BY position DESC LIMIT ?"
@@ -266,7 +260,8 @@ impl Index {
         );
         let values = params![key.chaincode, key.collection, key.key, position(before)];
         let last = self.database.query_row(&query, values, |row| {
-            let (height, policy) = (height(row.get(0)?), row.get::<_, Option<_>>(1)?);
+            let height = height(row.get(0)?);
+            let policy: Option<Vec<u8>> = row.get(1)?;
             Ok(policy.map(|policy| KeyPolicy { height, policy }))
         });
         Ok(last.optional()?.flatten())

@@ -62,7 +62,13 @@ fn height(position: i64) -> Height {
     }
 }
 
-/// From two columns, of which the first has this number.
+/// Reads a list from `group_concat`, which is NULL if it is empty.
+fn list(row: &Row<'_>, column: usize) -> rusqlite::Result<String> {
+    let names: Option<String> = row.get(column)?;
+    Ok(names.unwrap_or_default().replace(',', ", "))
+}
+
+/// Reads the counts in this column and the next.
 fn count(row: &Row<'_>, column: usize) -> rusqlite::Result<Count> {
     Ok(Count {
         valid: row.get::<_, u32>(column)?.into(),
@@ -100,12 +106,9 @@ impl Index {
     /// The numbers of its blocks. They begin after 0 if the peers began from a snapshot.
     pub fn blocks(&self) -> Result<std::ops::Range<u64>, Error> {
         let query = "SELECT (SELECT min(number) FROM blocks), (SELECT max(number) + 1 FROM blocks)";
-        let number = |row: &Row<'_>, column| {
-            let number: Option<i64> = row.get(column)?;
-            Ok::<_, rusqlite::Error>(number.unwrap_or(0).unsigned_abs())
-        };
-        let range = |row: &Row<'_>| Ok(number(row, 0)?..number(row, 1)?);
-        Ok(self.database.query_row(query, [], range)?)
+        let (start, end): (Option<i64>, Option<i64>) =
+            self.database.query_row(query, [], |row| row.try_into())?;
+        Ok(start.unwrap_or(0).unsigned_abs()..end.unwrap_or(0).unsigned_abs())
     }
 
     /// The first block that its answers cover.
@@ -165,16 +168,12 @@ impl Index {
              FROM counts WHERE block >= ? AND block < ? GROUP BY block ORDER BY block DESC",
         )?;
         let rows = statement.query_map([end.saturating_sub(most), end].map(integer), |row| {
-            let list = |column| {
-                let names: Option<String> = row.get(column)?;
-                Ok::<_, rusqlite::Error>(names.unwrap_or_default().replace(',', ", "))
-            };
             Ok(BlockCount {
                 number: row.get::<_, i64>(0)?.unsigned_abs(),
                 time: rfc3339(row.get(1)?),
                 count: count(row, 2)?,
-                chaincodes: list(4)?,
-                orgs: list(5)?,
+                chaincodes: list(row, 4)?,
+                orgs: list(row, 5)?,
             })
         })?;
         Ok(rows.collect::<Result<_, _>>()?)

@@ -56,10 +56,8 @@ fn acl_without_a_policy_is_encoded_like_go() {
 #[test]
 fn deployed_and_written_blocks_differ_only_in_addresses() {
     let network = raft_two_orgs();
-    let (mut written, mut deployed) = (
-        group(&network, Hosts::AsWritten),
-        group(&network, Hosts::Deployed),
-    );
+    let mut written = group(&network, Hosts::AsWritten);
+    let mut deployed = group(&network, Hosts::Deployed);
     assert_ne!(written, deployed);
     for group in [&mut written, &mut deployed] {
         group.values.remove("OrdererAddresses").unwrap();

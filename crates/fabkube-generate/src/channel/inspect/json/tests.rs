@@ -229,7 +229,9 @@ fn a_member_of_a_oneof_starts_anew_after_another() {
     use fabric_proto::policies::SignaturePolicy;
     use fabric_proto::schema::{Declared, Major};
 
-    let (two_of, signed_by, no_number) = (b"\x12\x02\x08\x02", b"\x08\x01", b"\x12\x00");
+    let two_of = b"\x12\x02\x08\x02";
+    let signed_by = b"\x08\x01";
+    let no_number = b"\x12\x00";
     let needed = |parts: &[&[u8]]| {
         let reader = super::read::Reader::new(Major::V2);
         let read = reader.read(&parts.concat(), SignaturePolicy::schema());

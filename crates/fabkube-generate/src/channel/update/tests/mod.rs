@@ -208,10 +208,8 @@ fn consenters_are_added_and_removed_one_at_a_time() {
     let about = |update: &Update| {
         let line = |line: &String| {
             let mut words = line.split(' ');
-            let (sign, about) = (
-                words.next().unwrap().to_owned(),
-                words.find(|word| word.contains(".com") || word.contains("/L")),
-            );
+            let sign = words.next().unwrap().to_owned();
+            let about = words.find(|word| word.contains(".com") || word.contains("/L"));
             format!("{sign}{}", about.unwrap_or("other"))
         };
         printed(update).iter().map(line).collect::<Vec<_>>()

@@ -28,10 +28,8 @@ enum Content {
 fn decode(mut bytes: &[u8]) -> Option<Vec<Field>> {
     let mut fields = Vec::new();
     while !bytes.is_empty() {
-        let (tag, value) = (
-            decode_varint(&mut bytes).ok()?,
-            decode_varint(&mut bytes).ok()?,
-        );
+        let tag = decode_varint(&mut bytes).ok()?;
+        let value = decode_varint(&mut bytes).ok()?;
         let content = match tag & 7 {
             0 => Content::Number(value),
             2 => Content::Bytes(bytes.split_off(..usize::try_from(value).ok()?)?.to_vec()),
@@ -175,7 +173,8 @@ fn changing_any_field_of_an_update_changes_its_review() {
         .isolated_data
         .insert("key".to_owned(), b"data".to_vec());
 
-    let (update, channel) = (update.encode_to_vec(), running(before));
+    let update = update.encode_to_vec();
+    let channel = running(before);
     let original = reviews(&update, &channel).unwrap();
     let variants = variants(&update);
     assert!(variants.len() > 500 && !original.has_ignored_field);
@@ -210,9 +209,11 @@ fn the_mod_policy_of_a_new_element_is_shown_unless_it_is_the_usual_one() {
 
 #[test]
 fn only_an_administrator_asks_for_the_signatures_of_others() {
-    let (own, strangers) = (Case::made(), Case::empty());
+    let own = Case::made();
+    let strangers = Case::empty();
     strangers.generate();
-    let (network, material) = (&own.network, own.generate());
+    let network = &own.network;
+    let material = own.generate();
     let current = running(group_of(network, material.public(), Hosts::AsWritten));
     let encoding = Encoding {
         network,
