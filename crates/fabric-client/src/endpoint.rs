@@ -56,7 +56,7 @@ pub struct Tls {
 impl Tls {
     /// `roots` are certificates as PEM. Fails with [`Error::Credentials`].
     pub fn new(roots: &[u8], identity: Option<TlsIdentity<'_>>) -> Result<Self> {
-        fn unusable(error: impl ToString) -> Error {
+        fn unusable(error: impl std::fmt::Display) -> Error {
             Error::Credentials(error.to_string())
         }
 
@@ -143,7 +143,7 @@ impl Endpoint {
         match &ended {
             Ok(_) => debug!("{host} has answered after {elapsed:.0?}"),
             Err(error) if error.is_transient() => {
-                debug!("{host} has failed after {elapsed:.0?}: {error}")
+                debug!("{host} has failed after {elapsed:.0?}: {error}");
             }
             // A chaincode's error can quote private data.
             Err(_) => debug!("{host} has refused after {elapsed:.0?}"),

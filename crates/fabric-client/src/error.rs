@@ -242,6 +242,7 @@ impl Error {
         }
     }
 
+    #[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
     pub(crate) fn from_grpc(status: tonic::Status) -> Self {
         if let Some(cause) = std::error::Error::source(&status) {
             return Self::from_transport(cause);

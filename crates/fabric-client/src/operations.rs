@@ -100,6 +100,11 @@ impl Metrics {
         self.by_channel("consensus_etcdraft_active_nodes").collect()
     }
 
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "Prometheus writes counts as floats"
+    )]
     fn by_channel(&self, metric: &'static str) -> impl Iterator<Item = (&str, u64)> {
         self.0.lines().filter_map(move |line| {
             let rest = line.strip_prefix(metric)?.strip_prefix("{channel=\"")?;
@@ -110,6 +115,7 @@ impl Metrics {
 }
 
 #[cfg(test)]
+#[expect(clippy::float_cmp, reason = "these numbers are exact")]
 mod tests {
     use super::*;
 

@@ -211,7 +211,8 @@ impl Block {
 
     /// The hash of its header, which the next block repeats (fabric `protoutil`, BlockHeaderHash).
     pub fn hash(&self) -> Vec<u8> {
-        // The header is hashed as DER. Real hashes are short enough for lengths of one byte.
+        // The header is hashed as DER.
+        #[expect(clippy::cast_possible_truncation, reason = "real headers are short")]
         let der = |tag: u8, content: &[u8]| [&[tag, content.len() as u8], content].concat();
         let header = self.header.clone().unwrap_or_default();
         let number = u128::from(header.number);

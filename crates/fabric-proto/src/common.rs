@@ -43,7 +43,8 @@ messages! {
         1 metadata: Vec<Vec<u8>>;
     }
 
-    /// The entries of a block's metadata, in the order of `common.BlockMetadataIndex`. In a block, they are printed as bytes.
+    /// The entries of a block's metadata, in the order of `common.BlockMetadataIndex`. In a
+    /// block, they are printed as bytes.
     Metadata = "common.Metadata" {
         1 value: Vec<u8>;
         2 signatures: Vec<MetadataSignature>;

@@ -147,7 +147,7 @@ pub fn value_schema(group: &[&str], key: &str, major: Major) -> Option<SchemaOf>
         ([], "BlockDataHashingStructure") => BlockDataHashingStructure::schema,
         ([], "Consortium") => Consortium::schema,
         ([], "OrdererAddresses") | (["Orderer", _], "Endpoints") => OrdererAddresses::schema,
-        ([] | ["Orderer"] | ["Application"], "Capabilities") => Capabilities::schema,
+        ([] | ["Orderer" | "Application"], "Capabilities") => Capabilities::schema,
         (["Orderer"], "ConsensusType") => ConsensusType::schema,
         (["Orderer"], "BatchSize") => BatchSize::schema,
         (["Orderer"], "BatchTimeout") => BatchTimeout::schema,

@@ -1,5 +1,7 @@
 //! `common/configuration.proto`: the values of the root group, and capabilities.
 
+#![expect(clippy::zero_sized_map_values, reason = "Fabric defines such a map")]
+
 use super::schema::messages;
 use std::collections::BTreeMap;
 

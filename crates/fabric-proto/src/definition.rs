@@ -36,16 +36,16 @@ impl StoredDefinition {
             Ok(decoded::<StateData>(get("_lifecycle", key)?).map(|data| data.bytes))
         };
 
-        let (policy, collections) = match decoded::<ValidationInfo>(field("ValidationInfo")?) {
-            Some(info) => (info.validation_parameter, field("Collections")?),
-            None => {
-                let data = decoded::<ChaincodeData>(get("lscc", chaincode.to_owned())?);
-                let policy = data.map(|data| ApplicationPolicy {
-                    signature_policy: data.policy,
-                    channel_config_policy_reference: None,
-                });
-                (policy, get("lscc", format!("{chaincode}~collection"))?)
-            }
+        let info = decoded::<ValidationInfo>(field("ValidationInfo")?);
+        let (policy, collections) = if let Some(info) = info {
+            (info.validation_parameter, field("Collections")?)
+        } else {
+            let data = decoded::<ChaincodeData>(get("lscc", chaincode.to_owned())?);
+            let policy = data.map(|data| ApplicationPolicy {
+                signature_policy: data.policy,
+                channel_config_policy_reference: None,
+            });
+            (policy, get("lscc", format!("{chaincode}~collection"))?)
         };
         let collections = decoded::<CollectionConfigPackage>(collections).unwrap_or_default();
         Ok(Self {

@@ -87,7 +87,8 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// A number of 32 bits, truncated as in Go.
+    /// A number of 32 bits.
+    #[expect(clippy::cast_possible_truncation, reason = "Go truncates, too")]
     pub fn int32(&self, number: u32) -> i32 {
         self.varint(number).unwrap_or_default() as i32
     }

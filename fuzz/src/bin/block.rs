@@ -8,7 +8,8 @@ use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
-    if let Ok(inspection) = Inspection::from_bytes(bytes, Place::default(), None, None, problems) {
+    let place = Place::default();
+    if let Ok(inspection) = Inspection::from_bytes(bytes, &place, None, None, problems) {
         let _ = (inspection.json(), inspection.summary());
     }
     if let Ok(block) = channel::first_block(bytes) {

@@ -49,23 +49,23 @@ pub struct Args {
 }
 
 fn load(text: &str) -> Result<NonZeroU32, String> {
-    let number = text.parse::<NonZeroU32>().ok();
-    let number = number.filter(|number| number.get() <= HEAVIEST_LOAD);
-    number.ok_or_else(|| format!("expected a number from 1 to {HEAVIEST_LOAD}"))
+    match text.parse::<NonZeroU32>() {
+        Ok(number) if number.get() <= HEAVIEST_LOAD => Ok(number),
+        _ => Err(format!("expected a number from 1 to {HEAVIEST_LOAD}")),
+    }
+}
+
+fn parse_arguments(texts: &[String]) -> Result<Vec<Argument>, Stop> {
+    let parsed: Result<_, String> = texts.iter().map(|text| text.parse()).collect();
+    parsed.map_err(|reason| {
+        let help = "write `{counter}`, `{counter:0}`, `{random:1000}` or `{payload:1024}`";
+        Stop::from(Problem::new(Code::FK0601, one_line(&reason)).help(help))
+    })
 }
 
 impl Args {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let arguments = self.call.arguments.iter().map(|text| text.parse());
-        let arguments: Vec<Argument> =
-            arguments.collect::<Result<_, String>>().map_err(|reason| {
-                let help = "write `{counter}`, `{counter:0}`, `{random:1000}` or `{payload:1024}`";
-                Stop::Refused(
-                    Problem::new(Code::FK0601, one_line(&reason))
-                        .help(help)
-                        .into(),
-                )
-            })?;
+        let arguments = parse_arguments(&self.call.arguments)?;
         let load = Load {
             kind: if self.query {
                 Kind::Query
@@ -114,22 +114,25 @@ impl Args {
     }
 
     async fn show_progress(&self, bench: &Bench<'_>, bar: &Bar) -> Infallible {
-        let seconds = self.duration.as_secs();
+        let seconds = usize::try_from(self.duration.as_secs()).unwrap_or(usize::MAX);
         let mut ticks = tokio::time::interval(Duration::from_secs(1));
-        let (mut second, mut valid_before) = (0, 0);
+        let mut second = 0;
+        let mut valid_before = 0;
         loop {
             ticks.tick().await;
-            let (valid, failed) = (bench.tally().valid, bench.tally().failed());
+            let valid = bench.tally().valid;
+            let failed = bench.tally().failed();
             let state = format!(
                 "{}/s, {valid} valid, {failed} failed, {} pending",
                 valid - valid_before,
                 bench.pending()
             );
-            bar.begin(&state, seconds as usize);
+            bar.begin(&state, seconds);
             if (1..=seconds).contains(&second) {
                 bar.step();
             }
-            (second, valid_before) = (second + 1, valid);
+            second += 1;
+            valid_before = valid;
         }
     }
 }
@@ -150,59 +153,17 @@ fn text(report: &Report, kind: Kind) -> String {
     };
     let mut text = format!(
         "{} in {:.1} s: {:.1} per second, {} failed\n",
-        count(report.valid as usize, what),
+        count(report.valid.try_into().unwrap_or(usize::MAX), what),
         report.seconds,
         report.rate,
         report.failed
     );
 
-    let mut phases = Table::new(&["MILLISECONDS", "MEAN", "P50", "P90", "P99", "MAX"]);
-    for (name, latency) in [
-        ("endorsement", report.endorsement),
-        ("ordering", report.ordering),
-        ("commit", report.commit),
-        ("total", report.total),
-    ] {
-        if let Some(Latency {
-            mean,
-            p50,
-            p90,
-            p99,
-            max,
-        }) = latency
-        {
-            let times = [mean, p50, p90, p99, max].map(|time| format!("{time:.0}"));
-            phases.row(&[&[name.to_owned()], &times[..]].concat());
+    for table in [phases(report), histogram(report), failures(report)] {
+        if !table.is_empty() {
+            text.push('\n');
+            text += &table.text();
         }
-    }
-    let mut histogram = Table::new(&["UP TO", "CALLS", ""]);
-    let most = report
-        .histogram
-        .iter()
-        .map(|bar| bar.calls)
-        .max()
-        .unwrap_or(1);
-    for bar in &report.histogram {
-        let width = (bar.calls * BAR_WIDTH).div_ceil(most) as usize;
-        histogram.row(&[
-            format!("{:.0} ms", bar.up_to),
-            bar.calls.to_string(),
-            "#".repeat(width),
-        ]);
-    }
-    let mut failures = Table::new(&["FAILED", "CAUSE", "EXAMPLE"]);
-    for (cause, failed) in &report.failures {
-        failures.row(&[
-            failed.calls.to_string(),
-            cause.clone(),
-            failed.example.clone(),
-        ]);
-    }
-    for table in [phases, histogram, failures]
-        .iter()
-        .filter(|table| !table.is_empty())
-    {
-        text += &format!("\n{}", table.text());
     }
 
     text.push('\n');
@@ -224,4 +185,50 @@ fn text(report: &Report, kind: Kind) -> String {
         None => "limit: unknown, because a peer has restarted or its metrics cannot be read\n"
             .to_owned(),
     }
+}
+
+fn phases(report: &Report) -> Table {
+    let mut table = Table::new(&["MILLISECONDS", "MEAN", "P50", "P90", "P99", "MAX"]);
+    for (name, latency) in [
+        ("endorsement", report.endorsement),
+        ("ordering", report.ordering),
+        ("commit", report.commit),
+        ("total", report.total),
+    ] {
+        let Some(Latency {
+            mean,
+            p50,
+            p90,
+            p99,
+            max,
+        }) = latency
+        else {
+            continue;
+        };
+        let mut cells = vec![name.to_owned()];
+        cells.extend([mean, p50, p90, p99, max].map(|time| format!("{time:.0}")));
+        table.row(&cells);
+    }
+    table
+}
+
+fn histogram(report: &Report) -> Table {
+    let mut table = Table::new(&["UP TO", "CALLS", ""]);
+    let most = report.histogram.iter().map(|bar| bar.calls).max();
+    for bar in &report.histogram {
+        let width = (bar.calls * BAR_WIDTH).div_ceil(most.unwrap_or(1));
+        let hashes = "#".repeat(width.try_into().unwrap_or(0));
+        let up_to = format!("{:.0} ms", bar.up_to);
+        table.row(&[up_to, bar.calls.to_string(), hashes]);
+    }
+    table
+}
+
+fn failures(report: &Report) -> Table {
+    let mut table = Table::new(&["FAILED", "CAUSE", "EXAMPLE"]);
+    for (cause, failed) in &report.failures {
+        let calls = failed.calls.to_string();
+        table.row(&[calls, cause.clone(), failed.example.clone()]);
+    }
+    table
 }

@@ -101,10 +101,8 @@ impl Call {
                 transaction,
                 commit,
             } = caller.invoke(invocation, self.timeout, note).await?;
-            let (id, commands) = (
-                &transaction.id,
-                live_args::commands(project, &caller.live.cluster),
-            );
+            let id = &transaction.id;
+            let commands = live_args::commands(project, &caller.live.cluster);
             let lookup =
                 commands.on_cluster(&format!("ledger tx {id} --channel {}", caller.channel));
             let Commit { block, code } = commit.map_err(|failure| {
@@ -151,69 +149,65 @@ impl Call {
                 transient,
                 ..Invocation::new(&caller.channel, &self.name, &arguments)
             };
-            let result = call(&caller, &invocation).await;
-            let failure = result
-                .as_ref()
-                .err()
-                .and_then(|error| error.downcast_ref::<Failure>());
-            let Some(failure) = failure else {
-                return result;
-            };
-            match failure.error {
-                Error::Disagreement(_) => {
-                    return Err(failure::disagreement(&caller, &invocation, self.timeout).await);
-                }
-                Error::Crashed(_) => {
-                    let commands = live_args::commands(project, &caller.live.cluster);
-                    return Err(failure::crash(&caller, &self.name, project, &commands).await);
-                }
-                Error::Chaincode(_) if failure.error.is_unknown_function() => {
-                    let known = caller.functions(&self.name, self.timeout).await;
-                    failure::check_function(&self.name, &self.function, &known)?;
-                }
-                // Java's library hides the exception from the caller.
-                Error::Chaincode(ref message) if message == "Unexpected error" => {
-                    let logs = live_args::commands(project, &caller.live.cluster).logs(&self.name);
-                    report::error(format!(
-                        "error: the chaincode failed: {message}\n  help: {logs} shows the cause"
-                    ));
-                    bail!(Stop::Reported);
-                }
-                Error::NotFound(_) | Error::NoEndorsers(_) => {
-                    project.reported(|problems| self.check_name(&caller, problems))?;
-                }
-                // `status` sees neither a function that hangs, nor a chaincode that a peer cannot
-                // start.
-                Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_)
-                    if caller
-                        .live
-                        .desired
-                        .chaincodes()
-                        .any(|chaincode| chaincode.name == self.name) =>
-                {
-                    let commands = live_args::commands(project, &caller.live.cluster);
-                    bail!(
-                        "{}\n  help: run {} to find the cause; if the network is healthy, run {}",
-                        one_line(&failure.to_string()),
-                        commands.status(),
-                        commands.logs(&self.name)
-                    );
-                }
-                _ => {}
+            match call(&caller, &invocation).await {
+                Ok(()) => Ok(()),
+                Err(error) => self.explain(error, project, &caller, &invocation).await,
             }
-            result
         })
+    }
+
+    /// Fails with the best explanation of a call's error, or else with the error itself.
+    async fn explain(
+        &self,
+        error: anyhow::Error,
+        project: &ProjectArgs,
+        caller: &Caller,
+        invocation: &Invocation,
+    ) -> anyhow::Result<()> {
+        let Some(failure) = error.downcast_ref::<Failure>() else {
+            return Err(error);
+        };
+        let commands = live_args::commands(project, &caller.live.cluster);
+        let logs = commands.logs(&self.name);
+        let mut chaincodes = caller.live.desired.chaincodes();
+        let is_listed = chaincodes.any(|chaincode| chaincode.name == self.name);
+        match &failure.error {
+            Error::Disagreement(_) => {
+                return Err(failure::disagreement(caller, invocation, self.timeout).await);
+            }
+            Error::Crashed(_) => {
+                return Err(failure::crash(caller, &self.name, project, &commands).await);
+            }
+            Error::Chaincode(_) if failure.error.is_unknown_function() => {
+                let known = caller.functions(&self.name, self.timeout).await;
+                failure::check_function(&self.name, &self.function, &known)?;
+            }
+            // Java's library hides the exception from the caller.
+            Error::Chaincode(message) if message == "Unexpected error" => {
+                report::error(format!(
+                    "error: the chaincode failed: {message}\n  help: {logs} shows the cause"
+                ));
+                bail!(Stop::Reported);
+            }
+            Error::NotFound(_) | Error::NoEndorsers(_) => {
+                project.reported(|problems| self.check_name(caller, problems))?;
+            }
+            // `status` sees neither a function that hangs nor a chaincode that cannot start.
+            Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_) if is_listed => bail!(
+                "{}\n  help: run {} to find the cause; if the network is healthy, run {logs}",
+                one_line(&failure.to_string()),
+                commands.status()
+            ),
+            _ => {}
+        }
+        Err(error)
     }
 
     /// Runs only after a failed call, because a channel can have chaincodes that the files lack.
     fn check_name(&self, caller: &Caller, problems: &mut Problems) -> Result<(), Stop> {
-        let mut known: Vec<_> = caller
-            .live
-            .desired
-            .chaincodes()
-            .map(|chaincode| &*chaincode.name)
-            .collect();
-        known.sort();
+        let chaincodes = caller.live.desired.chaincodes();
+        let mut known: Vec<_> = chaincodes.map(|chaincode| &*chaincode.name).collect();
+        known.sort_unstable();
         known.dedup();
         if !known.contains(&&*self.name) {
             let message = format!("unknown chaincode `{}` in `{}`", self.name, caller.channel);

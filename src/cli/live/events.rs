@@ -24,12 +24,8 @@ impl Events {
     pub fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.caller.run(project, Some(&self.name), async |caller| {
             let first = self.from.unwrap_or(caller.height().await?);
-            if !caller
-                .live
-                .desired
-                .chaincodes()
-                .any(|chaincode| chaincode.name == self.name)
-            {
+            let mut chaincodes = caller.live.desired.chaincodes();
+            if !chaincodes.any(|chaincode| chaincode.name == self.name) {
                 report::line(format!("note: `{}` is not in network.yaml", self.name));
             }
             report::line(format!(
@@ -53,7 +49,12 @@ impl Events {
                     Ok(text) => ("payload", text),
                     Err(binary) => ("payloadBase64", STANDARD.encode(binary.as_bytes())),
                 };
-                let line = json!({"block": block.number(), "transaction": transaction.id, "name": event.event_name, key: payload});
+                let line = json!({
+                    "block": block.number(),
+                    "transaction": transaction.id,
+                    "name": event.event_name,
+                    key: payload,
+                });
                 lines += &format!("{line}\n");
             }
         }

@@ -20,16 +20,13 @@ const TIME_TO_NOTICE: Duration = Duration::from_secs(1);
 
 /// The lines below the message about an invalid transaction. `lookup` is the command that shows it.
 pub(super) async fn invalid(caller: &Caller, id: &str, lookup: &str) -> String {
-    let explanation = async {
-        let ledger = ledger::open(caller.clone()).ok()?;
-        ledger.find(id, &Bar::new()).await.ok()?.explanation
-    };
-    match explanation.await {
-        Some(explanation) => ledger::text::explanation(&explanation)
-            .trim_end()
-            .to_owned(),
-        None => format!("  help: it has changed nothing; {lookup} says why"),
+    if let Ok(ledger) = ledger::open(caller.clone())
+        && let Ok(transaction) = ledger.find(id, &Bar::new()).await
+        && let Some(explanation) = &transaction.explanation
+    {
+        return ledger::text::explanation(explanation).trim_end().to_owned();
     }
+    format!("  help: it has changed nothing; {lookup} says why")
 }
 
 /// Prints how the endorsers' results differ.
@@ -44,11 +41,8 @@ pub(super) async fn disagreement(
     for difference in found.differences.iter().take(MOST_DIFFERENCES) {
         text += &format!("  {}:\n", one_line(&difference.subject));
         for side in &difference.sides {
-            text += &format!(
-                "    {}: {}\n",
-                first(4, side.peers.iter()),
-                one_line(&side.value)
-            );
+            let peers = first(4, side.peers.iter());
+            text += &format!("    {peers}: {}\n", one_line(&side.value));
         }
     }
     report::error(format!(
@@ -77,10 +71,10 @@ pub(super) async fn crash(
             }
         }
     }
-    let lines = trace.iter().take(MOST_LINES);
-    let lines: String = lines
-        .map(|line| format!("  | {:.200}\n", line.replace('\t', "    ")))
-        .collect();
+    let mut lines = String::new();
+    for line in trace.iter().take(MOST_LINES) {
+        lines += &format!("  | {:.200}\n", line.replace('\t', "    "));
+    }
     report::error(format!(
         "error: the chaincode `{chaincode}` stopped during the call, so nothing was sent\n\
          {lines}  help: {} shows its whole log",
@@ -106,9 +100,6 @@ pub(super) fn check_function(
         first(50, known.iter())
     );
     let message = format!("the chaincode `{chaincode}` has no function `{function}`");
-    Err(Stop::Refused(
-        Problem::new(Code::FK0601, message)
-            .help(one_line(&help))
-            .into(),
-    ))
+    let problem = Problem::new(Code::FK0601, message).help(one_line(&help));
+    Err(problem.into())
 }

@@ -61,7 +61,7 @@ impl Fetch {
             let inspection = project.reported(|problems| {
                 Inspection::from_bytes(
                     &block.to_bytes(),
-                    Place::option(&name),
+                    &Place::option(&name),
                     Some("common.Block"),
                     version,
                     problems,

@@ -7,7 +7,7 @@ use crate::cli::{Exit, report};
 use anyhow::anyhow;
 use fabkube_generate::crypto::Wallet;
 use fabkube_generate::desired::Desired;
-use fabkube_generate::pipeline::{self, SelectedCaller, WantedCaller};
+use fabkube_generate::pipeline::{self, WantedCaller};
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::ledger::Failure;
 use fabkube_live::live::{Caller, Live};
@@ -192,32 +192,20 @@ impl CallerArgs {
             user: self.user.as_deref(),
             chaincode,
         };
-        let SelectedCaller {
-            channel,
-            org,
-            user,
-            note,
-        } = project.reported(|problems| {
+        let selected = project.reported(|problems| {
             wanted.select(&network, &wallets).map_err(|problem| {
                 problems.push(*problem);
                 Stop::Reported
             })
         })?;
-        if let Some(note) = note {
+        if let Some(note) = &selected.note {
             report::line(format!("note: {note}"));
         }
 
         self.cluster.access(&network).run(project, async |cluster| {
             let desired = Desired::new(&network, &wallets);
-            let org = desired.orgs[org.index()].name.clone();
             let live = Live::new(desired, wallets, cluster).into();
-            command(Caller {
-                live,
-                org,
-                user,
-                channel,
-            })
-            .await
+            command(Caller::new(live, selected)).await
         })
     }
 }

@@ -106,12 +106,7 @@ impl Args {
                 chaincode: None,
             };
             let selected = wanted.select(network, &live.wallets).ok()?;
-            Some(Caller {
-                live: live.clone(),
-                org: live.desired.orgs[selected.org.index()].name.clone(),
-                user: selected.user,
-                channel: selected.channel,
-            })
+            Some(Caller::new(live.clone(), selected))
         });
         let entries = live.wallets.iter().flat_map(|wallet| &wallet.certificates);
         let site = Site {
@@ -160,15 +155,13 @@ impl Monitor for Session<'_> {
         let target = self.target.get_or_try_init(read).await?.as_ref()?;
         let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;
 
-        let mut lines = apply::text::steps(&apply::text::visible(&plan)).to_string();
-        for problem in plan.refusals.iter().chain(&plan.obstacles) {
-            lines += &format!("! {}\n", report::in_color(problem));
-        }
+        let lines = apply::text::lines(&plan);
         Ok(PlanText {
             is_empty: lines.is_empty() && !target.is_replacing_ca(),
-            summary: match target.is_replacing_ca() {
-                true => "a CA is being replaced".to_owned(),
-                false => apply::text::summary(&plan),
+            summary: if target.is_replacing_ca() {
+                "a CA is being replaced".to_owned()
+            } else {
+                apply::text::summary(&plan)
             },
             lines: lines.lines().map(str::to_owned).collect(),
         })
@@ -180,6 +173,7 @@ impl Monitor for Session<'_> {
     }
 }
 
+#[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
 fn with_help(error: cluster::Error) -> String {
     format!("{error}: {}", error.help())
 }

@@ -55,6 +55,7 @@ fn cannot_pack(what: &str, error: &std::io::Error) -> Stop {
 }
 
 /// A gzip member (RFC 1952) with uncompressed blocks.
+#[expect(clippy::cast_possible_truncation, reason = "explained at each cast")]
 fn gzip(data: &[u8]) -> Vec<u8> {
     // Magic, deflate, no flags, no time, no hint of the compression, of an unknown system.
     let mut out = vec![0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
@@ -64,7 +65,7 @@ fn gzip(data: &[u8]) -> Vec<u8> {
     }
     while let Some(block) = blocks.next() {
         out.push(u8::from(blocks.peek().is_none()));
-        // A chunk's length fits by LONGEST_BLOCK.
+        // No block is longer than `LONGEST_BLOCK`, so this fits.
         let length = block.len() as u16;
         out.extend(length.to_le_bytes());
         out.extend((!length).to_le_bytes());
@@ -99,7 +100,7 @@ mod tests {
             LONGEST_BLOCK + 1,
             3 * LONGEST_BLOCK,
         ] {
-            let data: Vec<u8> = (0..length).map(|i| (i % 251) as u8).collect();
+            let data: Vec<u8> = (0..251).cycle().take(length).collect();
             assert_eq!(unpacked(&gzip(&data)), data, "{length}");
         }
     }

@@ -1,11 +1,11 @@
 //! The package IDs of chaincode servers. Every server needs its ID, because peers ask for it.
 
 use super::{pack, source};
-use crate::crypto::{PublicMaterial};
+use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, Lock, ServerLock};
 use fabkube_model::network::{ChaincodeServer, Content, Network, Org};
-use std::collections::{BTreeMap};
+use std::collections::BTreeMap;
 
 /// How many hex digits of a package ID become the revision.
 const REVISION_DIGITS: usize = 5;
@@ -43,8 +43,8 @@ impl PackageIds {
                         None => (key, is_deployed && has_indexes(network, server)),
                     };
                 if is_revised {
-                    new.revision =
-                        new.package[new.package.len().saturating_sub(REVISION_DIGITS)..].to_owned();
+                    let start = new.package.len().saturating_sub(REVISION_DIGITS);
+                    new.package[start..].clone_into(&mut new.revision);
                     lock.chaincodes.insert(key, new);
                 }
             }

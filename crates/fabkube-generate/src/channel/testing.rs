@@ -5,7 +5,9 @@ use super::config::block;
 use super::config::consensus::{consenters, replace_consenters};
 use super::encode::groups;
 use super::{Encoding, Hosts};
-use crate::crypto::{Certificate, IdentityPublic, MspFolder, OrgPublic, PublicMaterial, TlsPublic};
+use crate::crypto::{
+    Certificate, IdentityPublic, MspFolder, OrgPublic, PublicMaterial, Revocations, TlsPublic,
+};
 use fabkube_model::diag::{Code, Problems};
 use fabkube_model::network::{
     ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org, Role,
@@ -90,7 +92,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgPublic {
     )
     .unwrap();
     OrgPublic {
-        revocations: Default::default(),
+        revocations: Revocations::default(),
         revoked_nodes: Vec::new(),
         former: Vec::new(),
         msp,

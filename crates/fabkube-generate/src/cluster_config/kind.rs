@@ -1,8 +1,8 @@
 //! A configuration (`kind.x-k8s.io/v1alpha4`) for kind, which runs clusters in containers:
 //! <https://kind.sigs.k8s.io>.
 
-use fabkube_model::{yaml};
-use serde::{Serialize};
+use fabkube_model::yaml;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 /// The DNS domain that kubeadm gives a cluster.
@@ -76,7 +76,6 @@ impl Kind<'_> {
             nodes: machines.map(|role| json!({ "role": role })).collect(),
         })
     }
-
 }
 
 fn text(value: &impl Serialize) -> Result<String, String> {

@@ -1,5 +1,6 @@
 //! Arguments with placeholders, which differ from call to call.
 
+use super::tally::microseconds;
 use rand_core::{OsRng, RngCore};
 use std::num::NonZeroU64;
 use std::str::FromStr;
@@ -33,15 +34,15 @@ impl Part {
         let part = match (name, number) {
             // No run makes a call each microsecond, so a later run repeats no number.
             ("counter", None) => Some(Self::Counter {
-                first: UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64,
+                first: microseconds(UNIX_EPOCH.elapsed().unwrap_or_default()),
             }),
             ("counter", Some(Some(first))) => Some(Self::Counter { first }),
             ("random", Some(Some(keys))) => {
                 NonZeroU64::new(keys).map(|below| Self::Random { below })
             }
-            ("payload", Some(Some(bytes @ ..=LARGEST_PAYLOAD))) => Some(Self::Payload {
-                bytes: bytes as usize,
-            }),
+            ("payload", Some(Some(bytes @ ..=LARGEST_PAYLOAD))) => {
+                bytes.try_into().ok().map(|bytes| Self::Payload { bytes })
+            }
             _ => None,
         };
         Some(part.ok_or_else(|| format!("invalid placeholder `{{{text}}}`")))

@@ -219,15 +219,15 @@ fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
     let versions = [("function_name", "BatchRetrieveDocumentMetadata")];
     let in_database = storing + evidence.growth("couchdb_processing_time_sum", &versions);
     let committing = evidence.seconds("gossip_state_commit_duration");
-    let writing = (waiting - batch) * ratio(in_database, committing).min(1.0);
+    let updating = (waiting - batch) * ratio(in_database, committing).min(1.0);
 
     let in_gateway = endorsements.mean() + evidence.gateway("Submit").mean() + waiting;
     vec![
         (Cause::BatchTimeout, batch),
-        (Cause::StateDatabase, reading + writing),
+        (Cause::StateDatabase, reading + updating),
         (Cause::Chaincode, endorsing - reading),
         (Cause::Connection, total - in_gateway),
-        (Cause::Nodes, in_gateway - batch - writing - endorsing),
+        (Cause::Nodes, in_gateway - batch - updating - endorsing),
     ]
 }
 

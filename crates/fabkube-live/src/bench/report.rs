@@ -92,7 +92,7 @@ impl Latency {
     fn of(histogram: &Histogram<u64>) -> Option<Self> {
         let at = |quantile| milliseconds(histogram.value_at_quantile(quantile));
         (!histogram.is_empty()).then(|| Self {
-            mean: milliseconds(histogram.mean() as u64),
+            mean: histogram.mean().trunc() / 1000.0,
             p50: at(0.5),
             p90: at(0.9),
             p99: at(0.99),
@@ -112,7 +112,10 @@ fn bars(histogram: &Histogram<u64>) -> Vec<Bar> {
             up_to: milliseconds(min + (index + 1) * width),
             calls: 0,
         }));
-        bars[index as usize].calls += value.count_at_value();
+        // Values come in ascending order.
+        if let Some(bar) = bars.last_mut() {
+            bar.calls += value.count_at_value();
+        }
     }
     bars
 }
@@ -122,6 +125,7 @@ fn milliseconds(microseconds: u64) -> f64 {
 }
 
 #[cfg(test)]
+#[expect(clippy::float_cmp, reason = "these numbers are exact")]
 mod tests {
     use super::*;
     use crate::bench::Times;

@@ -72,8 +72,10 @@ impl Tally {
             return self.succeed(elapsed);
         };
         record(&mut self.endorsement, times.endorsed);
-        record(&mut self.ordering, times.submitted - times.endorsed);
-        record(&mut self.commit, times.ended - times.submitted);
+        let ordering = times.submitted.saturating_sub(times.endorsed);
+        record(&mut self.ordering, ordering);
+        let committing = times.ended.saturating_sub(times.submitted);
+        record(&mut self.commit, committing);
         *self.blocks.entry(block).or_default() += 1;
         match code {
             ValidationCode::VALID => return self.succeed(elapsed),
@@ -140,5 +142,9 @@ impl Tally {
 
 fn record(histogram: &mut Histogram<u64>, time: Duration) {
     // It grows as needed, and so fails only for thousands of years.
-    let _ = histogram.record(time.as_micros() as u64);
+    let _ = histogram.record(microseconds(time));
+}
+
+pub(super) fn microseconds(time: Duration) -> u64 {
+    time.as_micros().try_into().unwrap_or(u64::MAX)
 }

@@ -1,22 +1,22 @@
 //! Answers questions about one channel: from single blocks where that is enough, and otherwise from
 //! the index, which it builds and repairs.
 
-use super::conflict::{Search};
-use super::explanation::{Explanation};
-use super::index::{Index};
-use super::{policy};
+use super::conflict::Search;
+use super::explanation::Explanation;
+use super::index::Index;
+use super::policy;
 use super::source::{Error, Source};
 use super::transaction::{Summary, Transaction};
-use super::value::{Value};
-use fabkube_generate::{channel};
+use super::value::Value;
+use fabkube_generate::channel;
 use fabkube_model::diag::{Progress, first};
-use fabkube_model::fs::{Dir};
-use fabric_proto::common::{Block};
-use fabric_proto::configtx::{Config};
+use fabkube_model::fs::Dir;
+use fabric_proto::common::Block;
+use fabric_proto::configtx::Config;
 use fabric_proto::{BlockTransaction, Height, ValidationCode};
-use std::path::{PathBuf};
+use std::ops::Range;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
-use std::ops::{Range};
 
 /// How far the search for a conflict goes back, in blocks.
 const SEARCH_DEPTH: u64 = 1000;

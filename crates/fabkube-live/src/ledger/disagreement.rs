@@ -1,8 +1,8 @@
 //! Why endorsers have computed different results for the same call.
 
-use super::key::{Key};
-use super::transaction::{policy_text};
-use super::value::{Value};
+use super::key::Key;
+use super::transaction::policy_text;
+use super::value::Value;
 use fabric_proto::{Effects, Update};
 use std::collections::{BTreeMap, BTreeSet};
 

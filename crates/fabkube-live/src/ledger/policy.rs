@@ -135,7 +135,7 @@ fn unmet(transaction: &BlockTransaction, owner: &str, rule: &Rule) -> Option<Exp
         match rule {
             Rule::SignedBy(principal) => drop(missing.insert(principal.to_string())),
             Rule::OutOf { rules, .. } => {
-                pending.extend(rules.iter().filter(|rule| !rule.holds(&signs)))
+                pending.extend(rules.iter().filter(|rule| !rule.holds(&signs)));
             }
         }
     }

@@ -162,6 +162,7 @@ pub struct Written {
     pub value: Option<Value>,
     /// Missing unless the index has the transaction's block; `null` if the key did not exist.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[expect(clippy::option_option, reason = "JSON tells missing from null")]
     pub before: Option<Option<Value>>,
     /// Its new endorsement policy; empty if that of the chaincode applies again.
     pub policy: Option<String>,

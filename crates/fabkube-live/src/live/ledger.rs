@@ -4,6 +4,7 @@ use super::Live;
 use crate::ledger::Failure;
 use fabkube_generate::crypto::Credentials;
 use fabkube_generate::desired::Node;
+use fabkube_generate::pipeline::SelectedCaller;
 use fabkube_model::network::Role;
 use fabric_client::{Blocks, Error, Peer, Position};
 use fabric_proto::common::Block;
@@ -67,6 +68,16 @@ impl Live {
 }
 
 impl Caller {
+    /// Connects a user of the project to its running network.
+    pub fn new(live: Rc<Live>, selected: SelectedCaller) -> Self {
+        Self {
+            org: live.desired.orgs[selected.org.index()].name.clone(),
+            user: selected.user,
+            channel: selected.channel,
+            live,
+        }
+    }
+
     /// Whether its org has peers in the channel. Only they know which transactions are valid.
     pub fn has_peers(&self) -> bool {
         let peers = self.nodes(Role::Peer);

@@ -105,7 +105,7 @@ impl<'a, S: Source> Watcher<'a, S> {
                 // Reading the files blocks the thread, so wait until the first page is served.
                 sleep(HEIGHT_PAUSE).await;
                 self.repeat("plan", PLAN_PAUSE, async || monitor.plan().await)
-                    .await
+                    .await;
             },
             self.repeat("runs", STATUS_PAUSE, async || monitor.runs().await),
             join_all(ledgers.iter().map(|ledger| self.follow(ledger))),
@@ -158,8 +158,8 @@ impl<'a, S: Source> Watcher<'a, S> {
         let build = &self.builds[&*ledger.channel];
         loop {
             build.wanted.notified().await;
-            let built = ledger.indexed(&build.blocks, |_| Ok(())).await;
-            let failure = built.err().map(|error| error.to_string());
+            let result = ledger.indexed(&build.blocks, |_| Ok(())).await;
+            let failure = result.err().map(|error| error.to_string());
             let is_news = failure.is_none() || *build.failure.borrow() != failure;
             build.failure.replace(failure);
             build.is_running.set(false);

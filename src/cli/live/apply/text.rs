@@ -45,13 +45,19 @@ pub fn text(plan: &Plan, heading: &str) -> Text {
     text.wrapped(terminal::width())
 }
 
-/// GitHub and GitLab color the lines of a `diff` block by their first character.
-pub fn markdown(plan: &Plan, heading: &str) -> String {
-    let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
+/// The steps and the problems without colors. The first character of a line shows its kind.
+pub fn lines(plan: &Plan) -> String {
     let mut lines = steps(&visible(plan)).to_string();
     for problem in plan.refusals.iter().chain(&plan.obstacles) {
         let _ = writeln!(lines, "! {}", report::in_color(problem));
     }
+    lines
+}
+
+/// GitHub and GitLab color the lines of a `diff` block by their first character.
+pub fn markdown(plan: &Plan, heading: &str) -> String {
+    let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
+    let lines = lines(plan);
     if !lines.is_empty() {
         // Others control some of these texts, and must not be able to end the block.
         let _ = write!(text, "\n```diff\n{}```\n", lines.replace("```", "'''"));

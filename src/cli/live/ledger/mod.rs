@@ -8,7 +8,7 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use crate::cli::{print, report};
-use anyhow::anyhow;
+use anyhow::{anyhow, bail};
 use clap::Subcommand;
 use fabkube_live::ledger::{self, Index, Ledger, Selection, Summary};
 use fabkube_live::live::{Caller, Live, Peers};
@@ -194,7 +194,7 @@ impl Keys {
             let read = |index: &Index| Ok((read(index)?, self.unknown_name(index, &listed)?));
             let (rows, unknown) = indexed(caller, read).await?;
             if let Some(problem) = unknown {
-                return Err(Stop::Refused(problem.into()).into());
+                bail!(Stop::from(problem));
             }
             match output {
                 TextOrJson::Json => print(serde_json::to_string_pretty(&rows)? + "\n"),
@@ -219,33 +219,34 @@ impl Keys {
         if index.first()? > 0 {
             return Ok(None);
         }
-        let unknown = |what: &str, name: &str, mut known: Vec<String>| {
-            known.sort();
-            known.dedup();
-            let known: Vec<_> = known.iter().map(String::as_str).collect();
-            let problem = Problem::new(Code::FK0601, format!("unknown {what} `{name}`"));
-            let help = names_or(
-                "use one of",
-                &known,
-                "`fabkube status` lists the chaincodes",
-            );
-            (!known.contains(&name)).then(|| problem.help(help))
-        };
         let definition = index.current_definition(&self.chaincode)?;
         if definition.policy.is_none() {
-            let problem = unknown(
-                "chaincode",
-                &self.chaincode,
-                [&index.chaincodes()?, listed].concat(),
-            );
-            if problem.is_some() {
-                return Ok(problem);
+            let chaincodes = [&index.chaincodes()?, listed].concat();
+            if !chaincodes.contains(&self.chaincode) {
+                return Ok(Some(unknown("chaincode", &self.chaincode, &chaincodes)));
             }
         }
         let mut collections = index.collections(&self.chaincode)?;
         collections.extend(definition.collections.into_iter().map(|config| config.name));
-        Ok((self.collection.as_ref()).and_then(|name| unknown("collection", name, collections)))
+        Ok(match &self.collection {
+            Some(name) if !collections.contains(name) => {
+                Some(unknown("collection", name, &collections))
+            }
+            _ => None,
+        })
     }
+}
+
+fn unknown(what: &str, name: &str, known: &[String]) -> Problem {
+    let mut known: Vec<_> = known.iter().map(String::as_str).collect();
+    known.sort_unstable();
+    known.dedup();
+    let without_names = "`fabkube status` lists the chaincodes";
+    Problem::new(Code::FK0601, format!("unknown {what} `{name}`")).help(names_or(
+        "use one of",
+        &known,
+        without_names,
+    ))
 }
 
 /// Reads the index of the caller's ledger, and warns if it lacks older blocks.
@@ -271,7 +272,7 @@ pub(super) fn open(caller: Caller) -> anyhow::Result<Ledger<Peers>> {
         let message = format!("`{}` has no peers in `{}`", caller.org, caller.channel);
         let help = "use `--org` with an organization that has peers; `fabkube ledger blocks` also \
                     reads from orderers";
-        return Err(Stop::Refused(Problem::new(Code::FK0601, message).help(help).into()).into());
+        bail!(Stop::from(Problem::new(Code::FK0601, message).help(help)));
     }
     Ok(Ledger {
         channel: caller.channel.clone(),
@@ -282,17 +283,15 @@ pub(super) fn open(caller: Caller) -> anyhow::Result<Ledger<Peers>> {
 
 /// The folder with the indexes of a network's ledgers, in the user's cache.
 pub(super) fn cache(live: &Live) -> anyhow::Result<Dir> {
-    let named = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
-    let named = named.filter(|path| path.is_absolute());
-    let root = named.or_else(|| Some(std::env::home_dir()?.join(".cache")));
-    let root = root.ok_or_else(|| anyhow!("no home folder found\n  help: set `XDG_CACHE_HOME`"))?;
+    let root = std::env::var_os("XDG_CACHE_HOME")
+        .map(PathBuf::from)
+        .filter(|path| path.is_absolute())
+        .or_else(|| Some(std::env::home_dir()?.join(".cache")))
+        .ok_or_else(|| anyhow!("no home folder found\n  help: set `XDG_CACHE_HOME`"))?;
 
     let place = format!("{}\n{}", live.cluster.context, live.desired.home());
-    let name = format!(
-        "{}-{:.12}",
-        live.desired.name,
-        hex::encode(Sha256::digest(place))
-    );
+    let digest = hex::encode(Sha256::digest(place));
+    let name = format!("{}-{digest:.12}", live.desired.name);
     Ok(Dir::anywhere(&root.join("fabkube").join(name))?)
 }
 
@@ -303,7 +302,7 @@ pub(super) fn explained(error: ledger::Error) -> anyhow::Error {
         ledger::Error::Peer(failure) => failure.into(),
         ledger::Error::Unknown(_) => {
             let help = "`fabkube ledger blocks` lists the newest transactions";
-            Stop::Refused(Problem::new(Code::FK0601, text).help(help).into()).into()
+            Stop::from(Problem::new(Code::FK0601, text).help(help)).into()
         }
         ledger::Error::BrokenChain(_) => anyhow!("{text}\n  help: run `fabkube status`"),
         ledger::Error::Index(_) | ledger::Error::DamagedIndex | ledger::Error::Cache(_) => {

@@ -66,16 +66,11 @@ fn blocks_line(cells: [&str; 7]) -> String {
 
 pub fn state(entries: &[Entry]) -> String {
     let mut table = Table::new(&["KEY", "BLOCK", "VALUE"]);
-    for Entry {
-        key,
-        value,
-        version,
-    } in entries
-    {
+    for entry in entries {
         table.row(&[
-            cut(&key.to_string(), IN_TABLE),
-            version.block.to_string(),
-            value.short(IN_TABLE),
+            cut(&entry.key.to_string(), IN_TABLE),
+            entry.version.block.to_string(),
+            entry.value.short(IN_TABLE),
         ]);
     }
     table.text()
@@ -113,91 +108,35 @@ pub fn explanation(explanation: &Explanation) -> String {
     let mut lines = vec![explanation.message.clone()];
     if let Some(winner) = &explanation.winner {
         lines.push(format!("the other transaction: {}", winner.id));
-        let (place, function) = (place(winner.height), &winner.function);
+        let place = place(winner.height);
+        let function = &winner.function;
         lines.push(format!("  `{function}` by {}, {place}", winner.sender));
     }
-    lines.extend(
-        explanation
-            .policy
-            .iter()
-            .map(|policy| format!("the policy: {policy}")),
-    );
+    if let Some(policy) = &explanation.policy {
+        lines.push(format!("the policy: {policy}"));
+    }
     if !explanation.missing.is_empty() {
-        lines.push(format!(
-            "not endorsed by: {}",
-            first(10, explanation.missing.iter())
-        ));
+        let missing = first(10, explanation.missing.iter());
+        lines.push(format!("not endorsed by: {missing}"));
     }
     lines.push(format!("help: {}", explanation.help));
     indented(&lines)
 }
 
 pub fn transaction(transaction: &Transaction) -> String {
-    let Transaction { summary, .. } = transaction;
-    let value = |value: &Value| value.short(IN_TRANSACTION);
-    let name = Some(summary.id.clone()).filter(|id| !id.is_empty());
-    let name = one_line(&name.unwrap_or_else(|| summary.label()));
+    let summary = &transaction.summary;
+    let name = match summary.id.as_str() {
+        "" => summary.label(),
+        id => one_line(id),
+    };
     let mut text = format!("transaction {name:.200}: {}\n", summary.validity);
     text.extend(transaction.explanation.iter().map(explanation));
 
-    let mut facts = vec![
-        ("place", place(summary.height)),
-        ("time", summary.time.clone()),
-        ("sender", summary.sender.to_string()),
-    ];
-    let signers = transaction.signers.iter().map(ToString::to_string);
-    let signed = if summary.is_config {
-        "signed by"
-    } else {
-        "endorsed by"
-    };
-    facts.push((signed, first(usize::MAX, signers)));
-    facts.push(("chaincode", summary.chaincode.clone()));
-    facts.push(("function", summary.function.clone()));
-    facts.extend(
-        transaction
-            .arguments
-            .iter()
-            .map(|argument| ("argument", value(argument))),
-    );
-    facts.extend(
-        transaction
-            .result
-            .iter()
-            .map(|result| ("answer", value(result))),
-    );
-    let event = transaction.event.iter();
-    facts.extend(event.map(|event| ("event", format!("{} {}", event.name, value(&event.payload)))));
     text += "\n";
-    for (name, fact) in facts {
+    for (name, fact) in facts(transaction) {
         if !fact.is_empty() || name == "argument" {
             text += &format!("{name:11}  {}\n", one_line(&fact));
         }
-    }
-
-    let reads = transaction.reads.iter().map(|read| {
-        let version = read
-            .version
-            .map(|version| format!("from {}", place(version)));
-        let name = read.key.name_in(&summary.chaincode);
-        format!("{name} ({})", version.as_deref().unwrap_or("did not exist"))
-    });
-    let reads: Vec<_> = reads.chain(transaction.ranges.iter().cloned()).collect();
-
-    let mut writes = Vec::new();
-    for write in &transaction.writes {
-        let name = write.key.name_in(&summary.chaincode);
-        writes.push(match &write.value {
-            Some(new) => format!("{name} = {}", value(new)),
-            None if write.is_delete => format!("{name} (deleted)"),
-            None => name,
-        });
-        let before = write.before.iter().flatten();
-        writes.extend(before.map(|old| format!("  before: {}", value(old))));
-        writes.extend(write.policy.as_deref().map(|policy| match policy {
-            "" => "  endorsement policy: removed".to_owned(),
-            policy => format!("  endorsement policy: {policy}"),
-        }));
     }
 
     let written = match transaction.explanation {
@@ -206,8 +145,8 @@ pub fn transaction(transaction: &Transaction) -> String {
     };
     for (heading, lines) in [
         ("changes", &transaction.changes),
-        ("reads", &reads),
-        (written, &writes),
+        ("reads", &reads(transaction)),
+        (written, &writes(transaction)),
     ] {
         if !lines.is_empty() {
             text += &format!("\n{heading}:\n{}", indented(lines));
@@ -216,13 +155,79 @@ pub fn transaction(transaction: &Transaction) -> String {
     text
 }
 
+/// Who called what, and when: the texts with their labels.
+fn facts(transaction: &Transaction) -> Vec<(&'static str, String)> {
+    let summary = &transaction.summary;
+    let signers = transaction.signers.iter().map(ToString::to_string);
+    let signed = if summary.is_config {
+        "signed by"
+    } else {
+        "endorsed by"
+    };
+    let mut facts = vec![
+        ("place", place(summary.height)),
+        ("time", summary.time.clone()),
+        ("sender", summary.sender.to_string()),
+        (signed, first(usize::MAX, signers)),
+        ("chaincode", summary.chaincode.clone()),
+        ("function", summary.function.clone()),
+    ];
+    for argument in &transaction.arguments {
+        facts.push(("argument", short(argument)));
+    }
+    if let Some(result) = &transaction.result {
+        facts.push(("answer", short(result)));
+    }
+    if let Some(event) = &transaction.event {
+        facts.push(("event", format!("{} {}", event.name, short(&event.payload))));
+    }
+    facts
+}
+
+fn reads(transaction: &Transaction) -> Vec<String> {
+    let reads = transaction.reads.iter().map(|read| {
+        let name = read.key.name_in(&transaction.summary.chaincode);
+        match read.version {
+            Some(version) => format!("{name} (from {})", place(version)),
+            None => format!("{name} (did not exist)"),
+        }
+    });
+    reads.chain(transaction.ranges.iter().cloned()).collect()
+}
+
+fn writes(transaction: &Transaction) -> Vec<String> {
+    let mut lines = Vec::new();
+    for write in &transaction.writes {
+        let name = write.key.name_in(&transaction.summary.chaincode);
+        lines.push(match &write.value {
+            Some(new) => format!("{name} = {}", short(new)),
+            None if write.is_delete => format!("{name} (deleted)"),
+            None => name,
+        });
+        if let Some(Some(old)) = &write.before {
+            lines.push(format!("  before: {}", short(old)));
+        }
+        match write.policy.as_deref() {
+            None => {}
+            Some("") => lines.push("  endorsement policy: removed".to_owned()),
+            Some(policy) => lines.push(format!("  endorsement policy: {policy}")),
+        }
+    }
+    lines
+}
+
+fn short(value: &Value) -> String {
+    value.short(IN_TRANSACTION)
+}
+
 fn place(height: Height) -> String {
     format!("block {}, position {}", height.block, height.index)
 }
 
 fn indented(lines: &[String]) -> String {
-    lines
-        .iter()
-        .map(|line| format!("  {}\n", one_line(line)))
-        .collect()
+    let mut text = String::new();
+    for line in lines {
+        text += &format!("  {}\n", one_line(line));
+    }
+    text
 }

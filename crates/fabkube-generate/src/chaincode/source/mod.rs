@@ -189,6 +189,10 @@ fn builds(lifecycle: Lifecycle) -> &'static [&'static str] {
 }
 
 /// Whether peers accept a file as part of the sources.
+#[expect(
+    clippy::case_sensitive_file_extension_comparisons,
+    reason = "peers compare case, too"
+)]
 fn is_source(name: &str, language: Language, lifecycle: Lifecycle) -> bool {
     match (language, lifecycle) {
         (Language::Java, Lifecycle::Definition) => !name.ends_with(".class"),

@@ -2,11 +2,11 @@
 
 use crate::crypto::{MspFolder, key_fingerprint};
 use fabkube_model::network::{MemberOrg, MspVersion};
-use fabric_proto::configtx::{ConfigGroup};
-use fabric_proto::configuration::{Capabilities};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::configuration::Capabilities;
 use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};
-use prost::{Message};
-use std::collections::{BTreeSet};
+use prost::Message;
+use std::collections::BTreeSet;
 
 /// Finds an org by its MSP ID, because its group can have any name.
 pub fn stored_msp(

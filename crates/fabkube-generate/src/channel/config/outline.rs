@@ -2,12 +2,12 @@
 
 use super::consensus::{BFT, bft_options, consenters, of_channel};
 use super::orgs::{msp_id_of, orgs_in};
-use super::policy::{read_policy};
-use fabric_proto::configtx::{Config};
+use super::policy::read_policy;
+use fabric_proto::configtx::Config;
 use fabric_proto::orderer::{BatchSize, BatchTimeout};
-use serde::{Serialize};
-use std::collections::{BTreeMap};
-use fabric_proto::smartbft::{Consenter};
+use fabric_proto::smartbft::Consenter;
+use serde::Serialize;
+use std::collections::BTreeMap;
 
 /// The main facts of a configuration. Missing and invalid values are empty.
 #[derive(Clone, Debug, Default, Serialize)]

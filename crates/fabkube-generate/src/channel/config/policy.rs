@@ -124,13 +124,13 @@ fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
 fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy {
     match rule {
         Rule::SignedBy(Principal { msp_id, role }) => {
-            let role = MspRole {
+            let principal = MspRole {
                 msp_identifier: msp_id.clone(),
                 role: *role as i32,
             };
             identities.push(MspPrincipal {
                 principal_classification: PRINCIPAL_ROLE,
-                principal: role.encode_to_vec(),
+                principal: principal.encode_to_vec(),
             });
             signed_by(identities.len() - 1)
         }
@@ -262,12 +262,12 @@ fn read_rule(rule: &SignaturePolicy, identities: &[MspPrincipal]) -> Option<Rule
             if principal.principal_classification != PRINCIPAL_ROLE {
                 return None;
             }
-            let role = MspRole::decode(principal.principal.as_slice()).ok()?;
+            let named = MspRole::decode(principal.principal.as_slice()).ok()?;
             let known = PrincipalRole::ALL
                 .into_iter()
-                .find(|known| *known as i32 == role.role)?;
+                .find(|known| *known as i32 == named.role)?;
             Some(Rule::SignedBy(Principal {
-                msp_id: role.msp_identifier,
+                msp_id: named.msp_identifier,
                 role: known,
             }))
         }
@@ -304,11 +304,11 @@ mod tests {
         let policy = new_policy(&network::Policy::parse("Signature", rule).unwrap());
         assert_eq!(policy.r#type, 1);
         let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
-        let role = |p: &MspPrincipal| MspRole::decode(p.principal.as_slice()).unwrap();
+
         let roles = envelope
             .identities
             .iter()
-            .map(role)
+            .map(|p| MspRole::decode(p.principal.as_slice()).unwrap())
             .map(|r| format!("{}{}", r.msp_identifier, r.role));
         (
             described(&envelope.rule.unwrap()),

@@ -4,17 +4,23 @@
 
 use super::input::{Encoding, Hosts};
 use super::{consensus, msp};
-use crate::channel::config::consensus::{validate_by_consenters};
-use crate::channel::config::{policy};
+use crate::channel::config::consensus::validate_by_consenters;
+use crate::channel::config::policy;
 use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::{guard};
-use fabkube_model::network::{self, Address, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule, MemberOrg, OrdererConfig, Policy};
+use fabkube_model::guard;
+use fabkube_model::network::{
+    self, Address, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule, MemberOrg,
+    OrdererConfig, Policy,
+};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
-use fabric_proto::configuration::{BlockDataHashingStructure, Capabilities, Capability, Consortium, HashingAlgorithm, OrdererAddresses};
-use fabric_proto::msp::{MspConfig};
+use fabric_proto::configuration::{
+    BlockDataHashingStructure, Capabilities, Capability, Consortium, HashingAlgorithm,
+    OrdererAddresses,
+};
+use fabric_proto::msp::MspConfig;
 use fabric_proto::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, KafkaBrokers};
 use fabric_proto::peer::{self, Acls, AnchorPeers, ApiResource};
-use prost::{Message};
+use prost::Message;
 
 /// The policy that controls nearly all changes.
 pub(super) const ADMINS: &str = "Admins";

@@ -1,12 +1,12 @@
 //! The identities and chaincodes with which a channel's configuration is tried.
 
-use super::input::{Encoding};
+use super::input::Encoding;
+use crate::channel::config::policy::endorsement;
 use crate::channel::config::trial::{Identity, Kind, Known};
-use crate::crypto::{IdentityPublic};
+use crate::crypto::IdentityPublic;
+use fabkube_model::network::populate::chaincodes::defined;
 use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role};
-use crate::channel::config::policy::{endorsement};
-use fabkube_model::network::populate::chaincodes::{defined};
-use std::collections::{BTreeMap};
+use std::collections::BTreeMap;
 
 /// Policies seldom tell clients apart, and an organization can have thousands.
 const MOST_CLIENTS: usize = 2;

@@ -199,15 +199,14 @@ impl Verifying<'_> {
         for identifier in list {
             let path = identifier.certificate.unwrap_or_default();
             let name = identifier.organizational_unit_identifier;
-            match self.certificate_at(&path)? {
-                Some(certificate) => identifiers.push(FabricOuIdentifier {
+            if let Some(certificate) = self.certificate_at(&path)? {
+                identifiers.push(FabricOuIdentifier {
                     certificate,
                     organizational_unit_identifier: name.unwrap_or_default(),
-                }),
-                None => {
-                    let owner = "an organizational unit identifier";
-                    self.report_missing(Code::FK0409, &path, owner, problems);
-                }
+                });
+            } else {
+                let owner = "an organizational unit identifier";
+                self.report_missing(Code::FK0409, &path, owner, problems);
             }
         }
         Ok(identifiers)

@@ -31,7 +31,7 @@ impl Inspection {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let bytes = file_bytes(file, problems)?;
-        Self::from_bytes(&bytes, Place::file(file), wanted, version, problems)
+        Self::from_bytes(&bytes, &Place::file(file), wanted, version, problems)
     }
 
     /// Decodes a block, an envelope, an update or a configuration. `wanted` is its type, as for
@@ -40,18 +40,18 @@ impl Inspection {
     /// omits and what configtxlator would refuse.
     pub fn from_bytes(
         bytes: &[u8],
-        place: Place,
+        place: &Place,
         wanted: Option<&str>,
         version: Option<FabricVersion>,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         match Self::decode(bytes, wanted, version) {
             Ok(inspection) => {
-                report(&inspection.decoded.remarks, &place, problems);
+                report(&inspection.decoded.remarks, place, problems);
                 Ok(inspection)
             }
             Err(problem) => {
-                problems.push(problem.at(&place));
+                problems.push(problem.at(place));
                 Err(Stop::Reported)
             }
         }

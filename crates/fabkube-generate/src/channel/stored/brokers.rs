@@ -5,12 +5,12 @@
 //! genesis block. So the names in this block must keep working, even if a config update changes the
 //! brokers.
 
-use super::genesis::{Stored};
+use super::genesis::Stored;
 use crate::channel::config::consensus::{KAFKA, of_channel};
 use fabkube_model::diag::{Code, Place, Problem, Problems};
 use fabkube_model::network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
-use fabric_proto::orderer::{KafkaBrokers};
-use std::collections::{BTreeSet};
+use fabric_proto::orderer::KafkaBrokers;
+use std::collections::BTreeSet;
 
 /// Reports brokers in a block that the network's Kafka does not have (FK0414). If the network runs
 /// no Kafka, the brokers are external.

@@ -85,13 +85,11 @@ pub fn history<'a>(
         let known = lock.channels.get(&channel.name);
         let file = channel.file();
         let path = store.path(Path::new(&file));
-        let stored = match store.read(Path::new(&file))? {
-            Some(bytes) => stored(channel, path, bytes, known, problems),
-            None => {
-                problems.extend(missing(channel, &path, known, store.generate()));
-                None
-            }
-        };
+        let bytes = store.read(Path::new(&file))?;
+        if bytes.is_none() {
+            problems.extend(missing(channel, &path, known, store.generate()));
+        }
+        let stored = bytes.and_then(|bytes| stored(channel, path, bytes, known, problems));
         if let Some(stored) = &stored {
             brokers::check(stored, channel, network, problems);
             history.pinned.extend(pinned(network, channel, stored));

@@ -1,9 +1,9 @@
 //! Tests stored blocks: they are kept, and checked against the lock file, the store and the files.
 
 use crate::channel::testing::{block_of, codes, group, public, raft_consenters, reference_block};
-use crate::channel::{*};
+use crate::channel::*;
 use fabkube_model::diag::{Code, Problems};
-use fabkube_model::lock::{Lock};
+use fabkube_model::lock::Lock;
 use fabkube_model::network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
 use fabkube_model::network::{CertificateSource, Network};
 use fabkube_model::store::{Generate, Store};
@@ -45,7 +45,8 @@ fn configtxgen_block_works_if_its_hosts_resolve() {
 fn the_keys_of_our_consenters_are_pinned() {
     let dir = tempfile::tempdir().unwrap();
     let mut network = raft_two_orgs();
-    fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), &reference_block()).unwrap();
+    fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), &reference_block())
+        .unwrap();
     let store = Store::open(dir.path(), Generate::Missing).unwrap();
     let pinned = |network: &Network| {
         history(network, &store, &Lock::default(), &mut Problems::new())

@@ -1,15 +1,15 @@
 //! Lists and prints the differences between two configurations, for people to read before they
 //! sign. `summary` formats values; `delta` computes the update.
 
-use super::normalize::{is_same_policy};
-use crate::channel::inspect::{json};
+use super::normalize::is_same_policy;
+use crate::channel::inspect::json;
 use crate::channel::inspect::summary::{self, ADMINS, Facts, digest};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy, ConfigValue};
-use fabric_proto::policies::{Policy};
+use fabric_proto::policies::Policy;
 use fabric_proto::schema::{Declared, Major};
-use prost::{Message};
-use std::collections::{BTreeSet};
-use std::{fmt};
+use prost::Message;
+use std::collections::BTreeSet;
+use std::fmt;
 
 /// One difference between two configurations. It is displayed as one line that begins with `+` if
 /// the element is added, `-` if it is removed, and a space otherwise.

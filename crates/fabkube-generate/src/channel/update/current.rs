@@ -1,14 +1,14 @@
 //! The running configuration of a channel, and the one that it should get.
 
-use crate::channel::config::{block};
+use crate::channel::config::block;
 use crate::channel::config::trial::{Known, Objections, Places, objections};
-use crate::channel::file::{file_bytes};
+use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabric_proto::configtx::{Config, ConfigGroup};
-use fabric_proto::configuration::{Capabilities};
-use fabric_proto::orderer::{ConsensusType};
+use fabric_proto::configuration::Capabilities;
+use fabric_proto::orderer::ConsensusType;
 use serde::{Deserialize, Serialize};
-use std::path::{Path};
+use std::path::Path;
 
 /// The running configuration of a channel, read from a block.
 #[derive(Clone, Debug)]

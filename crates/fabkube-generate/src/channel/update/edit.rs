@@ -2,16 +2,16 @@
 
 use super::current::{ConsensusState, Current};
 use super::settings::{Part, SettingKey, replaced_keys, tls_key};
-use super::signing::{valid_signer};
-use super::wanted::{Wanted};
+use super::signing::valid_signer;
+use super::wanted::Wanted;
 use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::{delta};
-use crate::channel::config::trial::{Places};
+use crate::channel::config::delta;
+use crate::channel::config::trial::Places;
 use fabkube_model::diag::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
-use prost::{Message};
+use prost::Message;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap};
+use std::collections::BTreeMap;
 
 /// What one update changes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

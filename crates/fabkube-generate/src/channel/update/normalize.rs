@@ -66,7 +66,7 @@ fn normalize_elements(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &
         }
     }
     if let (Some(known), Some(config)) = (current.value("MSP"), fresh.value("MSP"))
-        && let Some(config) = msp(&known, config, renewed)
+        && let Some(config) = msp(&known, &config, renewed)
     {
         fresh.replace_value("MSP", &config);
     }
@@ -93,7 +93,7 @@ pub(super) fn is_same_policy(one: &ConfigPolicy, other: &ConfigPolicy) -> bool {
 }
 
 /// Keeps the channel's certificates if the new ones have the same keys and are not renewed.
-fn msp(known: &MspConfig, fresh: MspConfig, renewed: &[String]) -> Option<MspConfig> {
+fn msp(known: &MspConfig, fresh: &MspConfig, renewed: &[String]) -> Option<MspConfig> {
     let mut known = known.fabric()?;
     let mut msp = fresh.fabric()?;
     let is_added = renewed.contains(&msp.name);
@@ -123,7 +123,7 @@ fn msp(known: &MspConfig, fresh: MspConfig, renewed: &[String]) -> Option<MspCon
     }
     Some(MspConfig {
         config: msp.encode_to_vec(),
-        ..fresh
+        r#type: fresh.r#type,
     })
 }
 

@@ -107,7 +107,7 @@ impl Signable {
 
         let bytes = self.update.encode_to_vec();
         let message = "common.ConfigUpdateEnvelope";
-        let place = self.place.clone();
+        let place = &self.place;
         Ok(Inspection::from_bytes(&bytes, place, Some(message), None, problems)?.summary())
     }
 

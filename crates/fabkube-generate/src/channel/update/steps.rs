@@ -3,9 +3,9 @@
 //! `orderer/consensus/etcdraft/membership.go`). BFT accepts any number, but a channel stops
 //! if too many of them do not run yet, so they are also added one by one.
 
-use crate::channel::config::consensus::{consenters, replace_consenters, orderer_type};
-use fabric_proto::configtx::{ConfigGroup};
-use fabric_proto::smartbft::{Consenter};
+use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::smartbft::Consenter;
 
 /// What happens to one consenter. Changes run in this order, which keeps the most votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

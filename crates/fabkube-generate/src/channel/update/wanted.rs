@@ -4,18 +4,18 @@
 
 use super::current::{Current, Target};
 use super::foreign::{Elsewhere, key_in};
-use super::{normalize};
-use crate::channel::config::consensus::{consenters, replace_consenters, orderer_type};
+use super::normalize;
+use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
 use crate::channel::config::trial::{Known, Places};
-use crate::channel::encode::{groups};
-use crate::channel::encode::input::{Encoding};
-use crate::channel::encode::known::{known};
+use crate::channel::encode::groups;
+use crate::channel::encode::input::Encoding;
+use crate::channel::encode::known::known;
 use crate::crypto::{Certificate, MspFolder, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Beginning, Channel, Network, Role};
-use fabric_proto::configtx::{ConfigGroup};
-use prost::{Message};
+use fabric_proto::configtx::ConfigGroup;
+use prost::Message;
 
 /// The first field of the file. A change of the format needs a new number.
 const KIND: &str = "fabkube channel 1";

@@ -3,11 +3,14 @@
 use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
 use crate::channel::config::policy::{find, read_policy};
 use crate::crypto::{Certificate, ChannelMsp};
-use fabkube_model::network::{PrincipalRole, Policy};
-use fabric_proto::configtx::{ConfigGroup};
-use fabric_proto::msp::{MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT, PRINCIPAL_ROLE, SerializedIdentity};
+use fabkube_model::network::{Policy, PrincipalRole};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::msp::{
+    MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,
+    PRINCIPAL_ROLE, SerializedIdentity,
+};
 use fabric_proto::policies::{POLICY_SIGNATURE, SignaturePolicy, SignaturePolicyEnvelope};
-use prost::{Message};
+use prost::Message;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many identities of each kind [`Assumption::Generous`] gives an organization.

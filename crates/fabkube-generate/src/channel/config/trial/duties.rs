@@ -1,18 +1,20 @@
 //! What must be possible in a channel, and which policies and values decide that.
 
 use super::cast::{Actor, Assumption, Cast, Kind, Known, signs};
-use super::undo::{Undo};
-use crate::channel::config::consensus::{bft_options, consenters, of_channel, is_bft, raft_metadata};
-use crate::channel::config::orgs::{msp_id_of, msp_of, sections, all_orgs, orgs_in};
+use super::undo::Undo;
+use crate::channel::config::consensus::{
+    bft_options, consenters, is_bft, of_channel, raft_metadata,
+};
+use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_in, sections};
 use crate::channel::config::policy::{find, read_policy};
 use crate::crypto::{Certificate, MspFolder, Usage};
-use fabkube_model::network::{duration, Policy};
-use fabric_proto::configtx::{ConfigGroup};
-use fabric_proto::configuration::{OrdererAddresses};
+use fabkube_model::network::{Policy, duration};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::orderer::{BatchSize, BatchTimeout};
 use fabric_proto::peer::{Acls, ApplicationPolicy};
-use prost::{Message};
-use std::collections::{BTreeSet, BTreeMap};
+use prost::Message;
+use std::collections::{BTreeMap, BTreeSet};
 
 const READERS: &str = "/Channel/Readers";
 const WRITERS: &str = "/Channel/Writers";

@@ -10,13 +10,13 @@ mod undo;
 pub use cast::{Identity, Kind, Known};
 
 use cast::{Assumption, Cast};
-use duties::{Weight};
+use duties::Weight;
 use fabkube_model::diag::{Code, Place, Problem};
-use fabkube_model::network::{Channel};
-use fabric_proto::configtx::{ConfigGroup};
-use std::collections::{BTreeMap};
-use undo::{Undo};
-use fabric_proto::policies::{Policy};
+use fabkube_model::network::Channel;
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::policies::Policy;
+use std::collections::BTreeMap;
+use undo::Undo;
 
 /// The reasons not to use a configuration.
 #[derive(Clone, Debug, Default)]

@@ -9,7 +9,7 @@ use fabkube_model::input;
 use fabkube_model::network::{Purpose, resolve};
 use fabkube_model::project::{ChannelChoice, Project};
 use fabkube_model::store::{Generate, Store};
-use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
+use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader, Timestamp};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope};
 use prost::Message;
 use std::path::{Path, PathBuf};
@@ -90,7 +90,7 @@ impl Reference {
                 was_created: true,
             };
             anchor_peers(channel, &of, &mut problems).map(|transaction| transaction.bytes)
-        } else if name.ends_with(".tx") {
+        } else if Path::new(name).extension() == Some("tx".as_ref()) {
             channel_creation(channel)
         } else {
             let public = public_in(&network, &self.dir);
@@ -136,24 +136,15 @@ impl Taken {
         assert!(data.next().is_none());
         let payload = Payload::decode(envelope.payload.as_slice()).unwrap();
         let header = payload.header.unwrap();
-        let content = match &block {
-            Some(_) => {
-                let ConfigEnvelope {
-                    config,
-                    last_update,
-                } = ConfigEnvelope::decode(payload.data.as_slice()).unwrap();
-                let config = config.unwrap();
-                assert!(last_update.is_none());
-                Content::Config(config.sequence, config.channel_group.unwrap())
-            }
-            None => {
-                let ConfigUpdateEnvelope {
-                    config_update,
-                    signatures,
-                } = ConfigUpdateEnvelope::decode(payload.data.as_slice()).unwrap();
-                assert!(signatures.is_empty());
-                Content::Update(ConfigUpdate::decode(config_update.as_slice()).unwrap())
-            }
+        let content = if block.is_some() {
+            let envelope = ConfigEnvelope::decode(payload.data.as_slice()).unwrap();
+            assert!(envelope.last_update.is_none());
+            let config = envelope.config.unwrap();
+            Content::Config(config.sequence, config.channel_group.unwrap())
+        } else {
+            let envelope = ConfigUpdateEnvelope::decode(payload.data.as_slice()).unwrap();
+            assert!(envelope.signatures.is_empty());
+            Content::Update(ConfigUpdate::decode(envelope.config_update.as_slice()).unwrap())
         };
         Self {
             metadata: block
@@ -171,7 +162,7 @@ impl Taken {
 
     /// Removes time and nonce, and sorts Go's maps.
     fn comparable(mut self) -> Self {
-        self.channel.timestamp = self.channel.timestamp.map(|_| Default::default());
+        self.channel.timestamp = self.channel.timestamp.map(|_| Timestamp::default());
         self.channel.tx_id = if self.channel.tx_id.is_empty() {
             String::new()
         } else {

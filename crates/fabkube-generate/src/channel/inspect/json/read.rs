@@ -7,6 +7,7 @@ use fabric_proto::configtx::{ConfigGroup, is_known_group, value_schema};
 use fabric_proto::schema::{Declared, Field, Held, Kind, Label, Major, Schema};
 use fabric_proto::wire::{Fields, Raw};
 use serde_json::{Map, Value, json};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -157,18 +158,18 @@ impl Reader {
     }
 
     /// A field that is not repeated, or its default.
+    #[expect(clippy::cast_possible_truncation, reason = "Go truncates, too")]
     fn one(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
         let number = wire.varint(field.number).unwrap_or_default();
         let kind = match field.kind {
             Kind::ConfigValue => self.config_value(),
             kind => kind,
         };
-        // Numbers are truncated as in Go.
         Ok(match kind {
             Kind::Bool => json!(number != 0),
             Kind::Int32 => json!(number as i32),
             Kind::Uint32 => json!(number as u32),
-            Kind::Int64 => json!((number as i64).to_string()),
+            Kind::Int64 => json!(number.cast_signed().to_string()),
             Kind::Uint64 => json!(number.to_string()),
             Kind::Enum(names) => match usize::try_from(number as i32)
                 .ok()
@@ -285,7 +286,7 @@ impl Reader {
                     continue;
                 }
                 (None, Kind::HoldsBy(_), _) | (None, _, Major::V1) => continue,
-                (None, _, _) => Default::default(),
+                (None, _, _) => Cow::default(),
             };
             let value = self.below(key.to_owned(), |reader| match field.kind {
                 Kind::Groups => reader.group(&value, key),
@@ -337,7 +338,7 @@ fn base64(bytes: &[u8]) -> Value {
 fn timestamp(bytes: &[u8]) -> Result<Value, String> {
     let wire = Fields::parse(bytes)?;
     let seconds = wire.varint(1).unwrap_or_default().cast_signed();
-    let nanos = wire.varint(2).unwrap_or_default() as i32;
+    let nanos = wire.int32(2);
     let invalid = || format!("invalid timestamp: {seconds} seconds and {nanos} nanoseconds");
     if !SECONDS.contains(&seconds) || !(0..1_000_000_000).contains(&nanos) {
         return Err(invalid());

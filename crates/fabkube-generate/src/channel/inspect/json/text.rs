@@ -19,7 +19,7 @@ pub fn text(value: &Value) -> String {
     for c in String::from_utf8_lossy(&bytes).chars() {
         match c {
             '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => {
-                text.push_str(&format!("\\u{:04x}", u32::from(c)))
+                text.push_str(&format!("\\u{:04x}", u32::from(c)));
             }
             c => text.push(c),
         }

@@ -1,8 +1,8 @@
 //! Summarizes envelopes: type of transaction, channel, and who created it.
 
-use super::page::{Page};
+use super::page::Page;
 use super::{signers, text, tree, update};
-use serde_json::{Value};
+use serde_json::Value;
 
 /// An envelope, in a block or by itself.
 pub fn envelope(envelope: &Value, what: &str, page: &mut Page) {

@@ -1,8 +1,8 @@
 //! Lists who signed. Signatures are not verified.
 
-use super::{list};
+use super::list;
 use super::page::{Page, identity};
-use serde_json::{Value};
+use serde_json::Value;
 
 /// The creator of a message, from its signature header.
 pub fn creator(header: &Value, depth: usize, page: &mut Page) {

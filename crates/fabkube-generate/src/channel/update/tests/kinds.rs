@@ -107,10 +107,10 @@ fn consortium_orgs_are_added_and_removed() {
     // A consortium is added, and an org leaves the existing one.
     let mut changed = network();
     let consortiums = changed.channels[0].config.consortiums.as_mut().unwrap();
-    let org2 = consortiums[0].orgs.pop().unwrap();
+    let second = consortiums[0].orgs.pop().unwrap();
     consortiums.push(Consortium {
         name: "Other".into(),
-        orgs: vec![org2],
+        orgs: vec![second],
     });
     let (lines, _, codes) = update(changed, RAFT, &running(known.clone()));
     for line in [
@@ -124,8 +124,8 @@ fn consortium_orgs_are_added_and_removed() {
     // An external org stays unchanged, under its name in the channel.
     let mut renamed = known.clone();
     let consortium = at(&mut renamed, &["Consortiums", "SampleConsortium"]);
-    let org1 = consortium.groups.remove("Org1MSP").unwrap();
-    consortium.groups.insert("First".into(), org1);
+    let first = consortium.groups.remove("Org1MSP").unwrap();
+    consortium.groups.insert("First".into(), first);
     let mut foreign = network();
     let orgs = &mut foreign.channels[0].config.consortiums.as_mut().unwrap()[0].orgs;
     orgs[0].foreign = Some(Place::default());
@@ -151,8 +151,8 @@ fn consortiums_cannot_be_added_or_removed_or_change_their_msps() {
     assert_eq!(refusals(system(), RAFT, &running(other)), [Code::FK0431]);
     let mut exchanged = known;
     let consortium = at(&mut exchanged, &["Consortiums", "SampleConsortium"]);
-    let org2 = consortium.groups.remove("Org2MSP").unwrap();
-    consortium.groups.insert("Org1MSP".into(), org2);
+    let second = consortium.groups.remove("Org2MSP").unwrap();
+    consortium.groups.insert("Org1MSP".into(), second);
     assert_eq!(
         refusals(system(), RAFT, &running(exchanged)),
         [Code::FK0431]
@@ -203,8 +203,8 @@ fn an_idemix_org_changes_its_keys_or_stays_unchanged() {
     let mut known = encoded(&network(), RAFT);
     // An org is identified by its MSP ID, for every type of MSP.
     let orgs = &mut at(&mut known, &["Application"]).groups;
-    let org2 = orgs.remove("Org2MSP").unwrap();
-    orgs.insert("Second".into(), org2);
+    let second = orgs.remove("Org2MSP").unwrap();
+    orgs.insert("Second".into(), second);
     let current = running(known);
     assert_eq!(update(network(), RAFT, &current), (vec![], vec![], vec![]));
     write("IssuerPublicKey", "another");
@@ -343,7 +343,7 @@ fn a_policy_that_bft_orderers_refuse_is_corrected() {
         consenters[0]
             .identity
             .splice(0..0, *b"# older\n")
-            .for_each(drop)
+            .for_each(drop);
     });
     let policies = at(&mut other, &["Orderer"]).policies.clone();
     at(&mut known, &["Orderer"]).policies = policies;

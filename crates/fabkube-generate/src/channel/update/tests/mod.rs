@@ -4,6 +4,7 @@
 mod kinds;
 mod reviews;
 
+use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
 use crate::channel::testing::{
     application, block_of, codes, edit_consenters, group, orderer, public, reference_block,
@@ -134,8 +135,8 @@ fn equivalent_content_keeps_the_bytes_of_the_channel() {
         .mod_policy = "Readers".into();
     // An org is identified by its MSP ID.
     let orgs = &mut at(&mut known, &["Application"]).groups;
-    let org1 = orgs.remove("Org1MSP").unwrap();
-    orgs.insert("First".into(), org1);
+    let first = orgs.remove("Org1MSP").unwrap();
+    orgs.insert("First".into(), first);
     assert_eq!(lines(network, &running(known)), Vec::<String>::new());
 }
 
@@ -260,8 +261,8 @@ fn changes_that_orderers_refuse_are_errors() {
     );
     let mut renamed = files;
     let orgs = &mut at(&mut renamed, &["Application"]).groups;
-    let org2 = orgs.remove("Org2MSP").unwrap();
-    orgs.insert("Org1MSP".into(), org2);
+    let second = orgs.remove("Org2MSP").unwrap();
+    orgs.insert("Org1MSP".into(), second);
     assert_eq!(refused(&renamed), [Code::FK0431]);
 }
 
@@ -344,14 +345,14 @@ fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
     let mut group = group(&raft_two_orgs(), Hosts::AsWritten);
     let current = running(group.clone());
     let application = at(&mut group, &["Application"]);
-    let org2 = application.groups.remove("Org2MSP").unwrap();
+    let second = application.groups.remove("Org2MSP").unwrap();
     application
         .policies
-        .insert("Admins".into(), org2.policies["Admins"].clone());
+        .insert("Admins".into(), second.policies["Admins"].clone());
     let target = super::current::Target {
         group,
-        places: Default::default(),
-        known: Default::default(),
+        places: Places::default(),
+        known: Known::default(),
     };
     let mut problems = Problems::new();
     assert!(

@@ -102,10 +102,10 @@ fn variants(bytes: &[u8]) -> Vec<Variant> {
             }
         ]
     );
-    for number in (1..=5)
-        .filter(|_| !is_entry)
-        .filter(|number| fields.iter().all(|field| field.number != *number))
-    {
+    if is_entry {
+        return all;
+    }
+    for number in (1..=5).filter(|number| fields.iter().all(|field| field.number != *number)) {
         for content in [Content::Number(1), Content::Bytes(b"x".to_vec())] {
             all.push(Variant {
                 path: vec![number],
@@ -166,7 +166,7 @@ fn changing_any_field_of_an_update_changes_its_review() {
         .policies
         .insert("New".to_owned(), orderer.policies["Admins"].clone());
     change(orderer, "BatchSize", |size: &mut BatchSize| {
-        size.max_message_count += 1
+        size.max_message_count += 1;
     });
     let mut update = delta::config_update("mychannel", &before, &after).unwrap();
     update
