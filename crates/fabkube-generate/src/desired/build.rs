@@ -20,94 +20,12 @@ impl Desired {
             .iter()
             .map(|org| unique_name(network, org))
             .collect();
-        let orgs = network.orgs.iter().zip(wallets).map(|(org, wallet)| Org {
-            name: names[org.id.index()].clone(),
-            msp_id: org.msp_id.clone(),
-            admin: org
-                .admin()
-                .map(|admin| admin.common_name.clone())
-                .unwrap_or_default(),
-            secret: Key {
-                namespace: org.namespace.clone(),
-                name: org.secrets.msp.clone(),
-            },
-            authorities: wallet.authorities.clone(),
-            former: wallet.former.iter().map(former_ca).collect(),
-            users: users(org).filter(|_| !wallet.former.is_empty()).collect(),
-            revoked: wallet.revocations.names().collect(),
-            ..Org::default()
-        });
-
-        let servers = network.orgs.iter().flat_map(|org| &org.chaincodes);
-        let stopped = servers.filter(|server| server.replicas == 0);
-        let stopped: BTreeSet<_> = stopped.map(|server| Key::from(&server.workload)).collect();
-        let of_orgs = (network.orgs.iter().zip(&names))
-            .flat_map(|(org, name)| org.workloads().map(move |workload| (workload, &**name)));
-        let kafka = network.kafka.iter();
-        let pod_sets: Vec<_> = kafka
-            .flat_map(|kafka| [&kafka.pods, &kafka.zookeeper.pods])
-            .collect();
-        let of_kafka = pod_sets.iter().map(|set| &set.workload);
-        let volumes = volumes(network);
-        let mut stateful: BTreeMap<_, _> = volumes
+        let orgs = network
+            .orgs
             .iter()
-            .map(|volume| (volume.workload.clone(), 1))
-            .collect();
-        stateful.extend(
-            pod_sets
-                .iter()
-                .map(|set| (Key::from(&set.workload), set.replicas)),
-        );
-        let operators = network.operators();
-        let of_operators = operators.iter().map(|operator| &operator.workload);
-        let workloads = of_orgs
-            .chain(of_kafka.chain(of_operators).map(|workload| (workload, "")))
-            .map(|(workload, org)| Workload {
-                key: workload.into(),
-                image: workload.image.reference.clone(),
-                settings: BTreeSet::new(),
-                org: org.to_owned(),
-                stateful_pods: stateful.get(&workload.into()).copied().unwrap_or(0),
-                component: workload
-                    .labels
-                    .get(names::COMPONENT)
-                    .cloned()
-                    .unwrap_or_default(),
-            })
-            .filter(|workload| !stopped.contains(&workload.key));
-
-        let installed: Vec<_> = network.installed_chaincodes().collect();
-        let channels = network.channels.iter().map(|channel| Channel {
-            name: channel.name.clone(),
-            consenters: (channel.config.consenters().iter())
-                .filter_map(|consenter| Some(Key::from(&network.node(consenter.node()?).workload)))
-                .collect(),
-            chaincodes: (defined(&installed, Some(&channel.name)).into_iter())
-                .filter(|defined| {
-                    defined.chaincode.lifecycle == Lifecycle::Instantiation
-                        || channel.takes_definitions()
-                })
-                .map(|defined| chaincode(network, defined))
-                .collect(),
-            beginning: channel.begins_with,
-            is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
-            has_other_consenters: channel
-                .config
-                .consenters()
-                .iter()
-                .any(|consenter| consenter.node().is_none()),
-            genesis: None,
-            others: (channel.config.orgs())
-                .filter(|(_, org)| org.org().is_none())
-                .map(|(_, org)| org.msp_id.clone())
-                .collect(),
-            without_anchors: (channel.config.application_orgs().iter())
-                .filter(|org| org.anchor_peers.is_empty())
-                .map(|org| org.name.clone())
-                .collect(),
-            place: channel.place.clone(),
-        });
-
+            .zip(wallets)
+            .map(|(own, wallet)| org(own, &names[own.id.index()], wallet));
+        let volumes = volumes(network);
         let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
         let certificates = entries.filter_map(|entry| {
             Some(Certificate {
@@ -123,7 +41,7 @@ impl Desired {
             version: network.fabric_version,
             cluster_domain: network.cluster_domain.clone(),
             orgs: orgs.collect(),
-            workloads: workloads.collect(),
+            workloads: workloads(network, &names, &volumes),
             nodes: network
                 .nodes()
                 .map(|member| {
@@ -131,7 +49,7 @@ impl Desired {
                     node(network, member, &names[org], &wallets[org])
                 })
                 .collect(),
-            channels: channels.collect(),
+            channels: channels(network),
             other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
             former_system_channel: None,
             allowed: network.agents.allowed.clone(),
@@ -143,6 +61,112 @@ impl Desired {
             scope: Scope::default(),
         }
     }
+}
+
+fn org(org: &network::Org, name: &str, wallet: &Wallet) -> Org {
+    Org {
+        name: name.to_owned(),
+        msp_id: org.msp_id.clone(),
+        admin: org
+            .admin()
+            .map(|admin| admin.common_name.clone())
+            .unwrap_or_default(),
+        secret: Key::new(&org.namespace, &org.secrets.msp),
+        authorities: wallet.authorities.clone(),
+        former: wallet.former.iter().map(former_ca).collect(),
+        users: if wallet.former.is_empty() {
+            Vec::new()
+        } else {
+            users(org).collect()
+        },
+        revoked: wallet.revocations.names().collect(),
+        ..Org::default()
+    }
+}
+
+/// All workloads that have pods. `org_names` are in the order of the network's orgs.
+fn workloads(network: &Network, org_names: &[String], volumes: &[Volume]) -> Vec<Workload> {
+    let stateful: BTreeSet<_> = volumes.iter().map(|volume| &volume.workload).collect();
+    let mut all = Vec::new();
+    for (org, name) in network.orgs.iter().zip(org_names) {
+        for own in org.workloads() {
+            let pods = usize::from(stateful.contains(&Key::from(own)));
+            all.push(workload(own, name, pods));
+        }
+    }
+    if let Some(kafka) = &network.kafka {
+        for set in [&kafka.pods, &kafka.zookeeper.pods] {
+            all.push(workload(&set.workload, "", set.replicas));
+        }
+    }
+    for operator in network.operators() {
+        all.push(workload(&operator.workload, "", 0));
+    }
+
+    let stopped: BTreeSet<_> = network
+        .orgs
+        .iter()
+        .flat_map(|org| &org.chaincodes)
+        .filter(|server| server.replicas == 0)
+        .map(|server| Key::from(&server.workload))
+        .collect();
+    all.retain(|workload| !stopped.contains(&workload.key));
+    all
+}
+
+fn workload(workload: &network::Workload, org: &str, stateful_pods: usize) -> Workload {
+    let component = workload.labels.get(names::COMPONENT);
+    Workload {
+        key: workload.into(),
+        image: workload.image.reference.clone(),
+        settings: BTreeSet::new(),
+        org: org.to_owned(),
+        stateful_pods,
+        component: component.cloned().unwrap_or_default(),
+    }
+}
+
+fn channels(network: &Network) -> Vec<Channel> {
+    let installed: Vec<_> = network.installed_chaincodes().collect();
+    let channels = network.channels.iter().map(|channel| Channel {
+        name: channel.name.clone(),
+        consenters: channel
+            .config
+            .consenters()
+            .iter()
+            .filter_map(|consenter| Some(Key::from(&network.node(consenter.node()?).workload)))
+            .collect(),
+        chaincodes: (defined(&installed, Some(&channel.name)).into_iter())
+            .filter(|defined| {
+                defined.chaincode.lifecycle == Lifecycle::Instantiation
+                    || channel.takes_definitions()
+            })
+            .map(|defined| chaincode(network, defined))
+            .collect(),
+        beginning: channel.begins_with,
+        is_bft: matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
+        has_other_consenters: channel
+            .config
+            .consenters()
+            .iter()
+            .any(|consenter| consenter.node().is_none()),
+        genesis: None,
+        others: channel
+            .config
+            .orgs()
+            .filter(|(_, org)| org.org().is_none())
+            .map(|(_, org)| org.msp_id.clone())
+            .collect(),
+        without_anchors: channel
+            .config
+            .application_orgs()
+            .iter()
+            .filter(|org| org.anchor_peers.is_empty())
+            .map(|org| org.name.clone())
+            .collect(),
+        place: channel.place.clone(),
+    });
+    channels.collect()
 }
 
 fn former_ca(former: &crypto::FormerCa) -> (String, FormerCa) {
@@ -173,8 +197,9 @@ fn other_namespaces(network: &Network) -> BTreeSet<String> {
 /// See [`Local::partner_namespaces`].
 fn partner_namespaces(network: &Network) -> BTreeSet<String> {
     let own = other_namespaces(network);
-    let listed = network.partner_namespaces.iter();
-    listed
+    network
+        .partner_namespaces
+        .iter()
         .filter(|name| !own.contains(*name))
         .cloned()
         .collect()
@@ -198,8 +223,9 @@ fn volumes(network: &Network) -> Vec<Volume> {
         storage: storage.clone(),
     };
     let of_nodes = network.nodes().flat_map(|node| {
-        let claims = node.claims.iter();
-        claims.map(|claim| volume(&node.workload, claim.name, &claim.storage))
+        node.claims
+            .iter()
+            .map(|claim| volume(&node.workload, claim.name, &claim.storage))
     });
     let authorities = network.orgs.iter().flat_map(|org| &org.fabric_ca);
     of_nodes
@@ -208,30 +234,33 @@ fn volumes(network: &Network) -> Vec<Volume> {
 }
 
 fn unique_name(network: &Network, org: &network::Org) -> String {
-    match (network.orgs.iter()).any(|other| other.name == org.name && other.id != org.id) {
-        true => format!("{}.{}", org.name, org.namespace),
-        false => org.name.clone(),
+    let is_ambiguous = network
+        .orgs
+        .iter()
+        .any(|other| other.name == org.name && other.id != org.id);
+    if is_ambiguous {
+        format!("{}.{}", org.name, org.namespace)
+    } else {
+        org.name.clone()
     }
 }
 
-fn ports(network: &Network, node: &network::Node) -> Vec<Port> {
-    let port = |port: &network::Port| {
-        let security = match port.name {
-            Listener::Operations if node.operations.tls.is_none() => Security::Plain,
-            Listener::Operations if node.operations.client_secret().is_some() => Security::Tls,
-            Listener::Grpc if network.tls == Tls::Off => Security::Plain,
-            // The admin port requires a client certificate, even in a network without TLS.
-            Listener::Operations | Listener::Grpc | Listener::Admin => Security::MutualTls,
-            Listener::Chaincode | Listener::Cluster | Listener::Https => return None,
-        };
-        Some(Port {
-            listener: port.name,
-            of_pod: port.port,
-            of_service: ServicePort::to(port.name, &node.service_ports).unwrap_or(port.port),
-            security,
-        })
+/// `None` if fabkube does not call this port.
+fn port(network: &Network, node: &network::Node, port: &network::Port) -> Option<Port> {
+    let security = match port.name {
+        Listener::Operations if node.operations.tls.is_none() => Security::Plain,
+        Listener::Operations if node.operations.client_secret().is_some() => Security::Tls,
+        Listener::Grpc if network.tls == Tls::Off => Security::Plain,
+        // The admin port requires a client certificate, even in a network without TLS.
+        Listener::Operations | Listener::Grpc | Listener::Admin => Security::MutualTls,
+        Listener::Chaincode | Listener::Cluster | Listener::Https => return None,
     };
-    node.ports.iter().filter_map(port).collect()
+    Some(Port {
+        listener: port.name,
+        of_pod: port.port,
+        of_service: ServicePort::to(port.name, &node.service_ports).unwrap_or(port.port),
+        security,
+    })
 }
 
 fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> Node {
@@ -259,14 +288,19 @@ fn node(network: &Network, node: &network::Node, org: &str, wallet: &Wallet) -> 
         },
         packages: Vec::new(),
         host: node.host.clone(),
-        ports: ports(network, node),
+        ports: node
+            .ports
+            .iter()
+            .filter_map(|own| port(network, node, own))
+            .collect(),
         secrets: BTreeMap::new(),
     }
 }
 
 fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chaincode {
-    let orgs = || of.orgs.iter().map(|org| network.org(*org));
-    let servers = orgs()
+    let orgs = of.orgs.iter().map(|org| network.org(*org));
+    let servers = orgs
+        .clone()
         .flat_map(|org| &org.chaincodes)
         .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
     Chaincode {
@@ -281,7 +315,7 @@ fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chain
                 Content::Service { .. } | Content::Job { .. } => None,
             }),
         init_arguments: chaincode.init_arguments.clone(),
-        orgs: orgs().map(|org| org.msp_id.clone()).collect(),
+        orgs: orgs.map(|org| org.msp_id.clone()).collect(),
         servers: servers.map(|server| Key::from(&server.workload)).collect(),
         packages: BTreeMap::new(),
         place: chaincode.place.clone(),

@@ -45,8 +45,10 @@ impl Payload {
     /// Gives each channel that begins with a block its [`Genesis`].
     pub fn add_blocks(&self, desired: &mut Desired, problems: &mut Problems) -> Result<(), Stop> {
         for channel in &mut desired.channels {
-            let block = self.beginnings.get(&channel.name);
-            let Some(block) = block.filter(|_| channel.beginning != Beginning::Transaction) else {
+            if channel.beginning == Beginning::Transaction {
+                continue;
+            }
+            let Some(block) = self.beginnings.get(&channel.name) else {
                 continue;
             };
             let current = Current::from_bytes(block, channel.place.clone(), problems)?;
@@ -63,20 +65,11 @@ impl Payload {
 impl Bundle {
     /// JSON with a line for each value, so that reviewers can read its diffs.
     pub fn into_text(self) -> String {
-        let encoded = |all: BTreeMap<String, Vec<u8>>| {
-            let all = all.into_iter();
-            all.map(|(key, bytes)| (key, BASE64_STANDARD.encode(bytes)))
-                .collect()
-        };
         let configs = self.payload.configs.into_iter();
         let json = Json {
             format: FORMAT,
             network: self.desired,
-            configs: encoded(
-                configs
-                    .map(|(key, config)| (key, config.to_bytes()))
-                    .collect(),
-            ),
+            configs: encoded(configs.map(|(key, config)| (key, config.to_bytes()))),
             beginnings: encoded(self.payload.beginnings),
             packages: encoded(self.payload.packages),
         };
@@ -86,16 +79,13 @@ impl Bundle {
     /// Reads the result of [`Self::into_text`]. `None` if another version of fabkube has written
     /// it.
     pub fn from_text(text: &str) -> Option<Self> {
-        let json = serde_json::from_str(text).ok();
-        let json = json.filter(|json: &Json| json.format == FORMAT)?;
-        let decoded = |all: BTreeMap<String, String>| -> Option<BTreeMap<_, _>> {
-            let all = all.into_iter();
-            all.map(|(key, encoded)| Some((key, BASE64_STANDARD.decode(encoded).ok()?)))
-                .collect()
-        };
-        let configs = decoded(json.configs)?.into_iter();
-        let configs =
-            configs.map(|(key, bytes)| Some((key, Wanted::read(&bytes, &Place::default())?)));
+        let json: Json = serde_json::from_str(text).ok()?;
+        if json.format != FORMAT {
+            return None;
+        }
+        let configs = decoded(json.configs)?
+            .into_iter()
+            .map(|(key, bytes)| Some((key, Wanted::read(&bytes, &Place::default())?)));
         let payload = Payload {
             configs: configs.collect::<Option<_>>()?,
             beginnings: decoded(json.beginnings)?,
@@ -108,4 +98,16 @@ impl Bundle {
             .ok()?;
         Some(Self { desired, payload })
     }
+}
+
+fn encoded(all: impl IntoIterator<Item = (String, Vec<u8>)>) -> BTreeMap<String, String> {
+    all.into_iter()
+        .map(|(key, bytes)| (key, BASE64_STANDARD.encode(bytes)))
+        .collect()
+}
+
+fn decoded(all: BTreeMap<String, String>) -> Option<BTreeMap<String, Vec<u8>>> {
+    all.into_iter()
+        .map(|(key, text)| Some((key, BASE64_STANDARD.decode(text).ok()?)))
+        .collect()
 }

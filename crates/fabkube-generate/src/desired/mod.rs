@@ -2,24 +2,25 @@
 
 mod build;
 mod bundle;
+mod key;
 mod settings;
 
 pub use bundle::{Bundle, Payload};
 pub use settings::WorkloadSettings;
 
 pub use build::joins;
+pub use key::{Key, ObjectKey};
 
 use crate::channel::Comparison;
 use crate::crypto::EntryRole;
 use fabkube_model::diag::Place;
 use fabkube_model::network::{
-    self, Beginning, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
+    Beginning, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, Storage, names,
 };
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use time::OffsetDateTime;
 
 /// The network in the files. Lists are in the user's order. [`Desired::new`] is enough for the
@@ -84,43 +85,6 @@ pub enum Mode {
     WithoutManifests,
     /// It runs in the cluster, in the namespace of this bundle, and others apply the manifests.
     Agent { bundle: Key },
-}
-
-/// Identifies an object of any kind.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ObjectKey {
-    pub kind: String,
-    /// Its namespace is empty if the object is cluster-wide.
-    pub key: Key,
-}
-
-impl ObjectKey {
-    /// Whether it has pods.
-    pub fn is_workload(&self) -> bool {
-        matches!(&*self.kind, "StatefulSet" | "Deployment")
-    }
-}
-
-/// Identifies an object of a known kind. It prints as its name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Key {
-    pub namespace: String,
-    pub name: String,
-}
-
-impl From<&network::Workload> for Key {
-    fn from(workload: &network::Workload) -> Self {
-        Self {
-            namespace: workload.namespace.clone(),
-            name: workload.name.clone(),
-        }
-    }
-}
-
-impl fmt::Display for Key {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.name.fmt(f)
-    }
 }
 
 /// An organization.
@@ -206,9 +170,10 @@ impl Workload {
 
     /// Identifies the volumes of one of its pods in a backup, independently of its namespace.
     pub fn owner(&self, ordinal: usize) -> String {
-        match self.is_orderer() {
-            true => ORDERERS.to_owned(),
-            false => format!("{}/{}-{ordinal}", self.org, self.key),
+        if self.is_orderer() {
+            ORDERERS.to_owned()
+        } else {
+            format!("{}/{}-{ordinal}", self.org, self.key)
         }
     }
 
@@ -225,38 +190,6 @@ pub struct Volume {
     /// The name of its claim template.
     pub name: &'static str,
     pub storage: Storage,
-}
-
-impl Key {
-    pub fn new(namespace: &str, name: &str) -> Self {
-        Self {
-            namespace: namespace.to_owned(),
-            name: name.to_owned(),
-        }
-    }
-
-    /// `namespace/name`, or the name of a cluster-wide object.
-    pub fn qualified(&self) -> String {
-        match &*self.namespace {
-            "" => self.name.clone(),
-            namespace => format!("{namespace}/{self}"),
-        }
-    }
-
-    /// Whether a claim has a name that this workload gives its claims: `data-NAME-0` for a pod of a
-    /// StatefulSet, or its own name.
-    pub fn is_owner_of(&self, claim: &str) -> bool {
-        let pod = claim.trim_end_matches(|c: char| c.is_ascii_digit());
-        claim == self.name || pod.ends_with(&format!("-{self}-"))
-    }
-
-    /// The claim of this StatefulSet's only pod for one of its templates.
-    pub fn claim(&self, template: &str) -> Key {
-        Key {
-            namespace: self.namespace.clone(),
-            name: format!("{template}-{self}-0"),
-        }
-    }
 }
 
 /// A peer or an orderer.
@@ -397,11 +330,10 @@ pub struct Certificate {
 impl Desired {
     /// The StatefulSets that this run may stop.
     pub fn stateful_sets(&self) -> impl Iterator<Item = &Workload> {
-        let all = self
-            .workloads
+        self.workloads
             .iter()
-            .filter(|workload| workload.stateful_pods > 0);
-        all.filter(|workload| self.manages(&workload.org))
+            .filter(|workload| workload.stateful_pods > 0)
+            .filter(|workload| self.manages(&workload.org))
     }
 
     pub fn orderers(&self) -> impl Iterator<Item = &Node> {
@@ -415,9 +347,10 @@ impl Desired {
             .channels
             .iter()
             .find(|channel| channel.beginning == Beginning::SystemBlock);
-        let channel = system
-            .filter(|_| channel.consenters.is_empty())
-            .unwrap_or(channel);
+        let channel = match system {
+            Some(system) if channel.consenters.is_empty() => system,
+            _ => channel,
+        };
         channel.consenters.is_empty() || channel.consenters.contains(&orderer.key)
     }
 
@@ -454,6 +387,21 @@ impl Desired {
             .filter(|workload| self.manages(&workload.org))
     }
 
+    /// The nodes that this run may change.
+    pub fn managed_nodes(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| self.manages(&node.org))
+    }
+
+    /// The orgs whose objects and nodes this run may change.
+    pub fn managed_orgs(&self) -> impl Iterator<Item = &Org> {
+        self.orgs.iter().filter(|org| self.manages(&org.name))
+    }
+
+    /// The peer or the orderer with this key.
+    pub fn node(&self, key: &Key) -> Option<&Node> {
+        self.nodes.iter().find(|node| node.key == *key)
+    }
+
     /// Whether the objects and nodes of an org may change.
     pub fn manages(&self, org: &str) -> bool {
         let orgs = self.scope.orgs.as_ref();
@@ -469,32 +417,33 @@ impl Desired {
 
     /// The orgs in those namespaces.
     pub fn partners(&self) -> impl Iterator<Item = &Org> {
-        let orgs = self.orgs.iter();
-        orgs.filter(|org| self.is_partner(&org.secret.namespace))
+        self.orgs
+            .iter()
+            .filter(|org| self.is_partner(&org.secret.namespace))
     }
 
     /// The namespaces that have an operator.
     pub fn operated_namespaces(&self) -> BTreeSet<&str> {
-        let operators = self
-            .workloads
+        self.workloads
             .iter()
-            .filter(|workload| workload.is_operator());
-        operators.map(|workload| &*workload.key.namespace).collect()
+            .filter(|workload| workload.is_operator())
+            .map(|workload| &*workload.key.namespace)
+            .collect()
     }
 
     /// The namespaces in which objects and nodes may change.
     pub fn managed_namespaces(&self) -> BTreeSet<&str> {
-        let keys = self
-            .managed_workloads()
+        self.managed_workloads()
             .map(|workload| &workload.key)
-            .chain(self.agent());
-        keys.map(|key| &*key.namespace).collect()
+            .chain(self.agent())
+            .map(|key| &*key.namespace)
+            .collect()
     }
 
     /// Whether an object with the network's labels can be this project's. Partners propose their
     /// namespaces, and these can contain another network with the same name.
     pub fn can_own(&self, namespace: &str, component: &str) -> bool {
-        component == fabkube_model::network::names::EXTERNAL_NODE
+        component == names::EXTERNAL_NODE
             || !self.local.partner_namespaces.contains(namespace)
             || self
                 .workloads
@@ -504,27 +453,21 @@ impl Desired {
 
     /// The namespaces that the files give to this run. Deleting anywhere else needs consent.
     pub fn named_namespaces(&self) -> BTreeSet<&str> {
-        let of_objects = self.objects().iter().map(|object| &object.key.namespace);
-        let others = self
-            .other_namespaces
-            .iter()
-            .filter(|_| self.scope.orgs.is_none());
         let mut all = self.managed_namespaces();
-        all.extend(
-            of_objects
-                .chain(others)
-                .map(String::as_str)
-                .filter(|name| !name.is_empty()),
-        );
+        all.extend(self.objects().iter().map(|object| &*object.key.namespace));
+        if self.scope.orgs.is_none() {
+            all.extend(self.other_namespaces.iter().map(String::as_str));
+        }
+        // Cluster-wide objects have no namespace.
+        all.remove("");
         all
     }
 
     /// The namespace in which this run keeps its records. The orderers come first, and their
     /// namespace is the least likely to be removed.
     pub fn home(&self) -> &str {
-        let nodes = self.nodes.iter().filter(|node| self.manages(&node.org));
-        let mut keys = self.agent().into_iter().chain(nodes.map(|node| &node.key));
-        keys.next().map_or("", |key| &key.namespace)
+        let first_node = self.managed_nodes().next().map(|node| &node.key);
+        self.agent().or(first_node).map_or("", |key| &key.namespace)
     }
 
     /// The namespaces of all workloads.
@@ -547,13 +490,20 @@ impl Desired {
 
     /// Whether orderers create channels themselves, and cannot join or leave them on request.
     pub fn has_system_channel(&self) -> bool {
-        let mut channels = self.channels.iter();
-        channels.any(|channel| channel.beginning == Beginning::SystemBlock)
+        self.channels
+            .iter()
+            .any(|channel| channel.beginning == Beginning::SystemBlock)
     }
 
     /// Each chaincode, once for each of its channels.
     pub fn chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
         self.channels.iter().flat_map(|channel| &channel.chaincodes)
+    }
+
+    /// The orderers that join a channel.
+    pub fn orderers_of<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Node> {
+        self.members(channel)
+            .filter(|node| node.role == Role::Orderer)
     }
 
     /// The nodes that join a channel.

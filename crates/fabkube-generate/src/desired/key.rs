@@ -1,0 +1,79 @@
+//! The names by which Kubernetes knows objects.
+
+use fabkube_model::network;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// Identifies an object of any kind.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ObjectKey {
+    pub kind: String,
+    /// Its namespace is empty if the object is cluster-wide.
+    pub key: Key,
+}
+
+impl ObjectKey {
+    /// The key of an object of this kind, such as `Secret`.
+    pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
+        Self {
+            kind: kind.to_owned(),
+            key: Key::new(namespace, name),
+        }
+    }
+
+    /// Whether it has pods.
+    pub fn is_workload(&self) -> bool {
+        matches!(&*self.kind, "StatefulSet" | "Deployment")
+    }
+}
+
+/// Identifies an object of a known kind. It prints as its name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Key {
+    pub namespace: String,
+    pub name: String,
+}
+
+impl Key {
+    pub fn new(namespace: &str, name: &str) -> Self {
+        Self {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        }
+    }
+
+    /// `namespace/name`, or the name of a cluster-wide object.
+    pub fn qualified(&self) -> String {
+        match &*self.namespace {
+            "" => self.name.clone(),
+            namespace => format!("{namespace}/{self}"),
+        }
+    }
+
+    /// Whether a claim has a name that this workload gives its claims: `data-NAME-0` for a pod of a
+    /// StatefulSet, or its own name.
+    pub fn is_owner_of(&self, claim: &str) -> bool {
+        let pod = claim.trim_end_matches(|c: char| c.is_ascii_digit());
+        claim == self.name || pod.ends_with(&format!("-{self}-"))
+    }
+
+    /// The claim of this StatefulSet's only pod for one of its templates.
+    pub fn claim(&self, template: &str) -> Key {
+        Key {
+            namespace: self.namespace.clone(),
+            name: format!("{template}-{self}-0"),
+        }
+    }
+}
+
+impl From<&network::Workload> for Key {
+    fn from(workload: &network::Workload) -> Self {
+        Self::new(&workload.namespace, &workload.name)
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.name.fmt(f)
+    }
+}
